@@ -1,4 +1,5 @@
 import { CLUSTER_ENDPOINTS, type Endpoint, listEndpoints, NODE_ENDPOINTS } from '../../src/api/endpoints.ts';
+import { anchor, code } from './markdown.ts';
 
 /** The calls that share a page of the API reference. */
 export interface Area {
@@ -118,7 +119,12 @@ export function endpointsOf(area: Area): Endpoint[] {
   return ENDPOINTS.filter((endpoint) => areaOf(endpoint) === area);
 }
 
-export function areaOf({ id, path }: Endpoint): Area {
+/** @param folder the path from the linking page to docs/reference/api/ */
+export function linkTo(endpoint: Endpoint, folder = ''): string {
+  return `[${code(endpoint.id)}](${folder}${areaOf(endpoint).name}.md#${anchor(endpoint.id)})`;
+}
+
+function areaOf({ id, path }: Endpoint): Area {
   const rest = path.replace(/^\/api\/v1\/(networks\/\{network\}\/)?/, '');
   const area = AREAS.find(({ paths }) => paths.test(rest));
   if (!area) throw new Error(`${id} is on no page of the API reference: add its path to scripts/docs/api-areas.ts`);

@@ -1,30 +1,49 @@
 import type { Endpoint } from '../../src/api/endpoints.ts';
 import type { Operation } from '../../src/api/operations/operation.ts';
-import { type Area, AREAS, endpointsOf } from './api-areas.ts';
+import { type Area, AREAS, endpointsOf, linkTo } from './api-areas.ts';
 import { type Example, EXAMPLES, requestOf } from './api-examples.ts';
-import { anchor, code, codeList, page, plain, sentence, shell, table } from './markdown.ts';
+import { bullets, code, codeList, page, plain, sentence, shell, table } from './markdown.ts';
 import { rateClassOf, rolesOf } from './permissions.ts';
-import { descriptionOf, fieldsOf, responseText, type Schema, typeOf } from './schema.ts';
+import { descriptionOf, fieldNames, fieldsOf, responseText, type Schema, typeOf } from './schema.ts';
+import { type Row, SharedRows } from './shared-rows.ts';
 
 const MIB = 1024 * 1024;
 /** The length of the longest body that fits on one line of a wrapped command, with its flag and quotes. */
 const MAX_BODY_LINE = 69;
+/** A response with at least this many fields is spelled out only for the first call that returns it. */
+const MIN_SHARED_FIELDS = 8;
+const INPUT_HEADS = ['name', 'in', 'type', 'description'];
+
+const placeOf = ([, place = '']: Row) => place;
+
+const IN_READING_ORDER = AREAS.flatMap(endpointsOf);
+const INPUTS = new SharedRows(
+  AREAS.flatMap((area) =>
+    endpointsOf(area).map((subject) => ({ subject, page: area.name, rows: inputRows(subject.operation) })),
+  ),
+  (row) => inputNames([row]),
+);
 
 export function apiIndexPage(): string {
   return page(
     'HTTP API',
     'Each area below has a page with the parameters, fields, roles, and examples of its calls. A running service also serves the complete schemas at `GET /api/v1/openapi.json` (OpenAPI 3.1).',
     '[API conventions](api-conventions.md) explains authentication, retries, pagination, and dry runs. See also [Errors](errors.md) and [Roles](roles.md).',
-    ...AREAS.flatMap((area) => [
-      `## ${area.title}`,
-      table(
-        ['call', 'purpose'],
-        endpointsOf(area).map(({ id, operation }) => [
-          `[${code(id)}](api/${area.name}.md#${anchor(id)})`,
-          plain(operation.summary),
-        ]),
-      ),
-    ]),
+    table(
+      ['area', 'calls'],
+      AREAS.map((area) => [
+        `[${area.title}](api/${area.name}.md)`,
+        endpointsOf(area)
+          .map((endpoint) => linkTo(endpoint, 'api/'))
+          .join(', '),
+      ]),
+    ),
+    '## Common parameters',
+    'Many calls accept these parameters. The section of each call names the ones that it accepts.',
+    table(
+      INPUT_HEADS,
+      INPUTS.common.toSorted((a, b) => placeOf(a).localeCompare(placeOf(b))),
+    ),
   );
 }
 
@@ -39,15 +58,24 @@ export function apiPage(area: Area): string {
 
 function section(endpoint: Endpoint): string[] {
   const { id, operation } = endpoint;
+  const { own, borrowed, common } = INPUTS.of(endpoint);
   return [
     `## ${code(id)}`,
     sentence(operation.summary),
     shell(EXAMPLES.filter(({ call }) => call === id).map(curl)),
-    table(['name', 'in', 'type', 'description'], inputRows(operation)),
-    facts(endpoint)
-      .map((fact) => `- ${fact}`)
-      .join('\n'),
+    table(INPUT_HEADS, own),
+    bullets([
+      ...borrowed.map(({ from, rows }) => `As in ${linkTo(from)}: ${inputNames(rows)}`),
+      ...(common.length > 0 ? [`[Common parameters](../api.md#common-parameters): ${inputNames(common)}`] : []),
+      ...facts(endpoint),
+    ]),
   ];
+}
+
+/** Such as "`limit`, `cursor` (query); `X-Actor` (header)". */
+function inputNames(rows: readonly Row[]): string {
+  const namesIn = (place: string) => rows.filter((row) => placeOf(row) === place).map(([name]) => name);
+  return [...new Set(rows.map(placeOf))].map((place) => `${namesIn(place).join(', ')} (${place})`).join('; ');
 }
 
 function inputRows({ parameters = [], body }: Operation): string[][] {
@@ -72,7 +100,7 @@ function facts(endpoint: Endpoint): string[] {
   const roles = rolesOf(endpoint);
   const rateClass = rateClassOf(endpoint);
   return [
-    ...responses(endpoint.operation),
+    ...responses(endpoint),
     errors.length > 0 && `Errors: ${errors.toSorted((a, b) => a - b).join(', ')}`,
     roles ? `Roles: ${roles.join(', ')}` : 'Needs no token',
     rateClass !== undefined && `Rate limit class: ${code(rateClass)}`,
@@ -83,10 +111,12 @@ function facts(endpoint: Endpoint): string[] {
 }
 
 /** One line for each distinct response, and one for the other media types. */
-function responses({ responses: schemas, contentType, texts = [], lines, isStream }: Operation): string[] {
+function responses(endpoint: Endpoint): string[] {
+  const { responses: schemas, contentType, texts = [], lines, isStream } = endpoint.operation;
   const statuses = new Map<string, string[]>();
   for (const [status, schema] of Object.entries<Schema | null>(schemas)) {
-    const text = contentType === undefined ? responseText(schema) : code(contentType);
+    const text =
+      contentType === undefined ? responseText(schema, (names) => fieldsText(endpoint, names)) : code(contentType);
     statuses.set(text, [...(statuses.get(text) ?? []), status]);
   }
   const types = [...texts, ...(lines ? ['application/x-ndjson'] : []), ...(isStream ? ['text/event-stream'] : [])];
@@ -94,6 +124,15 @@ function responses({ responses: schemas, contentType, texts = [], lines, isStrea
     ...Array.from(statuses, ([text, all]) => `Response ${all.join(' or ')}: ${text}`),
     ...(types.length > 0 ? [`Also available as ${codeList(types)}`] : []),
   ];
+}
+
+function fieldsText(endpoint: Endpoint, names: readonly string[]): string {
+  const returnsThem = ({ operation }: Endpoint) =>
+    Object.values<Schema | null>(operation.responses).some(
+      (schema) => schema !== null && fieldNames(schema).join() === names.join(),
+    );
+  const first = names.length < MIN_SHARED_FIELDS ? undefined : IN_READING_ORDER.find(returnsThem);
+  return first && first !== endpoint ? `the same fields as in ${linkTo(first)}` : codeList(names);
 }
 
 /** Returns a body as JSON. A body that is too long for one line is indented over several. */

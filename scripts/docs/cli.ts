@@ -3,10 +3,11 @@ import { COMMANDS } from '../../src/cli/commands.ts';
 import { viewFlags } from '../../src/cli/output/view.ts';
 import type { Flag } from '../../src/cli/parse/flag.ts';
 import { SERVE_SETTINGS } from '../../src/config/settings.ts';
-import { anchor, code, codeList, page, plain, sentence, shell, table } from './markdown.ts';
+import { anchor, bullets, code, codeList, page, plain, sentence, shell, table } from './markdown.ts';
+import { type Row, SharedRows } from './shared-rows.ts';
 
-/** Flags that many commands share. Each command links to the set instead of repeating it. */
-const SHARED_FLAGS = [
+/** Sets of flags that another page explains. Each command links to the set instead of repeating it. */
+const FLAG_SETS = [
   { link: '[list flags](../cli-conventions.md#output)', names: viewFlags([]).map(({ name }) => name) },
   { link: '[settings](../settings.md)', names: SERVE_SETTINGS.map(({ name }) => name) },
 ] as const;
@@ -27,6 +28,16 @@ export const COMMAND_GROUPS = [...new Set(VISIBLE.map(({ group }) => group))];
 
 const commandsIn = (group: CommandGroup) => VISIBLE.filter((command) => command.group === group);
 
+const FLAG_HEADS = ['flag', 'description'];
+const FLAGS = new SharedRows(
+  COMMAND_GROUPS.flatMap(commandsIn).map((subject) => ({
+    subject,
+    page: subject.group,
+    rows: flagsOutsideSets(subject).map(flagRow),
+  })),
+  (row) => flagNames([row]),
+);
+
 /** Returns the path of a group's page, relative to docs/reference/. */
 export function cliPath(group: CommandGroup): string {
   return `cli/${anchor(group)}.md`;
@@ -43,7 +54,10 @@ export function cliIndexPage(): string {
     ),
     '## Connection flags',
     'Every command that calls the service accepts these flags.',
-    flagTable(CONNECTION_FLAGS),
+    table(FLAG_HEADS, CONNECTION_FLAGS.map(flagRow)),
+    '## Common flags',
+    'Many commands accept these flags. The section of each command names the ones that it accepts.',
+    table(FLAG_HEADS, FLAGS.common),
     '## All commands',
     ...COMMAND_GROUPS.map((group) => `**${group}:** ${commandsIn(group).map(link).join(', ')}`),
   );
@@ -58,31 +72,44 @@ export function cliPage(group: CommandGroup): string {
   );
 }
 
-function section({ words, operand, help, flags, aliases = [], examples = [] }: Command): string[] {
-  const shared = SHARED_FLAGS.filter(({ names }) => names.every((name) => flags.some((flag) => flag.name === name)));
-  const own = flags.filter(({ name }) => !shared.some(({ names }) => names.includes(name)));
+function section(command: Command): string[] {
+  const { words, operand, help, aliases = [], examples = [] } = command;
+  const { own, borrowed, common } = FLAGS.of(command);
+  const link = (to: Command) => `[${code(to.words)}](${anchor(to.group)}.md#${anchor(`ippool ${to.words}`)})`;
   const text = [
     sentence(help),
     operand !== undefined && `Usage: ${code(`ippool ${words} ${operand}`)}.`,
     aliases.length > 0 && `Also called ${codeList(aliases)}.`,
-    ...shared.map(({ link }) => `Accepts the ${link}.`),
+    ...setsOf(command).map((set) => `Accepts the ${set.link}.`),
   ];
   return [
     `## ippool ${words}`,
     text.filter((part) => part !== false).join(' '),
-    flagTable(own),
+    table(FLAG_HEADS, own),
+    bullets([
+      ...borrowed.map(({ from, rows }) => `As in ${link(from)}: ${flagNames(rows)}`),
+      ...(common.length > 0 ? [`[Common flags](../cli.md#common-flags): ${flagNames(common)}`] : []),
+    ]),
     shell(examples.map((example) => `ippool ${example}`)),
   ];
 }
 
-function flagTable(flags: readonly Flag[]): string {
-  return table(
-    ['flag', 'description'],
-    flags.map((flag) => [
-      flagName(flag),
-      plain(flag.help) + (flag.fallback === undefined ? '' : ` (default: ${code(flag.fallback)})`),
-    ]),
-  );
+function setsOf({ flags }: Command): (typeof FLAG_SETS)[number][] {
+  return FLAG_SETS.filter(({ names }) => names.every((name) => flags.some((flag) => flag.name === name)));
+}
+
+function flagsOutsideSets(command: Command): Flag[] {
+  const inSets = setsOf(command).flatMap(({ names }) => names);
+  return command.flags.filter(({ name }) => !inSets.includes(name));
+}
+
+function flagRow(flag: Flag): Row {
+  return [flagName(flag), plain(flag.help) + (flag.fallback === undefined ? '' : ` (default: ${code(flag.fallback)})`)];
+}
+
+/** The long names of the flags in some rows. */
+function flagNames(rows: readonly Row[]): string {
+  return codeList(rows.flatMap(([cell = '']) => /--[\w-]+/.exec(cell)?.[0] ?? []));
 }
 
 export function flagName({ name, short, kind }: Pick<Flag, 'name' | 'short' | 'kind'>): string {

@@ -15,6 +15,11 @@ export function table(heads: readonly string[], rows: readonly (readonly string[
   return [line(heads), `|${'---|'.repeat(heads.length)}`, ...rows.map(line)].join('\n');
 }
 
+/** A list with one item on each line, or nothing if there are none. */
+export function bullets(items: readonly string[]): string {
+  return items.map((item) => `- ${item}`).join('\n');
+}
+
 export function code(text: string): string {
   return `\`${text}\``;
 }

@@ -1,6 +1,7 @@
 import { ALL_ROLES, type Role } from '../../src/access/roles.ts';
-import { areaOf, ENDPOINTS } from './api-areas.ts';
-import { anchor, code, codeList, page, shell, table } from './markdown.ts';
+import type { Endpoint } from '../../src/api/endpoints.ts';
+import { ENDPOINTS, linkTo } from './api-areas.ts';
+import { code, codeList, page, shell, table } from './markdown.ts';
 import { isForOwnTokens, rolesOf } from './permissions.ts';
 
 const PURPOSES: Readonly<Record<Role, string>> = {
@@ -16,13 +17,9 @@ const PURPOSES: Readonly<Record<Role, string>> = {
 
 export function rolesPage(): string {
   const open = ENDPOINTS.filter((endpoint) => !rolesOf(endpoint)).map(({ id }) => id);
-  const rows = ENDPOINTS.flatMap((endpoint) => {
-    const roles = rolesOf(endpoint);
-    if (!roles) return [];
-    const marks = [...ALL_ROLES.map((role) => roles.includes(role)), isForOwnTokens(endpoint)];
-    const link = `[${code(endpoint.id)}](api/${areaOf(endpoint).name}.md#${anchor(endpoint.id)})`;
-    return [[link, ...marks.map((isPermitted) => (isPermitted ? 'yes' : ''))]];
-  });
+  const guarded = ENDPOINTS.filter((endpoint) => rolesOf(endpoint));
+  const rolesText = (endpoint: Endpoint) => codeList(rolesOf(endpoint) ?? []);
+  const links = (endpoints: readonly Endpoint[]) => endpoints.map((endpoint) => linkTo(endpoint, 'api/')).join(', ');
   return page(
     'Roles',
     'Every [token](../operate/security.md) has one role:',
@@ -33,7 +30,15 @@ export function rolesPage(): string {
     ),
     '## Calls',
     `These calls need no token: ${codeList(open)}.`,
-    'A token with `--own` may make only those calls of its role that are also marked in the last column. The role `allocator` is then enough to reconcile the VMs of its host.',
-    table(['call', ...ALL_ROLES, '`--own`'], rows),
+    table(
+      ['roles', 'calls'],
+      [...new Set(guarded.map(rolesText))].map((roles) => [
+        roles,
+        links(guarded.filter((endpoint) => rolesText(endpoint) === roles)),
+      ]),
+    ),
+    '## Calls of a token with `--own`',
+    'A token with `--own` may make only those calls of its role that are also listed here. The role `allocator` is then enough to reconcile the VMs of its host.',
+    links(guarded.filter(isForOwnTokens)),
   );
 }

@@ -1,4 +1,4 @@
-import { code, codeList } from './markdown.ts';
+import { code } from './markdown.ts';
 
 /** The parts of JSON Schema that the API reference shows. */
 export interface Schema {
@@ -47,11 +47,18 @@ function alternativesOf(schema: Schema): string[] {
   return schema.type === 'null' ? [] : [schema.type ?? 'any'];
 }
 
-/** Names the fields of a response. */
-export function responseText(schema: Schema | null): string {
+/** The names of the fields of an object, or of the objects in an array. */
+export function fieldNames(schema: Schema): string[] {
+  return fieldsOf(schema.items ?? schema).map(({ name }) => name);
+}
+
+/** Describes a response. `fieldsText` names its fields, or says where they are listed. */
+export function responseText(schema: Schema | null, fieldsText: (names: readonly string[]) => string): string {
   if (schema === null) return 'no body';
-  if (schema.anyOf?.some(({ items }) => items)) return [...new Set(schema.anyOf.map(responseText))].join('; or ');
-  const names = fieldsOf(schema.items ?? schema).map(({ name }) => name);
+  if (schema.anyOf?.some(({ items }) => items)) {
+    return [...new Set(schema.anyOf.map((alternative) => responseText(alternative, fieldsText)))].join('; or ');
+  }
+  const names = fieldNames(schema);
   if (names.length === 0) return 'JSON';
-  return `${schema.items ? 'an array of objects' : 'an object'} with ${codeList(names)}`;
+  return `${schema.items ? 'an array of objects' : 'an object'} with ${fieldsText(names)}`;
 }
