@@ -5,9 +5,10 @@ import { PAGES, textOf } from './pages.ts';
 interface Section {
   readonly title: string;
   readonly pages: string[];
+  readonly collapsed: boolean;
 }
 
-/** The sections and their order come from the table in docs/README.md. Pages that the table omits are added to it. */
+/** The sections and their order come from docs/README.md. Pages that it omits are added to them. */
 export function sidebar(): DefaultTheme.SidebarItem[] {
   const sections = listedSections();
   const listed = sections.flatMap(({ pages }) => pages);
@@ -27,13 +28,19 @@ export function sidebar(): DefaultTheme.SidebarItem[] {
     const text = /^# (.+)$/m.exec(textOf(page))?.[1]?.replaceAll('`', '') ?? page;
     return { text, link: `/${page}`, ...(items.length > 0 && { items, collapsed: true }) };
   };
-  return sections.map(({ title, pages }, index) => ({ text: title, collapsed: index > 0, items: pages.map(itemOf) }));
+  return sections.map(({ title, pages, collapsed }) => ({ text: title, collapsed, items: pages.map(itemOf) }));
 }
 
+/** Each heading with a numbered list is an open section, and each row of the table is a collapsed one. */
 function listedSections(): Section[] {
   const contents = 'docs/README.md';
-  const rows = textOf(contents).matchAll(/^\| (.+?) \| (\[.+) \|$/gm);
-  return Array.from(rows, ([, title = '', cell]) => ({ title, pages: linksOf(contents, cell) }));
+  const sectionsOf = (pattern: RegExp, collapsed: boolean) =>
+    Array.from(textOf(contents).matchAll(pattern), ([, title = '', links]) => ({
+      title,
+      pages: linksOf(contents, links),
+      collapsed,
+    }));
+  return [...sectionsOf(/^## (.+)\n\n((?:\d+\. .+\n)+)/gm, false), ...sectionsOf(/^\| (.+?) \| (\[.+) \|$/gm, true)];
 }
 
 function linksOf(page: string, text = textOf(page)): string[] {
