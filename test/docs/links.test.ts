@@ -77,6 +77,12 @@ describe('a page that a file in src/ or config/ names', () => {
   });
 });
 
+describe('a page that an earlier release names', () => {
+  it('still exists, and has the section that the release names', () => {
+    assert.deepEqual(brokenReferences(ROOT, ['test/docs/released']), []);
+  });
+});
+
 describe('the table of folders in ARCHITECTURE.md', () => {
   it('has exactly the files and folders of src/', () => {
     const listed = tableRows('ARCHITECTURE.md', 'in `src/`').flatMap(([cell = '']) =>
