@@ -8,7 +8,7 @@ import { served } from './served.ts';
 const { dir, json, output, run } = served();
 
 describe('the labels of an account', () => {
-  it('come from a flag or a column, and survive the import of a file without that column', async () => {
+  it('account labels come from a flag or a column, and survive an import without that column', async () => {
     const importing = async (text: string) => {
       writeFileSync(join(dir, 'accounts.csv'), text);
       await output('account', 'import', 'accounts.csv');
@@ -19,7 +19,7 @@ describe('the labels of an account', () => {
     assert.deepEqual(await importing('key,labels\naws:1,"team=db,cost=7"\n'), [{ team: 'db', cost: '7' }]);
   });
 
-  it('stay as they are, with a warning, if the column holds something else', async () => {
+  it("an import keeps an account's labels, with a warning, if the column holds something else", async () => {
     await output('account', 'set', 'aws:1', '--labels', 'team=web');
     writeFileSync(join(dir, 'other.csv'), 'key,name,labels\naws:1,shop,production\n');
     assert.match((await run('account', 'import', 'other.csv')).stderr, /Ignored the labels in line 2/);

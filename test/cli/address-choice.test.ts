@@ -42,7 +42,7 @@ async function start(t: TestContext, lines: readonly string[] = [], network = '1
   };
 }
 
-it("grants a wish for the VM's own cooling address in a full network", async (t) => {
+it('a VM can request its own address during the cool-down, even in a full network', async (t) => {
   const { allocate, run } = await start(t, ['network add 10.0.2.0/30 --name tiny --gateway none --cooldown 1h']);
   const wish = { network: 'tiny', vm_id: 'alder' };
   await allocate({ ...wish, ip: '10.0.2.1' });
@@ -53,7 +53,7 @@ it("grants a wish for the VM's own cooling address in a full network", async (t)
 });
 
 describe('a sticky address', () => {
-  it('goes to a new VM only after those that have been free for longer', async (t) => {
+  it('a sticky address goes to a new VM only after addresses that have been free for longer', async (t) => {
     const { allocate, release } = await start(t, [], '10.0.1.0/29');
     const given = [];
     for (let n = 0; n < 10; n++) {
@@ -63,7 +63,7 @@ describe('a sticky address', () => {
     assert.equal(given.join(''), '2345623456');
   });
 
-  it('is shown with its last owner, and refuses a wish with advice on how to demand it', async (t) => {
+  it('a sticky address shows its last owner, and is refused to other VMs with advice on how to get it', async (t) => {
     const { allocate, release, run, follow, listed } = await start(t);
     await allocate({ vm_id: 'old', ip: '10.0.1.50' });
     await release('old');
@@ -110,7 +110,7 @@ describe('a reservation without a NIC', () => {
       ['eth0 10.0.1.50'],
     ],
   ] as const) {
-    it(title, async (t) => {
+    it(`a reservation without a NIC ${title}`, async (t) => {
       assert.deepEqual(await (await start(t, lines)).listed('alder'), expected);
     });
   }
@@ -130,7 +130,7 @@ describe('a reservation that does not take effect by itself', () => {
       ['a 10.0.1.100', 'b 10.0.1.50'],
     ],
   ] as const) {
-    it(`advises a command that works if ${title}`, async (t) => {
+    it(`reservation add advises a working command if ${title}`, async (t) => {
       const { run, follow, listed } = await start(t, lines);
       const { stderr } = await run(`reservation add 10.0.1.50 --vm alder${flags}`);
       assert.match(stderr, cause);
@@ -139,17 +139,17 @@ describe('a reservation that does not take effect by itself', () => {
     });
   }
 
-  it('advises no declaration that would release the address of another network', async (t) => {
+  it("reservation add advises no command that would release the VM's address in another network", async (t) => {
     const { run } = await start(t, [RANGE, 'network add 10.0.2.0/24 --name wan', 'vm set alder -n wan']);
     assert.match((await run('reservation add 10.0.1.50 --vm alder')).stderr, /declare all its NICs/);
   });
 
-  it('says so if the address is the gateway', async (t) => {
+  it("reservation add warns that a VM cannot get the gateway's address", async (t) => {
     const { run } = await start(t);
     assert.match((await run('reservation add 10.0.1.1 --vm alder')).stderr, /cannot get 10.0.1.1 .*it is the gateway/);
   });
 
-  it('is named when the VM gets another address', async (t) => {
+  it('a warning names the unused reservation when its VM gets another address', async (t) => {
     const { run, allocate } = await start(t, [RANGE]);
     await run('reservation add 10.0.1.50 --vm alder');
     const expected = /10.0.1.50 is reserved for alder, but was not chosen: it is outside the ranges/;
@@ -163,13 +163,13 @@ describe('a reservation that does not take effect by itself', () => {
 describe('an address that is entered for a MAC without a VM', () => {
   const ENTER = `allocate --ip 10.0.1.50 --mac ${MAC} --hostname alder`;
 
-  it('can be claimed as the warning of the short call says', async (t) => {
+  it("a VM can claim an address entered for its MAC by following the allocate call's warning", async (t) => {
     const { allocate, follow, listed } = await start(t, [ENTER]);
     await follow((await allocate({ vm_id: 'alder', mac: MAC })).warning);
     assert.deepEqual(await listed('alder'), ['10.0.1.50']);
   });
 
-  it('can be claimed as the warning of a declaration says', async (t) => {
+  it("a VM can claim an address entered for its MAC by following the declaration's warning", async (t) => {
     const { run, follow, listed } = await start(t, [ENTER]);
     await follow((await run(`vm set alder -n default --mac ${MAC}`)).stderr);
     assert.deepEqual(await listed('alder'), ['eth0 10.0.1.50']);
@@ -181,7 +181,7 @@ describe('the wish for a MAC', () => {
     ['default', 'six'],
     ['six', 'default'],
   ]) {
-    it(`is refused in ${networks.join(' and ')} if another VM has the MAC in one of them`, async (t) => {
+    it(`a requested MAC is refused in ${networks.join(' and ')} if another VM already uses it`, async (t) => {
       const { allocate, listed } = await start(t, [
         `allocate --vm alder --mac ${MAC}`,
         'network add fd00::/64 --name six',
@@ -191,7 +191,7 @@ describe('the wish for a MAC', () => {
       assert.deepEqual(await listed('clone', 'mac'), ['none', 'none']);
     });
 
-    it(`keeps the NIC's MAC in ${networks.join(' and ')}, and says how to change it`, async (t) => {
+    it(`a NIC in ${networks.join(' and ')} keeps its MAC if another is requested, with advice on changing it`, async (t) => {
       const { allocate, follow, listed } = await start(t, [
         `allocate --vm alder --mac ${MAC}`,
         'network add fd00::/64 --name six',
@@ -205,7 +205,7 @@ describe('the wish for a MAC', () => {
 });
 
 describe('an address with a prefix length', () => {
-  it('gets the advice to omit the length', async (t) => {
+  it('an address given with a prefix length gets the advice to omit the length', async (t) => {
     const { attempt, allocate } = await start(t, ['allocate --vm birch']);
     const expected = /prefix length: omit it, and write 10.0.1.50\b/;
     for (const line of [

@@ -65,24 +65,26 @@ describe('an error of the service advises commands and flags:', () => {
     ['provider sync dhcp', /ippool observe --name dhcp/],
     ['cluster status', /not part of a cluster/],
   ];
-  for (const [line, advice] of lines) it(line, () => assertAdvice(line, advice));
+  for (const [line, advice] of lines)
+    it(`the error of "${line}" gives advice for the command line`, () => assertAdvice(line, advice));
 
-  it('a URL with a wrong path', () => assertAdvice(`list --server ${server.url}/elsewhere`, /URL in --server/));
+  it('the error for a URL with a wrong path points to --server', () =>
+    assertAdvice(`list --server ${server.url}/elsewhere`, /URL in --server/));
 
-  it('a plan whose space has been taken', async () => {
+  it('the error for a plan whose space has been taken advises plan rebase', async () => {
     assert.equal((await run('plan', 'plan.yaml', '--save')).code, 0);
     await output('network', 'carve', 'site', '--length', '27');
     const id = (await output('plan', 'list', '-o', 'name')).trim();
     await assertAdvice(`plan apply ${id}`, new RegExp(`because .* ippool plan rebase ${id}`));
   });
 
-  it('but with --json it is printed as the service sent it', async () => {
+  it('with --json, an error is printed as the service sent it', async () => {
     const sent = (await (await fetch(`${server.url}/api/v1/networks/none`)).json()) as { error: string };
     const printed = JSON.parse((await run('network', 'show', 'none', '--json')).stderr) as { error: string };
     assert.equal(printed.error, sent.error);
   });
 
-  it('a token that is missing, unknown, or not permitted', async () => {
+  it('the error for a missing, unknown, or insufficient token gives advice for the command line', async () => {
     const admin = (await output('token', 'create', 'root', '--role', 'admin', '-q')).trim();
     const viewer = (await output('token', 'create', 'ada', '--role', 'viewer', '-q', '--token', admin)).trim();
     await assertAdvice('list', /requires a token: set IPPOOL_TOKEN/);
@@ -92,7 +94,7 @@ describe('an error of the service advises commands and flags:', () => {
 });
 
 describe('the advice of serve for a gateway outside its network', () => {
-  it('works', async (t) => {
+  it("following serve's advice for a gateway outside its network sets that gateway", async (t) => {
     const settings = { memory: true, network: '203.0.113.80/29' };
     const refusal = await startService({ ...settings, gateway: '198.51.100.1' }).then(
       () => assert.fail('started'),

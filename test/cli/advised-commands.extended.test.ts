@@ -146,7 +146,7 @@ describe('the advice in messages', () => {
     );
   });
 
-  it('is recognized', () => {
+  it('the message scanner finds invalid commands, destructive commands, and lone flags in advice', () => {
     for (const line of [
       'ippool serve --gateway-on-link',
       'ippool network grow a',
@@ -162,14 +162,14 @@ describe('the advice in messages', () => {
     assert.deepEqual(loneFlagsIn('Run ippool list --all, or add --force (--really)'), ['--force', '--really']);
   });
 
-  it('names commands that exist, with their own flags', () => {
+  it('advice in messages names only existing commands, each with its own flags', () => {
     assert.deepEqual(
       strings.flatMap(({ file, text }) => invalidLinesIn(text).map((line) => `${file}: ${line}`)),
       [],
     );
   });
 
-  it('is followed by a test if it can release, move, or delete', () => {
+  it('advice that can release, move, or delete something has a test that follows it', () => {
     const advised = strings.flatMap(({ file, text }) =>
       NOT_ADVICE.test(file) ? [] : destructiveIn(text).map((words) => `${file}: ${words}`),
     );
@@ -196,7 +196,7 @@ describe('the advice in messages', () => {
     for (const file of Object.keys(TESTED_ELSEWHERE)) assert.ok(existsSync(new URL(`../${file}`, SOURCE)), file);
   });
 
-  it('names only flags of the commands that print it', () => {
+  it('advice in a message names only flags of the commands that print the message', () => {
     const wrong = strings.flatMap(({ file, text }) => {
       if (NOT_MESSAGES.test(file) || file.startsWith(CONFIG)) return [];
       const printers = PRINTED_BY.find(([files]) => files.test(file))?.[1].map((name) => commandNamed(name, COMMANDS)!);
@@ -207,7 +207,7 @@ describe('the advice in messages', () => {
     assert.deepEqual(wrong, []);
   });
 
-  it('fits every command, for the errors of the service that many commands can get', () => {
+  it('the advice for common service errors fits every command that can get them', () => {
     const errors = [
       { code: 'ambiguous_vrf', details: { candidates: [{ vrf: 'red' }, { vrf: 'blue' }] } },
       { code: 'network_not_found', details: { network: 'default' } },

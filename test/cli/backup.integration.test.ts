@@ -29,7 +29,7 @@ const node = [process.execPath, MAIN] as const;
 const modeOf = (path: string) => (statSync(path).mode & 0o777).toString(8);
 
 describe('ippool backup', () => {
-  it('writes a file that only its owner can read, and replaces an older one', async () => {
+  it('backup writes a file that only its owner can read, and replaces an older file', async () => {
     const [db, file] = [join(dir, 'one'), join(dir, 'one.gz')];
     await ippool(['restore', FIXTURE, '--db', db]);
     writeFileSync(file, 'older');
@@ -40,7 +40,7 @@ describe('ippool backup', () => {
     assert.match((await ippool(['restore', file, '--dry-run'])).stdout, /^\S+ is sound:\n/);
   });
 
-  it('leaves an older file as it is when there is no service, or no space', async () => {
+  it('backup leaves an older file intact if the service is down or the disk is full', async () => {
     const file = join(dir, 'kept.gz');
     writeFileSync(file, 'older');
     const away = await ippool(['backup', file, '--server', 'http://127.0.0.1:1']);
@@ -56,7 +56,7 @@ describe('ippool backup', () => {
     );
   });
 
-  it('does not replace what is no file, such as a device', async () => {
+  it('backup does not replace a path that is not a regular file, such as a device', async () => {
     const pipe = join(dir, 'device');
     execFileSync('mkfifo', [pipe]);
     const { code, stderr } = await ippool(['backup', pipe, '--db', join(dir, 'one')]);
@@ -65,7 +65,7 @@ describe('ippool backup', () => {
     assert.ok(statSync(pipe).isFIFO());
   });
 
-  it('passes a backup through a pipe, compressed', () => {
+  it('a compressed backup can be sent through a pipe', () => {
     const db = join(dir, 'piped');
     const line = '"$1" "$2" backup - --db "$3" | tee "$5" | "$1" "$2" restore - --db "$4" --json';
     const output = execFileSync('sh', ['-c', line, 'sh', ...node, join(dir, 'one'), db, join(dir, 'tee.gz')]);
@@ -78,7 +78,7 @@ describe('ippool backup', () => {
 });
 
 describe('ippool restore', () => {
-  it('refuses a folder with data or with a server, and keeps its files with --replace', async (t) => {
+  it('restore refuses a folder with data or a running server, and --replace keeps the old files', async (t) => {
     const db = join(dir, 'used');
     const server = await startServer({ args: ['--data', db] });
     t.after(() => server.kill('SIGKILL'));
@@ -97,7 +97,7 @@ describe('ippool restore', () => {
     assert.match((await ippool(['journal', 'verify', join(db, kept)])).stdout, /: sound; /);
   });
 
-  it('can be repeated after it was interrupted: no server starts on half of a backup', async () => {
+  it('an interrupted restore can be repeated, and no server starts on half-restored data', async () => {
     const db = join(dir, 'half');
     assert.equal((await ippool(['restore', FIXTURE, '--db', db])).code, 0);
     for (const name of readdirSync(db)) if (name.startsWith('snapshot-')) rmSync(join(db, name)); // written last
@@ -109,7 +109,7 @@ describe('ippool restore', () => {
     assert.match((await ippool(['journal', 'verify', db])).stdout, /: sound; .* 7 allocations/);
   });
 
-  it('changes nothing if the backup is damaged, and says where and what to do', async () => {
+  it('restore changes nothing if the backup is damaged, and says where and what to do', async () => {
     const [file, db] = [join(dir, 'cut.gz'), join(dir, 'never')];
     writeFileSync(file, readFileSync(FIXTURE).subarray(0, 1200));
     const { code, stdout, stderr } = await ippool(['restore', file, '--db', db]);
@@ -124,7 +124,7 @@ describe('ippool restore', () => {
 describe('a folder of backups', () => {
   const nameAt = (day: number) => `ippool-2026-12-0${day}T03-00-00Z.backup.gz`;
 
-  it('keeps the newest ones, nothing that is not a backup is deleted, and the one just written always stays', async () => {
+  it('backup rotation keeps the newest backups, the one just written, and all other files', async () => {
     const folder = mkdtempSync(join(dir, 'series-'));
     for (const name of [...[1, 2, 3, 4, 5].map(nameAt), 'ippool.backup.gz', 'notes'])
       writeFileSync(join(folder, name), '');
@@ -133,7 +133,7 @@ describe('a folder of backups', () => {
     assert.deepEqual(readdirSync(folder), [nameAt(1), nameAt(4), nameAt(5), 'ippool.backup.gz', 'notes']);
   });
 
-  it('is refused in one line if it is a file', async () => {
+  it('a backup folder that is actually a file is refused with a one-line error', async () => {
     for (const flags of [
       ['--keep', '2'],
       ['--every', '1d'],
@@ -144,7 +144,7 @@ describe('a folder of backups', () => {
     }
   });
 
-  it('gets one at each interval; a failure is reported, deletes nothing, and is followed by another attempt', async (t) => {
+  it('a backup is written at each interval; a failure is reported, deletes nothing, and is retried', async (t) => {
     const folder = mkdtempSync(join(dir, 'every-'));
     const db = join(dir, 'served');
     const first = await startServer({ args: ['--data', db] });

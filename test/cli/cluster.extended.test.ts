@@ -10,7 +10,7 @@ after(() => rmSync(cwd, { recursive: true }));
 const THREE = ['--initial-members', '1:a:5001,2:b:5002,3:c:5003'];
 
 describe('ippool cluster', () => {
-  it('writes the cluster.json of go-ipam, and says what comes next', async () => {
+  it("cluster join writes go-ipam's cluster.json, and prints the next step", async () => {
     const args = ['--node-id', '2', '--cluster-id', '100', '--raft-addr', 'b:5002', '--data-dir', 'two'];
     const { code, stdout, stderr } = await ippool(['cluster', 'join', ...args, ...THREE], { cwd });
     assert.equal(code, 0, stderr);
@@ -27,7 +27,7 @@ describe('ippool cluster', () => {
     });
   });
 
-  it('has the defaults of go-ipam', async () => {
+  it('cluster init uses the same defaults as go-ipam', async () => {
     assert.equal((await ippool(['cluster', 'init', '--single-node'], { cwd })).code, 0);
     const { node_id, cluster_id, raft_addr } = JSON.parse(
       readFileSync(join(cwd, 'ipam-cluster-data/cluster.json'), 'utf8'),
@@ -35,14 +35,14 @@ describe('ippool cluster', () => {
     assert.deepEqual({ node_id, cluster_id, raft_addr }, { node_id: 1, cluster_id: 1, raft_addr: 'localhost:5000' });
   });
 
-  it('accepts --db for the folder, as other commands do', async () => {
+  it('ippool cluster accepts --db for the folder, as other commands do', async () => {
     const { code, stderr } = await ippool(['cluster', 'init', '--single-node', '--db', 'named'], { cwd });
     assert.equal(code, 0, stderr);
     const { data_dir } = JSON.parse(readFileSync(join(cwd, 'named/cluster.json'), 'utf8')) as { data_dir: string };
     assert.equal(data_dir, 'named');
   });
 
-  it('changes nothing and succeeds when it runs again, as at every start of a container', async () => {
+  it('a repeated cluster init succeeds and changes nothing, as at every start of a container', async () => {
     const path = join(cwd, 'again/cluster.json');
     const init = ['cluster', 'init', '--data-dir', 'again', '--raft-addr', 'a:5001', ...THREE];
     assert.equal((await ippool(init, { cwd })).code, 0);
@@ -53,7 +53,7 @@ describe('ippool cluster', () => {
     assert.equal((await ippool([...init, '--cluster-id', '2'], { cwd })).code, 2);
   });
 
-  it('overwrites nothing', async () => {
+  it('cluster init does not overwrite an existing cluster.json', async () => {
     const before = readFileSync(join(cwd, 'ipam-cluster-data/cluster.json'), 'utf8');
     const { code, stderr } = await ippool(['cluster', 'init', '--single-node', '--cluster-id', '7'], { cwd });
     assert.equal(code, 2);
@@ -73,7 +73,7 @@ describe('ippool cluster', () => {
     ['--what', ['init', '--what']],
   ];
   for (const [says, args] of refused) {
-    it(`says ${says} when it refuses ${args.join(' ')}`, async () => {
+    it(`ippool cluster refuses ${args.join(' ')} with the message ${says}`, async () => {
       const { code, stderr } = await ippool(['cluster', ...args, '--data-dir', 'never'], { cwd });
       assert.equal(code, 2);
       assert.ok(stderr.includes(says), stderr);
@@ -81,7 +81,7 @@ describe('ippool cluster', () => {
     });
   }
 
-  it('says that a service is alone', async () => {
+  it('cluster status fails against a service that is not part of a cluster', async () => {
     const server = await startService();
     const { code, stderr } = await ippool(['cluster', 'status', '--server', server.url], { cwd });
     assert.equal(code, 1);

@@ -12,7 +12,7 @@ after(() => rmSync(cwd, { recursive: true }));
 describe('ippool serve --cluster', () => {
   const serve = (args: readonly string[]) => runCli(['server', '--cluster', '--port', '0', ...args], { cwd });
 
-  it('refuses a file that is none, is missing, or contradicts a flag', async () => {
+  it('serve --cluster refuses a cluster file that is invalid, missing, or contradicts a flag', async () => {
     mkdirSync(join(cwd, 'bad'));
     writeFileSync(join(cwd, 'bad/cluster.json'), '{"node_id":"node one"}');
     const table: readonly [RegExp, readonly string[]][] = [
@@ -29,7 +29,7 @@ describe('ippool serve --cluster', () => {
     }
   });
 
-  it('names a variable of go-ipam that is wrong', async () => {
+  it('serve --cluster names an invalid go-ipam environment variable', async () => {
     const start = (env: Record<string, string>) => runCli(['server', '--port', '0'], { cwd, env });
     const missing = await start({ IPAM_CLUSTER_MODE: '1', IPAM_CONFIG_FILE: 'nowhere.json' });
     assert.deepEqual([missing.code, /nowhere\.json/.test(missing.stderr)], [2, true], missing.stderr);
@@ -37,13 +37,13 @@ describe('ippool serve --cluster', () => {
     assert.deepEqual([unclear.code, /IPAM_CLUSTER_MODE "perhaps"/.test(unclear.stderr)], [2, true], unclear.stderr);
   });
 
-  it('says what to install when there is no etcd', async () => {
+  it('serve --cluster says what to install if etcd is missing', async () => {
     const { code, stderr } = await serve(['--etcd-binary', 'no-such-etcd']);
     assert.equal(code, 2);
     assert.match(stderr, /--etcd-binary no-such-etcd .*etcd-server/);
   });
 
-  it('ends with 70 when its etcd does', async () => {
+  it('serve --cluster exits with 70 when its etcd exits', async () => {
     const { code, stderr } = await serve(['--etcd-binary', 'false']);
     assert.equal(code, 70);
     assert.match(stderr, /exited with 1/);

@@ -11,7 +11,7 @@ import { served } from './served.ts';
 const { dir, json, output, server } = served();
 
 describe('ippool allocate, list, and release', () => {
-  it('give the same VM the same address again, and find it by every filter', async () => {
+  it('allocate gives the same VM the same address again, and list finds it by every filter', async () => {
     const args = ['allocate', '--vm', 'vm-1', '--nic', 'eth0', '--mac', '52-54-00-AA-BB-CC', '-H', 'web', '-t', 'a,b'];
     const first = await json<NetworkAllocation>(...args);
     assert.equal(await output('allocate', '--vm', 'vm-1', '--nic', 'eth0', '-q'), `${first.ip}\n`);
@@ -32,14 +32,14 @@ describe('ippool allocate, list, and release', () => {
     assert.equal(await output('list', '--vm', 'vm-1'), 'No allocations found.\n');
   });
 
-  it('accept a short switch before the command', async () => {
+  it('a short flag is accepted before the command name', async () => {
     const ip = await output('-q', 'allocate', '--vm', 'vm-quiet');
     assert.match(ip, /^10\.50\.0\.\d+\n$/);
     await output('release', '--vm', 'vm-quiet');
     assert.match(await output('-a', 'list', '--vm', 'vm-quiet'), / released /);
   });
 
-  it('allocate a range, and release it by its first address or its id', async () => {
+  it('an allocated range can be released by its first address or its ID', async () => {
     const range = await json<NetworkAllocation>('allocate', '-k', '3');
     const inside = range.ip.replace(/\d+$/, (last) => String(Number(last) + 1));
     assert.equal((await ippool(['release', inside, '--server', server.url])).code, 1);
@@ -48,7 +48,7 @@ describe('ippool allocate, list, and release', () => {
     await output('release', range.ip);
   });
 
-  it('allocate separate addresses, and one from each of several networks', async () => {
+  it('ippool allocate gives several separate addresses, or one from each of several networks', async () => {
     await output('network', 'add', 'fd50::/64', '--name', 'six');
     const apart = await output('allocate', '-k', '2', '--separate', '--vm', 'vm-apart', '-q');
     assert.equal(apart.trim().split('\n').length, 2);
@@ -62,7 +62,7 @@ describe('ippool allocate, list, and release', () => {
 });
 
 describe('ippool stats', () => {
-  it('shows the name and the VRF of each network at a terminal, but not in a pipe', async () => {
+  it('stats shows the name and VRF of each network in a terminal, but not in a pipe', async () => {
     await output('network', 'add', '10.54.0.0/24', '--name', 'racks', '--vrf', 'blue');
     for (const args of [[], ['racks']]) {
       const { stdout } = await ippool(['stats', ...args, '--server', server.url], { columns: 80 });
@@ -74,7 +74,7 @@ describe('ippool stats', () => {
     }
   });
 
-  it('counts addresses and lists free ranges', async () => {
+  it('ippool stats counts addresses and lists free ranges', async () => {
     await output('network', 'add', '10.52.0.0/29', '--name', 'tiny');
     await output('allocate', '-n', 'tiny', '--vm', 'vm-tiny');
     const text = await output('stats', 'tiny', '--free');
@@ -86,7 +86,7 @@ describe('ippool stats', () => {
 });
 
 describe('ippool history and audit', () => {
-  it('show who had an address and when, and who made the changes', async () => {
+  it('history shows who had an address and when, and audit shows who made the changes', async () => {
     const ip = (await output('allocate', '--vm', 'vm-past', '-q')).trim();
     await output('release', ip, '--actor', 'grace');
     const [tenure] = await json<Tenure[]>('history', ip);
@@ -105,7 +105,7 @@ describe('ippool history and audit', () => {
 });
 
 describe('ippool reconcile', () => {
-  it('releases only with --apply, and only what an earlier run has reported', async () => {
+  it('reconcile releases only with --apply, and only what an earlier run has reported', async () => {
     await output('network', 'add', '10.53.0.0/24', '--name', 'hosts');
     for (const vm of ['h-1', 'h-2', 'h-3']) await output('allocate', '-n', 'hosts', '--vm', vm);
     writeFileSync(join(dir, 'live.txt'), '# of host h\nh-1\n\nh-2\n');
@@ -125,7 +125,7 @@ describe('ippool reconcile', () => {
     assert.match(stderr, /\(unsafe_reconcile\)\n$/);
   });
 
-  it('touches only the VMs of one host with --host, and warns without it', async () => {
+  it("reconcile --host touches only that host's VMs, and reconcile warns without the flag", async () => {
     await output('network', 'add', '10.54.0.0/24', '--name', 'two');
     const hosts = { a1: 'h1', a2: 'h1', b1: 'h2' };
     for (const [vm, host] of Object.entries(hosts)) await output('allocate', '-n', 'two', '--vm', vm, '--host', host);
@@ -153,7 +153,7 @@ describe('ippool reconcile', () => {
     assert.deepEqual([await vmsOf('h1'), await vmsOf('h2')], [null, ['b1']]);
   });
 
-  it('has its marks shown by show, status, and why, whose advice names the host', async () => {
+  it('show, status, and why display the leak marks of reconcile, with advice that names the host', async () => {
     await output('network', 'add', '10.59.0.0/24', '--name', 'marked');
     for (const [vm, host] of Object.entries({ fir: 'h5', oak: 'h5', elm: 'h6' }))
       await output('allocate', '-n', 'marked', '--vm', vm, '--host', host);
@@ -171,7 +171,7 @@ describe('ippool reconcile', () => {
     assert.match(await output('list', '--host', 'h7'), /\boak\b/);
   });
 
-  it('refuses --host for a service that might ignore it', async (t) => {
+  it('reconcile refuses --host if the service might ignore the flag', async (t) => {
     const paths: unknown[] = [];
     const old = await listen(
       (request, response) => {
@@ -192,7 +192,7 @@ describe('ippool reconcile', () => {
 });
 
 describe('a host without an agent', () => {
-  it('is never said to need declare-dead, which names the move that works', async () => {
+  it('errors about a host without an agent advise vm move --force instead of declare-dead', async () => {
     await output('network', 'add', '10.55.0.0/24', '--name', 'hooked');
     await output('allocate', '-n', 'hooked', '--vm', 'hooked1', '--host', 'h8');
     const run = (line: string) => ippool([...line.split(' '), '--server', server.url], { cwd: dir });
@@ -206,7 +206,7 @@ describe('a host without an agent', () => {
 });
 
 describe('ippool COMMAND --help', () => {
-  it('shows the flags of the command', async () => {
+  it("--help after a command shows that command's flags", async () => {
     const text = await output('allocate', '--help', '--all');
     for (const flag of ['-n, --network', '-c, --cidr', '-k, --count', '-T, --ttl', '--server', '--db', '--json']) {
       assert.ok(text.includes(`${flag} `), flag);

@@ -56,7 +56,7 @@ const filesIn = (db: string) =>
   });
 
 describe('ippool doctor', () => {
-  it('finds nothing beside a service or without one, and changes nothing', async (t) => {
+  it('doctor finds no problem in a healthy setup, with or without a service, and changes nothing', async (t) => {
     const db = await folder();
     const before = filesIn(db);
     const alone = await examine('--data', db, ...NOBODY);
@@ -102,7 +102,7 @@ describe('ippool doctor', () => {
     ],
   ];
   for (const [name, make, finds] of faults) {
-    it(`finds ${name}`, async () => {
+    it(`ippool doctor finds ${name}`, async () => {
       const db = await folder();
       make(db);
       const { open } = await examine('--data', db, ...NOBODY);
@@ -111,7 +111,7 @@ describe('ippool doctor', () => {
     });
   }
 
-  it('finds tokens that expire, in the data folder and at the service', async (t) => {
+  it('doctor finds expiring tokens, both in the data folder and through the service', async (t) => {
     const db = join(dir, 'tokens');
     const create = async (...words: string[]) => {
       const { code, stdout, stderr } = await ippool(['token', 'create', ...words, '--json', '--db', db]);
@@ -129,7 +129,7 @@ describe('ippool doctor', () => {
     assert.deepEqual((await examine(...at)).open, [], 'without a token, it cannot see them');
   });
 
-  it('finds certificates that expire, or that are for another name', async () => {
+  it('doctor finds certificates that expire soon or have the wrong name', async () => {
     const db = await folder();
     const { cert, key } = makeCertificates(join(dir, 'tls'));
     const files = ['--tls-cert', cert, '--tls-key', key, '--data', db, ...NOBODY];
@@ -139,7 +139,7 @@ describe('ippool doctor', () => {
     assert.match(open[1] ?? '', /it is for .*127\.0\.0\.1.*, not for ippool\.example\.com$/);
   });
 
-  it('finds a served certificate that expires, through the settings file of the service or at its address', async (t) => {
+  it("doctor finds an expiring served certificate through the service's settings file or address", async (t) => {
     const db = join(dir, 'served');
     const { ca, cert, key } = makeCertificates(join(dir, 'served-tls'), { days: 10 });
     const server = await startServer({ args: ['--data', db, '--tls-cert', cert, '--tls-key', key] });
@@ -157,7 +157,7 @@ describe('ippool doctor', () => {
     assert.match((await examine(...at)).open.join(), /^warning Served certificate: .*,problem Service: .* certificate/);
   });
 
-  it('finds a database that is away, and backups that are old or missing', async () => {
+  it('doctor finds an unreachable database, and old or missing backups', async () => {
     const away = await examine('--etcd', 'http://127.0.0.1:1', ...NOBODY);
     assert.match(away.open.join(), /^problem etcd: .*ECONNREFUSED/);
     const noServer = await examine('--postgres', 'postgresql://x@127.0.0.1:1/x', ...NOBODY);
@@ -175,7 +175,7 @@ describe('ippool doctor', () => {
     );
   });
 
-  it('prints a line for each finding, with what to do below it', async () => {
+  it('doctor prints a line for each finding, with the remedy below it', async () => {
     const db = await folder();
     chmodSync(db, 0o755);
     const { code, stdout } = await ippool(['doctor', '--data', db, ...NOBODY]);
@@ -190,7 +190,7 @@ describe('ippool doctor', () => {
 const levels = (findings: readonly Diagnosis[]) => findings.map(({ level }) => level);
 
 describe('the disk', () => {
-  it('needs space for the next compaction', async () => {
+  it('doctor checks that the disk has space for the next compaction', async () => {
     const folder = mkdtempSync(join(dir, 'space-'));
     const { bavail, bsize } = statfsSync(folder);
     const file = join(folder, 'snapshot');
@@ -203,7 +203,7 @@ describe('the disk', () => {
     assert.deepEqual(found, ['ok', 'warning', 'problem']);
   });
 
-  it('needs to be fast', async () => {
+  it('doctor warns about a slow disk', async () => {
     const at = (ms: number) => {
       let time = 0;
       return checkSync(dir, () => (time += ms));
@@ -213,14 +213,14 @@ describe('the disk', () => {
 });
 
 describe('the machine', () => {
-  it('mentions the end of life of Node.js 20 without failing', () => {
+  it('doctor mentions the end of life of Node.js 20 without failing', () => {
     const [old] = checkVersions('20.19', 'v20.20.2', '6.1.0');
     assert.equal(old?.level, 'ok');
     assert.match(old.what, /^v20\.20\.2 .*end of life/);
     assert.equal(checkVersions('20.19', 'v22.0.0', '6.1.0')[0]?.what, 'v22.0.0');
   });
 
-  it('needs a Node.js and a kernel that are recent enough, and a clock that is set', () => {
+  it('doctor requires a recent Node.js, a recent kernel, and a clock that is set', () => {
     assert.deepEqual(levels(checkVersions('20.19', 'v20.19.0', '6.1.0-28-amd64')), ['ok', 'ok']);
     assert.deepEqual(levels(checkVersions('20.19', 'v20.9.0', '4.9.0')), ['problem', 'warning']);
     assert.deepEqual(levels(checkVersions('20.19', 'v100.0.0', '10.0')), ['ok', 'ok']);

@@ -17,14 +17,14 @@ async function listed(cidrs: string[], length: number, limit?: number) {
 }
 
 describe('a list of blocks on the command line', () => {
-  it('ends with an error only if it has too many blocks and the limit has been passed', async () => {
+  it('listing blocks fails only if there are too many and the limit has been passed', async () => {
     assert.deepEqual(await listed(['fd00::/32'], 64), [4, 'usage']);
     assert.deepEqual(await listed(['fd00::/40', 'fd00:1::/64'], 64), [4, 'usage']);
     assert.deepEqual(await listed(['fd00::/32'], 64, 10), [10]);
     assert.deepEqual(await listed(['10.0.0.0/8'], 32), [10]);
   });
 
-  it('is complete if few blocks of a large container have the status', async () => {
+  it('the list of blocks is complete if few blocks of a large container have the requested status', async () => {
     assert.deepEqual(await listed(['fd00::/47', 'fd00:1::/80'], 64), [10]);
   });
 });

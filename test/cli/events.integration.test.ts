@@ -29,7 +29,7 @@ async function output(...words: string[]): Promise<string> {
 }
 
 describe('ippool watch', () => {
-  it('prints each change once, also while the server is killed', async (t) => {
+  it('ippool watch prints each change once, even if the server is killed meanwhile', async (t) => {
     const env = { IPPOOL_SERVER: server.url };
     const text = spawnCli(['watch', '--type', 'ip_allocated', '--since', '2000-01-01'], env);
     const lines = spawnCli(['watch', '--json', '--since', '2000-01-01'], env);
@@ -56,7 +56,7 @@ describe('ippool watch', () => {
 });
 
 describe('ippool webhook', () => {
-  it('adds, tries, lists, and deletes them, and sends again what one did not get', async (t) => {
+  it('ippool webhook adds, tests, lists, and deletes webhooks, and resends failed deliveries', async (t) => {
     const { url, received } = await startReceiver(t);
     const added = await output('webhook', 'add', url, '--event', 'ip_allocated,ip_released', '--secret', SECRET);
     assert.match(added, /^Webhook hook\S+ added successfully:\n/);
@@ -76,7 +76,7 @@ describe('ippool webhook', () => {
 });
 
 describe('ippool list --watch', () => {
-  it('prints new rows into a pipe', async (t) => {
+  it('ippool list --watch prints new rows into a pipe', async (t) => {
     const watch = spawnCli(['list', '-w', '-o', 'csv', '--vm-prefix', 'seen-'], { IPPOOL_SERVER: server.url });
     t.after(() => watch.kill());
     await watch.printed(/^ip,/m);
@@ -89,7 +89,7 @@ describe('ippool list --watch', () => {
 });
 
 describe('ippool audit --follow', () => {
-  it('shows the last entries, then new ones, each once and oldest first', async (t) => {
+  it('audit --follow shows the last entries, then new ones, each once and oldest first', async (t) => {
     for (const vm of ['f-1', 'f-2', 'f-3']) await output('allocate', '--vm', vm);
     const follow = spawnCli(['audit', '-f', '-l', '2'], { IPPOOL_SERVER: server.url });
     t.after(() => follow.kill());

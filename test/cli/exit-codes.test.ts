@@ -39,7 +39,7 @@ describe('a fault has the same exit code and message from a service and from a d
     ['allocate --from empty.csv', 1],
   ];
   for (const [line, exit] of faults) {
-    it(`${line}: ${exit}`, async () => {
+    it(`"${line}" exits with ${exit}, both against a service and on a data folder`, async () => {
       const places = [
         ['--server', server.url],
         ['--db', 'data'],

@@ -17,7 +17,7 @@ async function start(t: TestContext) {
 }
 
 describe('ippool fenced-group', () => {
-  it('sets, lists, shows, and deletes a group, whose VMs it takes by host name or UUID', async (t) => {
+  it('fenced-group sets, lists, shows, and deletes a group of VMs given by host name or UUID', async (t) => {
     const { run, hv1 } = await start(t);
     await run(`set ha --hosts hv2,hv1 --vms shop,${UUID.toUpperCase()}`);
     assert.deepEqual(JSON.parse((await run('show ha --json')).stdout), {
@@ -31,7 +31,7 @@ describe('ippool fenced-group', () => {
     assert.match((await run('show ha')).stderr, /Fenced group ha not found/);
   });
 
-  it('stores nothing if the name or a member is wrong', async (t) => {
+  it('fenced-group stores nothing if the name or a member is invalid', async (t) => {
     const { run, admin } = await start(t);
     for (const [words, message] of [
       ['ha --hosts hv1,HV2 --vms shop', /Host HV2 not found/],
@@ -44,7 +44,7 @@ describe('ippool fenced-group', () => {
     assert.deepEqual(await admin.fencedGroups.list(), []);
   });
 
-  it('is refused to the token of a host', async (t) => {
+  it("fenced-group is refused with a host's token", async (t) => {
     const { hv1, admin } = await start(t);
     const members = { hosts: ['hv1', 'hv2'], vms: [UUID] };
     await admin.fencedGroups.set('ha', members);

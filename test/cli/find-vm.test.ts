@@ -14,7 +14,7 @@ const owners = async (...args: string[]) => (await json<Vm[]>(...args)).map(({ v
 describe('a host name in place of the ID of a VM', () => {
   before(() => declare('id-1', 'mail'));
 
-  it('works in every command that reads a VM', async () => {
+  it('every command that reads a VM accepts its host name in place of its ID', async () => {
     for (const command of ['vm show', 'vm config', 'list --vm', 'history --vm']) {
       const words = command.split(' ');
       const shown = await output(...words, 'MAIL');
@@ -23,7 +23,7 @@ describe('a host name in place of the ID of a VM', () => {
     }
   });
 
-  it('lists nothing with -o name, whose output other commands act on', async () => {
+  it("-o name lists nothing for a VM's host name, because other commands act on that output", async () => {
     for (const command of ['list', 'history']) {
       const { code, stdout, stderr } = await run(command, '--vm', 'mail', '-o', 'name');
       assert.deepEqual([code, stdout], [0, ''], command);
@@ -32,7 +32,7 @@ describe('a host name in place of the ID of a VM', () => {
     }
   });
 
-  it('changes nothing, and the error names the ID', async () => {
+  it("deleting or releasing by host name changes nothing, and the error names the VM's ID", async () => {
     for (const command of ['vm delete', 'release --vm']) {
       const { code, stderr } = await run(...command.split(' '), 'mail');
       assert.equal(code, 1);
@@ -43,7 +43,7 @@ describe('a host name in place of the ID of a VM', () => {
     assert.equal((await fetch(`${server.url}/api/v1/vms/mail`)).status, 404);
   });
 
-  it('gives way to an ID, even after that VM is deleted', async () => {
+  it("a VM's ID takes precedence over another VM's host name, even after the VM is deleted", async () => {
     await declare('id-2', 'wiki');
     const ids = async (...args: string[]) =>
       [JSON.parse((await run(...args, '--json')).stdout)].flat().map(({ vm_id }) => vm_id);
@@ -55,13 +55,13 @@ describe('a host name in place of the ID of a VM', () => {
     assert.match((await run('vm', 'show', 'wiki')).stderr, /not found.*host name of VM id-2/);
   });
 
-  it('finds the history of a deleted VM', async () => {
+  it('history finds a deleted VM by its host name', async () => {
     await declare('id-6', 'gone');
     await output('vm', 'delete', 'id-6');
     assert.deepEqual(await owners('history', '--vm', 'gone'), ['id-6']);
   });
 
-  it('is a separate VM to each command that takes it as an ID, which warns of that and names the right command', async () => {
+  it('a command that takes a host name as a new VM ID warns, and names the right command', async () => {
     await declare('id-7', 'shop');
     assert.equal((await run('why', 'shop')).stderr, '');
     for (const command of [
@@ -85,7 +85,7 @@ describe('a host name in place of the ID of a VM', () => {
   });
 
   for (const count of [1, 20])
-    it(`is a separate VM in a file with ${count} rows, which warns of that`, async () => {
+    it(`a file with ${count} rows that uses a host name as a VM ID causes a warning`, async () => {
       await output('network', 'add', `10.60.${count}.0/24`, '--name', `rows${count}`);
       const rows = ['vm_id', 'shop', ...Array.from({ length: count - 1 }, (_, n) => `row${n}`)];
       writeFileSync(join(dir, 'rows.csv'), rows.join('\n'));
@@ -95,7 +95,7 @@ describe('a host name in place of the ID of a VM', () => {
       );
     });
 
-  it('names the candidates if it is ambiguous', async () => {
+  it('the error for an ambiguous host name lists the matching VMs', async () => {
     await declare('id-3', 'twin');
     await run('vm', 'set', 'id-4', '-n', 'default', '--hostname', 'twin');
     const [shown, listed] = [await run('vm', 'show', 'twin'), await run('list', '--vm', 'twin', '-o', 'name')];
@@ -105,7 +105,7 @@ describe('a host name in place of the ID of a VM', () => {
 });
 
 describe('ippool list -o wide', () => {
-  it('shows the hypervisor on a terminal, and keeps the columns of a pipe', async () => {
+  it('list -o wide shows the hypervisor in a terminal, and keeps the piped columns unchanged', async () => {
     await declare('id-5', 'git');
     const { stdout } = await ippool(['list', '-o', 'wide', '--server', server.url], { columns: 80 });
     assert.match(stdout, /git +\S+ +hv1 /);

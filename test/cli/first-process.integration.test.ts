@@ -9,7 +9,7 @@ import { missingTools } from '../support/programs/tools.ts';
 import { MAIN } from '../support/server.ts';
 
 describe('a command that is process 1, as in a container', { skip: missingTools({ unshare: 'util-linux' }) }, () => {
-  it('ends at SIGTERM', { timeout: LIMIT_MS }, async (t) => {
+  it('a command that runs as process 1, as in a container, exits on SIGTERM', { timeout: LIMIT_MS }, async (t) => {
     const silent = createServer().listen(0, '127.0.0.1');
     t.after(() => silent.close());
     await once(silent, 'listening');

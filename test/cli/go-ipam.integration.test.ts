@@ -43,19 +43,19 @@ async function quickStart(env: Readonly<Record<string, string>>): Promise<void> 
 }
 
 describe("go-ipam's quick start", () => {
-  it('runs beside `ipam server`', async (t) => {
+  it("go-ipam's quick start works against `ipam server`", async (t) => {
     const server = await startServer({ args: ['server', '--memory'] });
     t.after(() => server.kill('SIGKILL'));
     await quickStart({ IPPOOL_SERVER: server.url });
   });
 
-  it('runs without a server, on the folder that IPAM_DB_PATH names', async () => {
+  it("go-ipam's quick start works without a server, on the folder in IPAM_DB_PATH", async () => {
     await quickStart({ IPAM_DB_PATH: join(dir, 'data') });
   });
 });
 
 describe("go-ipam's flags", () => {
-  it('mean the same as there', async () => {
+  it("go-ipam's flags have the same meaning in ippool", async () => {
     const run = (args: string) => shell(`./ipam --db flags ${args}`, {});
     assert.match(
       await run('network add 10.30.0.0/24 -d "Test network" -t test,production'),
@@ -76,7 +76,7 @@ describe("go-ipam's flags", () => {
     assert.equal(await run('list'), 'No allocations found.\n');
   });
 
-  it('start it without a network, unless --network names one', async (t) => {
+  it('`ipam server` starts without a network, unless --network names one', async (t) => {
     const data = join(dir, 'unnamed');
     const networksOf = async (...args: string[]) => {
       const server = await startServer({ command: [process.execPath, MAIN, 'server'], args: ['--db', data, ...args] });
@@ -89,7 +89,7 @@ describe("go-ipam's flags", () => {
     assert.deepEqual(await networksOf('--network', '192.168.1'), ['default 192.168.1.0/24']);
   });
 
-  it('set the server up: -a, -H, -p, --db and the variables IPAM_…', async (t) => {
+  it("go-ipam's -a, -H, -p, --db, and IPAM_… variables configure the server", async (t) => {
     const data = join(dir, 'served');
     const wanted: [string[], Record<string, string>][] = [
       [['server', '-a', '127.0.0.1:0', '--db', data], {}],

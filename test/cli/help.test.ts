@@ -38,7 +38,7 @@ function argumentsOf(lines: readonly string[]): string[][] {
 }
 
 describe('the table of commands', () => {
-  it('has each name once, and no short flag twice in a command', () => {
+  it('command names are unique, and no command has the same short flag twice', () => {
     const names = COMMANDS.flatMap(({ words, aliases = [] }) => [words, ...aliases]);
     assert.deepEqual(names, [...new Set(names)]);
     for (const command of COMMANDS) {
@@ -47,7 +47,7 @@ describe('the table of commands', () => {
     }
   });
 
-  it('has at most 8 usual flags in a command, and all others in groups of at most 12', () => {
+  it('a command has at most 8 common flags, and its other flags are in groups of at most 12', () => {
     for (const command of VISIBLE) {
       for (const { title, flags } of groupedFlags(command)) {
         const advice = `${command.words} has ${flags.length} flags under "${title}": divide them with flagGroups`;
@@ -56,7 +56,7 @@ describe('the table of commands', () => {
     }
   });
 
-  it('has each flag in one group, and no unknown flag in any', () => {
+  it('each flag is in exactly one help group, and no group has an unknown flag', () => {
     for (const command of VISIBLE) {
       const names = flagsOf(command).map(({ name }) => name);
       const grouped = groupedFlags(command).flatMap(({ flags }) => flags.map(({ name }) => name));
@@ -66,7 +66,7 @@ describe('the table of commands', () => {
     }
   });
 
-  it('has an example for each command with an operand or flags of its own', () => {
+  it('every command with an operand or its own flags has an example', () => {
     const needsExample = (command: Command) =>
       command.operand !== undefined || groupedFlags(command)[0]?.title === 'Options';
     const without = VISIBLE.filter((command) => needsExample(command) && command.examples === undefined);
@@ -78,7 +78,7 @@ describe('the table of commands', () => {
 });
 
 describe('ippool help', () => {
-  it('begins with what ippool is, the three flags, and one example, in 50 lines of 80 columns', async () => {
+  it('help begins with what ippool is, three flags, and one example, in 50 lines of 80 columns', async () => {
     const text = await output('--help');
     const lines = text.trimEnd().split('\n');
     assert.ok(lines.length <= 50, `${lines.length} lines`);
@@ -97,20 +97,20 @@ describe('ippool help', () => {
     assert.equal(await output('--json', '-h'), text);
   });
 
-  it('names every noun and verb on that page, and no others', async () => {
+  it("the main help page names every command's noun and verb, and no others", async () => {
     const [described = '', others = ''] = (await output('--help')).split('Other commands');
     const topics = others.match(/(?<=^ {4}[A-Z]\w+ +)\S.*/gm) ?? [];
     const named = [...(described.match(/(?<=^ {4})[a-z]+/gm) ?? []), ...topics.flatMap((line) => line.split(', '))];
     assert.deepEqual(named.sort(), [...new Set(VISIBLE.map(({ words }) => words.split(' ')[0]))].sort());
   });
 
-  it('says that reconcile finds leaks, and that setup is for more than libvirt', async () => {
+  it('the main help page says that reconcile finds leaks, and that setup is for more than libvirt', async () => {
     const text = await output('--help');
     assert.match(text, /^ {4}reconcile +Find .*leaked addresses/m);
     assert.match(text, /^ {4}setup +.*libvirt.*Proxmox.*server/m);
   });
 
-  it('lists every command with --all', async () => {
+  it('help --all lists every command', async () => {
     const text = await output('help', '--all');
     for (const { words, help } of VISIBLE) assert.match(text, new RegExp(`^ {4}${words} +${help.slice(0, 20)}`, 'm'));
     const indents = text.split('\n').flatMap((line) => /^ {4}[a-z-]+(?: [a-z-]+)? {2,}/.exec(line)?.[0].length ?? []);
@@ -118,22 +118,22 @@ describe('ippool help', () => {
     assert.equal(await output('--help', '--all'), text);
   });
 
-  it('lists the commands of a noun', async () => {
+  it("help for a noun lists that noun's commands", async () => {
     const text = await output('help', 'network');
     const commands = text.split('\n').filter((line) => /^ {4}[a-z]/.test(line));
     assert.equal(commands.length, COMMANDS.filter(({ words }) => words.startsWith('network ')).length);
     assert.equal(await output('network', '--help'), text);
   });
 
-  it('lists the commands that have the noun only as an alias', async () => {
+  it('help for a noun also lists commands that have the noun only in an alias', async () => {
     assert.match(await output('help', 'allocation'), /^ {4}allocation list +List allocations$/m);
   });
 
-  it('describes a command that is also a noun, and lists the commands of that noun', async () => {
+  it("help describes a command that is also a noun, and lists that noun's commands", async () => {
     assert.match(await output('plan', '--help'), /ippool plan <file>[^]* --save [^]*\n {4}plan apply /);
   });
 
-  it('describes a command under each of its names, also after global flags', async () => {
+  it('help describes a command under each of its names, also after global flags', async () => {
     const text = await output('help', 'allocation', 'show');
     assert.match(text, /^ {2}Usage: ippool allocation show <ip> \[options\]\n {2}Also called: .*\bget\b/m);
     for (const line of ['get -h', 'help get', '--json --server x get --help', 'allocation --db x get -h']) {
@@ -141,7 +141,7 @@ describe('ippool help', () => {
     }
   });
 
-  it('refuses an unknown command in one line', async () => {
+  it('help refuses an unknown command in one line', async () => {
     for (const line of ['help alocate', 'alocate --help']) {
       const { code, stdout, stderr } = await ippool(line.split(' '));
       assert.deepEqual(
@@ -154,7 +154,7 @@ describe('ippool help', () => {
 });
 
 describe('the help of every command', () => {
-  it('fits into 50 lines of 80 columns', async () => {
+  it("every command's help fits into 50 lines of 80 columns", async () => {
     for (const command of VISIBLE) {
       const lines = (await helpOf(command)).trimEnd().split('\n');
       assert.ok(lines.length <= 50, `${command.words}: ${lines.length} lines`);
@@ -165,14 +165,14 @@ describe('the help of every command', () => {
     }
   });
 
-  it('begins with the examples and the usual options', async () => {
+  it("every command's help begins with the examples and the usual options", async () => {
     for (const command of VISIBLE.filter(({ flagGroups }) => flagGroups !== undefined)) {
       const titles = (await helpOf(command)).match(/(?<=\n\n {2})\w+/g);
       assert.deepEqual(titles?.slice(0, 3), ['Usage', 'Examples', 'Options'], command.words);
     }
   });
 
-  it('has one line for the connection, and says where its options are described', async () => {
+  it("every command's help has one line on connection options, and says where they are described", async () => {
     for (const command of VISIBLE.filter(({ isLocal }) => isLocal !== true)) {
       const text = await helpOf(command);
       assert.match(text, /^ {4}Connection +--server --db --cacert --cert --key --token --actor$/m);
@@ -180,7 +180,7 @@ describe('the help of every command', () => {
     }
   });
 
-  it('names every flag with its short form, which --all, the manual page, and completion describe', async () => {
+  it('help names every flag and its short form; --all, the man page, and completion describe them', async () => {
     const manual = (await ippool(['man'])).stdout.replaceAll('\\-', '-');
     const sections = manual.split(/^\.S[SH] /m);
     const common = sections.find((section) => section.startsWith('OPTIONS\n'));
@@ -201,7 +201,7 @@ describe('the help of every command', () => {
     }
   });
 
-  it('has examples that ippool accepts as they are printed, also in a narrow terminal', async () => {
+  it('the examples in help work as printed, even in a narrow terminal', async () => {
     const printed: string[] = [];
     for (const { words } of VISIBLE) {
       const { stdout } = await ippool(['help', ...words.split(' ')], { columns: 40 });
@@ -222,7 +222,7 @@ describe('the help of every command', () => {
     }
   });
 
-  it('takes --all after --help too, and still refuses other unknown flags', async () => {
+  it('--all is accepted after --help, while other unknown flags are still refused', async () => {
     for (const command of VISIBLE)
       assert.equal(await output(...command.words.split(' '), '--help', '--all'), await helpOf(command, '--all'));
     for (const line of ['allocate --help --every', 'version --all']) {

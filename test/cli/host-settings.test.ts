@@ -27,7 +27,7 @@ async function start(t: TestContext, options = {}) {
 }
 
 describe('the settings of hosts', () => {
-  it('are reported by an agent, except to a service that refuses them', async (t) => {
+  it("an agent reports its host's settings, except to a service that refuses them", async (t) => {
     const { admin, url, secret } = await start(t);
     const settingsOf = async (host: string, change: object = {}) => {
       const hv = new Hypervisor(t, host, url, { token: secret });
@@ -47,7 +47,7 @@ describe('the settings of hosts', () => {
     assert.deepEqual(await settingsOf('hv2'), [undefined]);
   });
 
-  it('are stored only once all nodes of a cluster know them', async (t) => {
+  it('host settings are stored only once all nodes of a cluster support them', async (t) => {
     const store = Object.assign(new MemoryStore(), { sharedFormat: 10 });
     const { report } = await start(t, { store });
     assert.equal((await report('hv1', { lan: STRICT })).networks[0].settings, undefined);
@@ -55,7 +55,7 @@ describe('the settings of hosts', () => {
     assert.deepEqual((await report('hv1', { lan: STRICT })).networks[0].settings, STRICT);
   });
 
-  it('are in host list -o wide, and in no other table', async (t) => {
+  it('host settings appear in host list -o wide, and in no other table', async (t) => {
     const { run, report } = await start(t);
     await report('hv1', { lan: STRICT, dmz: PLAIN });
     await report('hv2', { lan: undefined });
@@ -69,7 +69,7 @@ describe('the settings of hosts', () => {
     for (const words of ['host list', 'host list -o csv']) assert.doesNotMatch((await run(words)).stdout, /filter/);
   });
 
-  it('are a fact in status if they differ within a network, and need no attention', async (t) => {
+  it('status mentions hosts whose settings differ within a network, but not as a problem', async (t) => {
     const { admin, run, report } = await start(t);
     await report('hv1', { lan: PLAIN, dmz: STRICT });
     await report('pve1', { lan: { ...PLAIN, all_guests: true } });
@@ -91,7 +91,7 @@ describe('the settings of hosts', () => {
     );
   });
 
-  it('are shown to a join secret only for its networks, and only for other living hosts', async (t) => {
+  it('a join secret can read only the settings of other live hosts in its own networks', async (t) => {
     const { admin, clientWith, report } = await start(t);
     for (const host of ['hv1', 'hv2', 'gone']) await report(host, { lan: STRICT, dmz: PLAIN });
     await admin.hosts.declareDead('gone', { force: true });

@@ -77,7 +77,7 @@ describe('ippool journal repair', () => {
     ['checksum', -5],
     ['newline', -1],
   ] as const) {
-    it(`loses nothing if only the ${what} of a record has changed`, async () => {
+    it(`journal repair loses nothing if only the ${what} of a record has changed`, async () => {
       const data = damaged(/"vm_id":"lost"/, at);
       assert.deepEqual(await repair(data), []);
       await serving(data, async (ask) => {
@@ -87,7 +87,7 @@ describe('ippool journal repair', () => {
     });
   }
 
-  it('names the one lost record, keeps the history, and makes networks wait for their agents', async () => {
+  it('journal repair names the lost record, keeps the history, and makes networks wait for agents', async () => {
     const data = damaged(/"vm_id":"lost"/);
     const lost = await repair(data, '--accept-loss');
     assert.equal(lost.length, 1);
@@ -100,7 +100,7 @@ describe('ippool journal repair', () => {
     });
   });
 
-  it('shows the loss before it advises accepting it, and then keeps the other VMs', async () => {
+  it('journal repair shows the loss before it advises accepting it, and then keeps the other VMs', async () => {
     const data = damaged(/"vm_id":"lost"/);
     const journal = readFileSync(join(data, 'journal-0.jsonl'));
     const { stderr } = await repairAsAdvised(data);
@@ -110,26 +110,26 @@ describe('ippool journal repair', () => {
     assert.deepEqual(await serving(data, vmsOf), ['edited', 'last']);
   });
 
-  it('restores a lost allocation from a later change of it', async () => {
+  it('journal repair rebuilds a lost allocation from a later change to that allocation', async () => {
     const data = damaged(/"vm_id":"edited"/);
     assert.equal((await repair(data, '--accept-loss')).length, 1);
     assert.deepEqual(await serving(data, vmsOf), ['edited', 'last', 'lost']);
   });
 
-  it('keeps a network deleted if one of its releases is lost', async () => {
+  it('journal repair keeps a network deleted if one of its release records is lost', async () => {
     const data = damaged(/"ip_released".*"vm_id":"b"/);
     assert.equal((await repair(data, '--accept-loss')).length, 1);
     const { status, body } = await serving(data, (ask) => ask('POST', '/networks/lab/restore'));
     assert.deepEqual([status, body.code], [409, 'history_incomplete']);
   });
 
-  it('keeps a network with its allocations if its removal is lost', async () => {
+  it('journal repair keeps a network and its allocations if the deletion record is lost', async () => {
     const data = damaged(/"type":"network_removed"/);
     await repair(data, '--accept-loss');
     assert.deepEqual(await serving(data, vmsOf), ['a', 'b', 'c', 'edited', 'last', 'lost']);
   });
 
-  it('comes to the same report and state when it is interrupted at any rename and repeated', async (t) => {
+  it('journal repair gives the same result if it is interrupted at any rename and repeated', async (t) => {
     const whole = damaged(/"vm_id":"lost"/);
     const expected = [await repair(whole, '--accept-loss'), await serving(whole, vmsOf)];
     const { rename } = fs;

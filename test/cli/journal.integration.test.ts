@@ -69,14 +69,14 @@ describe('ippool journal', () => {
     await writeFile(join(dir, name), bytes);
   }
 
-  it('finds nothing wrong with a sound folder, and changes nothing', async () => {
+  it('ippool journal finds nothing wrong with an intact folder, and changes nothing', async () => {
     const { code, stdout } = await ippool(['journal', 'verify', dir]);
     assert.equal(code, 0, stdout);
     assert.match(stdout, /sound; \d+ files, \d+ records, 20 allocations/);
     assert.deepEqual(await contentsOf(dir), sound);
   });
 
-  it('exports the state of the server', async () => {
+  it("ippool journal exports the server's state", async () => {
     const { networks, allocations } = await exported();
     assert.deepEqual(
       networks.map(({ id, cidr }) => [id, cidr]),
@@ -90,7 +90,7 @@ describe('ippool journal', () => {
     assert.match(allocations[0].id, /^ac100003-/);
   });
 
-  it('names every broken rule with file and offset', async () => {
+  it('ippool journal names every violated rule with its file and offset', async () => {
     const journal = newest('journal');
     const lines = (sound.get(journal) ?? Buffer.alloc(0)).toString().split('\n');
     const second = (lines[0]?.length ?? 0) + 1;
@@ -102,7 +102,7 @@ describe('ippool journal', () => {
     assert.match(stdout, new RegExp(`DAMAGE {2}${newest('snapshot')} at byte \\d+ {2}\\[crc\\]`));
   });
 
-  it('notes a torn end, which the next start cuts off, without calling it damage', async () => {
+  it('ippool journal notes a torn last write, which the next start removes, without calling it damage', async () => {
     await damage(newest('journal'), () => undefined);
     const torn = Buffer.concat([sound.get(newest('journal')) ?? Buffer.alloc(0), Buffer.from('{"seq":9')]);
     await writeFile(join(dir, newest('journal')), torn);
@@ -115,7 +115,7 @@ describe('ippool journal', () => {
     assert.equal((await readdir(dir)).filter((name) => name.includes('.torn-')).length, 1);
   });
 
-  it('notes damage in the older generation, which no start reads, unless the newest snapshot needs it', async () => {
+  it('ippool journal only notes damage in the older generation, unless the newest snapshot needs it', async () => {
     const files = [...sound.keys()].sort((a, b) => seqOf(a) - seqOf(b));
     const [older = ''] = files.filter((name) => name.startsWith('journal'));
     assert.notEqual(older, newest('journal'));
@@ -139,7 +139,7 @@ describe('ippool journal', () => {
     ['missing', () => unlink(join(dir, newest('snapshot')))],
   ];
   for (const [how, breakIt] of losses) {
-    it(`makes up for a ${how} newest snapshot from the generation before, without loss`, async () => {
+    it(`journal repair rebuilds a ${how} newest snapshot from the previous generation, without loss`, async () => {
       const whole = await exported();
       await breakIt();
       const { code, stdout } = await ippool(['journal', 'repair', dir]);
@@ -150,7 +150,7 @@ describe('ippool journal', () => {
     });
   }
 
-  it('loses records only with --accept-loss, and then only those that cannot be read', async () => {
+  it('journal repair drops records only with --accept-loss, and only unreadable ones', async () => {
     const whole = await exported();
     const journal = newest('journal');
     const lines = (sound.get(journal) ?? Buffer.alloc(0)).toString().split('\n');
@@ -174,7 +174,7 @@ describe('ippool journal', () => {
     await again.stop();
   });
 
-  it('refuses a folder that a server holds, and a path that is none', async () => {
+  it('ippool journal refuses a folder that a server is using, and a path that is not a data folder', async () => {
     const server = await startService({ data: dir });
     for (const verb of ['verify', 'repair', 'set-time', 'export']) {
       const { code, stderr } = await ippool(['journal', verb, dir]);

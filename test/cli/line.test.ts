@@ -67,7 +67,7 @@ describe('parseLine', () => {
     ['', undefined, ''],
   ];
   for (const [line, command, operands] of lines) {
-    it(line || 'an empty line', () => {
+    it(`parseLine finds the command and operands of "${line}"`, () => {
       const parsed = parseLine(line === '' ? [] : line.split(' '), COMMANDS, COMMANDS[0]);
       assert.deepEqual([parsed.command?.words, parsed.operands.join(' ')], [command, operands]);
     });
@@ -95,10 +95,11 @@ describe('canonicalArguments', () => {
     ['-h', '--'],
   ];
   for (const [line, normal] of lines) {
-    it(line, () => assert.equal(normalize(line.split(' '), add).join(' '), normal));
+    it(`canonicalArguments normalizes "${line}"`, () =>
+      assert.equal(normalize(line.split(' '), add).join(' '), normal));
   }
 
-  it('keeps an empty value only where it has a meaning', () => {
+  it('the argument parser keeps an empty flag value only where it has a meaning', () => {
     assert.deepEqual(normalize(['x', '-d', ''], add), ['--description=', '--', 'x']);
     assert.throws(() => normalize(['x', '--network', ''], add), /--network has an empty value/);
     assert.throws(() => normalize(['x', '--network='], add), /--network has an empty value/);
@@ -118,12 +119,12 @@ describe('canonicalArguments', () => {
     ['', /ippool network add needs <cidr>/],
   ];
   for (const [line, message] of refused) {
-    it(`refuses ${line || 'an empty line'}`, () => {
+    it(`the argument parser refuses ${line || 'an empty line'}`, () => {
       assert.throws(() => normalize(line === '' ? [] : line.split(' '), add), { code: 'usage', message });
     });
   }
 
-  it('accepts any number of operands where the command does', () => {
+  it('the argument parser accepts any number of operands if the command does', () => {
     assert.deepEqual(normalize(['a', 'b', 'c'], COMMANDS[3]!), ['--', 'a', 'b', 'c']);
   });
 });

@@ -48,7 +48,7 @@ function assertEnds({ code, stdout, stderr }: Finished, expected: number, text: 
 }
 
 describe('ippool login', () => {
-  it('saves a private login that later commands use, until logout', async () => {
+  it('login saves private credentials that later commands use until logout', async () => {
     const env = newUser();
     assertEnds(await runCli(['login', service.url, '--cacert', ca], { env, stdin: `${token}\r\n` }), 0, 'Logged in');
     const path = loginPath(env)!;
@@ -62,14 +62,14 @@ describe('ippool login', () => {
     assertEnds(await ippool(['logout'], { env }), 0, 'not logged in');
   });
 
-  it('finds the CA by its fingerprint, and assumes HTTPS', async () => {
+  it('login finds the CA by its fingerprint, and assumes HTTPS', async () => {
     const env = newUser();
     const args = ['login', new URL(service.url).host, '--fingerprint', fingerprintOf(ca)];
     assertEnds(await runCli(args, { env, stdin: token }), 0, service.url);
     assertEnds(await ippool(['token', 'list'], { env }), 0, 'admin');
   });
 
-  it('does not show the token at a terminal', { skip: missingTools({ script: 'bsdutils' }) }, async () => {
+  it('login does not echo the token in a terminal', { skip: missingTools({ script: 'bsdutils' }) }, async () => {
     const env = loggedIn({ token: 'former' });
     const child = spawn('script', ['-qfec', `"${process.execPath}" "${MAIN}" login ${service.url}`, '/dev/null'], {
       env: { PATH: process.env.PATH, ...env },
@@ -84,13 +84,13 @@ describe('ippool login', () => {
     assert.equal(readLogin(env)?.token, token);
   });
 
-  it('asks for no token if the service has none, and warns of a variable that hides the login', async () => {
+  it('login asks for no token if the service needs none, and warns of a variable that overrides it', async () => {
     const env = { ...loggedIn(), IPPOOL_SERVER: service.url };
     assertEnds(await ippool(['login', open.url], { env }), 0, 'unset IPPOOL_SERVER');
     assert.deepEqual(readLogin(env), { server: open.url, path: loginPath(env) });
   });
 
-  it('keeps the former login after any failure', async () => {
+  it('a failed login keeps the previous login', async () => {
     const env = loggedIn({ server: open.url });
     const former = readLogin(env);
     const failures = [
@@ -109,7 +109,7 @@ describe('ippool login', () => {
     assert.deepEqual(readLogin(env), former);
   });
 
-  it('accepts the address of a page of the console, and so do other commands', async () => {
+  it('login and other commands accept the address of a console page as the server URL', async () => {
     const env = newUser();
     assertEnds(
       await runCli(['login', `${service.url}/?a=b#/networks`, '--cacert', ca], { env, stdin: token }),
@@ -125,7 +125,7 @@ describe('ippool login', () => {
     );
   });
 
-  it("takes no other program's answer for that of ippool", async (t) => {
+  it("login does not mistake another program's response for ippool's", async (t) => {
     let body = '';
     const other = createServer((_, response) => response.end(body)).listen(0, '127.0.0.1');
     t.after(() => other.close().closeAllConnections());
@@ -143,11 +143,11 @@ describe('ippool login', () => {
     }
   });
 
-  it('needs a home folder', async () => assertEnds(await ippool(['login', open.url]), 2, 'set HOME'));
+  it('login fails without a home folder', async () => assertEnds(await ippool(['login', open.url]), 2, 'set HOME'));
 });
 
 describe('a command with a login', () => {
-  it('says that it has not used the login if HOME is not set', async (t) => {
+  it('a command says that it has not used the saved login if HOME is not set', async (t) => {
     const { HOME } = loggedIn();
     const userInfo = t.mock.method(os, 'userInfo', () => ({ homedir: HOME, username: 'root' }));
     syncBuiltinESMExports();
@@ -161,7 +161,7 @@ describe('a command with a login', () => {
     assert.doesNotMatch((await ippool(['list', '--server', `unix:${folder}/missing.sock`])).stderr, /HOME/);
   });
 
-  it("is warned by doctor if others can read the login or the CA's key", async (t) => {
+  it("doctor warns if other users can read the saved login or the CA's key", async (t) => {
     const env = loggedIn();
     const paths = [join(dirname(ca), 'ca.key'), loginPath(env)];
     const warnings = async () => {
@@ -178,14 +178,14 @@ describe('a command with a login', () => {
     );
   });
 
-  it('does not advise a new service when its own is down', async () => {
+  it('a command does not advise starting a new service when the logged-in service is down', async () => {
     const server = `unix:${folder}/missing.sock`;
     assertEnds(await ippool(['list', '--server', server]), 3, 'ippool serve');
     assertEnds(await ippool(['list'], { env: loggedIn({ server }) }), 3, 'check that the service is running');
     assertEnds(await ippool(['list', '--server', server], { env: loggedIn() }), 3, `--server ${service.url}`);
   });
 
-  it('names a damaged file without quoting it, and still obeys --server', async () => {
+  it('a command names a damaged login file without quoting it, and still obeys --server', async () => {
     const env = loggedIn();
     writeFileSync(loginPath(env)!, token);
     const stderr = `ippool: ${loginPath(env)} is damaged: run ippool login again, or ippool logout\n`;
@@ -198,14 +198,14 @@ describe('a command with a login', () => {
 describe('a TLS error', () => {
   const list = (url: string, ...flags: string[]) => ippool(['list', '--server', url, ...flags]);
 
-  it('names the file with the wrong CA', async () => {
+  it('a TLS error names the file that contains the wrong CA', async () => {
     assertEnds(await list(service.url, '--cacert', others.ca), 3, `the CA in ${others.ca}`);
     assertEnds(await list(service.url, '--cacert', others.key), 3, `${others.key} contains no certificate`);
     const env = loggedIn({ ca: readFileSync(others.ca, 'utf8') });
     assertEnds(await ippool(['list'], { env }), 3, `the CA in ${loginPath(env)}`);
   });
 
-  it('names the wrong file of a client certificate', async () => {
+  it('a TLS error names an invalid client certificate file', async () => {
     const wrongKey = join(folder, 'others/ca.key');
     const pairs = [
       [others.cert, wrongKey, `${wrongKey} does not match ${others.cert}`],
@@ -216,7 +216,7 @@ describe('a TLS error', () => {
       assertEnds(await list(service.url, '--cacert', ca, '--cert', cert, '--key', key), 3, text);
   });
 
-  it('names the host whose certificate is for another name, or has expired', async (t) => {
+  it('a TLS error names the host whose certificate has the wrong name or has expired', async (t) => {
     const cases = [
       [others, 'is for ippool.example.com, not for 127.0.0.1'],
       [makeCertificates(join(folder, 'expired'), { days: -1 }), 'expired/ca.pem, has expired'],
@@ -228,7 +228,7 @@ describe('a TLS error', () => {
     }
   });
 
-  it('names a port without TLS', async () => {
+  it('a TLS error says that the port does not use TLS', async () => {
     assertEnds(await list(open.url.replace('http', 'https')), 3, `${new URL(open.url).host} does not use TLS`);
   });
 });

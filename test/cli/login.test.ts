@@ -23,20 +23,20 @@ describe('the target of a user who is logged in', () => {
     [{}, { IPPOOL_SOCKET: '/run/a.sock' }, 'unix:/run/a.sock', undefined],
   ] as const;
   for (const [flags, env, server, token] of cases)
-    it(`is ${server} with ${JSON.stringify({ ...flags, ...env })}`, () => {
+    it(`a logged-in user's command goes to ${server} with ${JSON.stringify({ ...flags, ...env })}`, () => {
       const target = targetOf(flags, { HOME, ...env });
       assert.deepEqual([target.server, target.token], [server, token]);
     });
 
   for (const server of ['http://hv1.test/ippool', 'https://hv1.test:8443/ippool', 'https://hv1.test', `${SAVED}2`])
-    it(`has neither the saved token nor the saved CA for ${server}`, () => {
+    it(`the saved token and CA are not used for ${server}`, () => {
       const { token, login } = targetOf({ server }, { HOME });
       assert.deepEqual([token, login], [undefined, undefined]);
     });
 });
 
 describe('the file of a login', () => {
-  it('is in XDG_CONFIG_HOME or HOME, and never in the current folder', () => {
+  it('the login file is in XDG_CONFIG_HOME or HOME, and never in the current folder', () => {
     assert.equal(loginPath({ HOME: '/a', XDG_CONFIG_HOME: '/b' }), '/b/ippool/login.json');
     assert.equal(loginPath({ HOME: '/a', XDG_CONFIG_HOME: 'b' }), '/a/.config/ippool/login.json');
     assert.equal(loginPath({}), undefined);
@@ -44,7 +44,7 @@ describe('the file of a login', () => {
 });
 
 describe("the agent's settings", () => {
-  it('are used only by commands that change nothing', () => {
+  it("only read-only commands fall back on the agent's settings", () => {
     const users = COMMANDS.filter(({ usesAgentSettings }) => usesAgentSettings).map(({ words }) => words);
     assert.deepEqual(users.sort(), ['status', 'why']);
   });

@@ -8,7 +8,7 @@ const [A, B] = ['00:50:56:00:00:0a', '00:50:56:00:00:0b'];
 const parse = (text: string) => metadataIn(new Input({ 'fixed-macs': text }, []));
 
 describe('the flags for guests', () => {
-  it('set the fields of a network', () => {
+  it('the flags for guest settings set the corresponding fields of a network', () => {
     const flags = {
       'search-domains': 'a.test,b.test',
       'ntp-servers': '10.1.0.3',
@@ -27,18 +27,18 @@ describe('the flags for guests', () => {
     });
   });
 
-  it('choose the gateway of a NIC', () => {
+  it("--nic takes primary=NETWORK to choose the NIC's gateway", () => {
     const nics = nicsOf(new Input({ nic: 'eth0,network=lan,network=wan,primary=wan' }, []));
     assert.deepEqual(nics, [{ name: 'eth0', networks: ['lan', 'wan'], primary_networks: ['wan'] }]);
   });
 });
 
 describe('--fixed-macs', () => {
-  it('takes a list of IP=MAC', () => {
+  it('--fixed-macs takes a list of IP=MAC pairs', () => {
     assert.deepEqual(parse(`10.1.0.5=${A},10.1.0.6=${B}`), { fixed_macs: { '10.1.0.5': A, '10.1.0.6': B } });
   });
 
-  it('refuses a repeated address or a missing MAC, and shows the syntax', () => {
+  it('--fixed-macs refuses a repeated address or a missing MAC, and shows the syntax', () => {
     for (const text of [`10.1.0.5=${A},10.1.0.5=${B}`, '10.1.0.5'])
       assert.throws(() => parse(text), { code: 'usage', message: /--fixed-macs must be a list of IP=MAC/ });
   });

@@ -13,14 +13,14 @@ describe('ippool migrate status', () => {
     return code === 0 ? (JSON.parse(stdout) as { version: number; newest: number }) : code;
   };
 
-  it('shows the format version of every folder that was ever written', async () => {
+  it('migrate status shows the format version of data folders from every release', async () => {
     for (let version = 1; version <= FORMAT_VERSION; version++) {
       const folder = fileURLToPath(new URL(`../store/journal/fixture-v${version}`, import.meta.url));
       assert.deepEqual(await status(folder), { folder, version, newest: FORMAT_VERSION });
     }
   });
 
-  it('shows a later version, and refuses a folder without a journal', async (t) => {
+  it('migrate status shows a newer format version, and refuses a folder without a journal', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-status-'));
     t.after(() => rmSync(folder, { recursive: true }));
     assert.equal(await status(folder), 78);

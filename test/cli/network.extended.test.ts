@@ -17,7 +17,7 @@ import { served } from './served.ts';
 const { dir, json, output, run, server } = served();
 
 describe('ippool network', () => {
-  it('adds, changes, lists, shows, and deletes', async () => {
+  it('ippool network adds, changes, lists, shows, and deletes networks', async () => {
     await output(
       'network',
       'add',
@@ -43,7 +43,7 @@ describe('ippool network', () => {
     assert.deepEqual(await json('network', 'delete', 'lab'), { deleted: ['lab'] });
   });
 
-  it('shows containers as a tree', async () => {
+  it('ippool network shows containers as a tree', async () => {
     assert.match(await output('network', 'add', '10.56.0.0/16', '--container', '--name', 'site'), /^Container added/);
     await output('network', 'add', '10.56.3.0/24', '--name', 'racks');
     const tree = await output('network', 'tree');
@@ -53,7 +53,7 @@ describe('ippool network', () => {
     await output('network', 'delete', 'site', 'racks');
   });
 
-  it('carves networks from a container', async () => {
+  it('ippool network carves networks from a container', async () => {
     await output('network', 'add', '10.57.0.0/16', '--container', '--name', 'region');
     const carve = (...args: string[]) => output('network', 'carve', 'region', ...args);
     const table = await carve('--hosts', '50', '--name', 'racks', '-k', '2', '-g', 'first');
@@ -65,7 +65,7 @@ describe('ippool network', () => {
     await output('network', 'delete', 'region', 'racks-1', 'racks-2', '10.57.1.0/24');
   });
 
-  it('plans the networks of a file', async () => {
+  it('ippool plan lays out the networks that a file describes', async () => {
     const file = fileURLToPath(new URL('../../config/plans/small-isp.yaml', import.meta.url));
     const drawing = await output('plan', file);
     assert.match(
@@ -91,7 +91,7 @@ describe('ippool network', () => {
     assert.equal((await ippool(['plan', wrong, '--server', server.url], { cwd: dir })).code, 2);
   });
 
-  it('splits a network, and shows what changes before', async () => {
+  it('network split previews the changes, and splits a network', async () => {
     await output('network', 'add', '10.59.0.0/24', '--name', 'halves', '--gateway', 'first');
     const split = (...more: string[]) => output('network', 'split', 'halves', '-l', '25', '-g', 'last', ...more);
     const shown = await split('--dry-run');
@@ -105,7 +105,7 @@ describe('ippool network', () => {
     await output('network', 'delete', 'halves', '10.59.0.128/25');
   });
 
-  it('sets metadata, shows it, and clears it', async () => {
+  it("ippool network sets, shows, and clears a network's metadata", async () => {
     const labels = { team: 'web', note: 'a, b' };
     const flags = ['--site', 'ams1', '--vlan', '7', '--labels', String.raw`team=web,note=a\, b`, '--mtu', '9000'];
     await output('network', 'add', '10.58.0.0/24', '--name', 'racks', ...flags, '--routes', '10.0.0.0/8=10.58.0.1');
@@ -118,7 +118,7 @@ describe('ippool network', () => {
     await output('network', 'delete', 'racks');
   });
 
-  it('lists accounts as CSV, with several regions, and imports them again', async () => {
+  it('accounts with several regions can be listed as CSV and imported again', async () => {
     const facts = ['--name', '=1+1, "shop"', '--regions', 'eu-west-1,us-east-1', '--tier', 'prd'];
     await output('account', 'set', 'aws:123456789012', ...facts);
     const before = await json<Account[]>('account', 'list');
@@ -134,7 +134,7 @@ describe('ippool network', () => {
     await output('account', 'delete', 'aws:123456789012', 'gcp:shop');
   });
 
-  it('says why there is no forecast for a new network', async () => {
+  it('network forecast explains why a new network has no forecast', async () => {
     await output('network', 'add', '10.57.0.0/24', '--name', 'new');
     assert.match(
       await output('network', 'forecast', 'new'),
@@ -142,7 +142,7 @@ describe('ippool network', () => {
     );
   });
 
-  it('finds networks, allocations, and the state of an address', async () => {
+  it('the CLI searches networks and allocations, and shows the state of an address', async () => {
     await output('network', 'add', '10.59.0.0/24', '--name', 'finding', '--labels', 'team=web');
     await output('allocate', '-n', 'finding', '--vm', 'needle-1', '--ip', '10.59.0.7');
     assert.match(await output('search', 'team=web'), /^CIDR [^]*10\.59\.0\.0\/24 +network +finding /);
@@ -155,7 +155,7 @@ describe('ippool network', () => {
     await output('network', 'delete', 'finding');
   });
 
-  it('changes or deletes only what nobody else has changed, with --if-match', async () => {
+  it('--if-match changes or deletes a network only if nobody else has changed it', async () => {
     await output('network', 'add', '10.54.0.0/24', '--name', 'shared');
     const { etag } = await json<{ etag: string }>('network', 'show', 'shared');
     await output('network', 'update', 'shared', '-d', 'mine', '--if-match', etag);
@@ -183,7 +183,7 @@ describe('ippool network add', () => {
     [['--exclude', '10.55.0.1'], 'none', false],
   ];
   for (const [flags, gateway, hasHint] of lines) {
-    it(`with ${flags.join(' ') || 'no flags'} has gateway ${gateway}, and ${hasHint ? 'a' : 'no'} hint`, async () => {
+    it(`network add with ${flags.join(' ') || 'no flags'} has gateway ${gateway}, and ${hasHint ? 'a' : 'no'} hint`, async () => {
       const text = await output('network', 'add', '10.55.0.0/24', ...flags);
       await output('network', 'delete', '10.55.0.0/24');
       assert.match(text, new RegExp(`Gateway: +${gateway}\\n`));
@@ -191,7 +191,7 @@ describe('ippool network add', () => {
     });
   }
 
-  it('accepts a loopback network only with --special', async () => {
+  it('network add accepts a loopback network only with --special', async () => {
     const line = ['network', 'add', '127.0.0.0/24', '--server', server.url];
     const { code, stderr } = await ippool(line, { cwd: dir });
     assert.notEqual(code, 0);
@@ -204,7 +204,7 @@ describe('ippool network add', () => {
 });
 
 describe('a command with --vrf', () => {
-  it('finds the network and the address of that VRF, and says so where it is missing', async () => {
+  it('--vrf selects the network or address in that VRF, and an error says when the flag is needed', async () => {
     const cidr = '10.54.0.0/29';
     for (const vrf of ['red', 'blue']) {
       await output('network', 'add', cidr, '--name', 'twin', '--vrf', vrf);

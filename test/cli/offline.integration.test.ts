@@ -10,7 +10,7 @@ const dir = mkdtempSync(join(tmpdir(), 'ippool-offline-'));
 after(() => rmSync(dir, { recursive: true }));
 
 describe('ippool --db beside other processes', () => {
-  it('refuses a folder that a server uses: one line and exit code 75', async (t) => {
+  it('--db refuses a folder that a server is using, with a one-line error and exit code 75', async (t) => {
     const db = join(dir, 'held');
     const server = await startServer({ args: ['--data', db, '--network', '10.1.0.0/30', '--gateway', '10.1.0.1'] });
     t.after(() => server.kill('SIGKILL'));
@@ -25,7 +25,7 @@ describe('ippool --db beside other processes', () => {
     assert.deepEqual([leased.stdout, waited.stdout, waited.stderr], ['10.1.0.2\n', '10.1.0.2\n', '']);
   });
 
-  it('lets ten commands at once wait for each other', async () => {
+  it('ten concurrent commands with --db wait for each other', async () => {
     const db = join(dir, 'ten');
     assert.equal((await runCli(['network', 'add', '10.1.0.0/24', '--name', 'default', '--db', db])).code, 0);
     const all = Array.from({ length: 10 }, () => runCli(['allocate', '--db', db, '-q']));

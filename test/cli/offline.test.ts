@@ -9,7 +9,7 @@ const dir = mkdtempSync(join(tmpdir(), 'ippool-offline-'));
 after(() => rmSync(dir, { recursive: true }));
 
 describe('ippool --db', () => {
-  it('changes the folder of a stopped server, which then continues with it', async (t) => {
+  it("--db changes a stopped server's folder, and the server then continues with the changes", async (t) => {
     const db = join(dir, 'shared');
     const first = await startService({ data: db });
     await first.stop();
@@ -28,7 +28,7 @@ describe('ippool --db', () => {
     ['list -o json', '[]\n'],
   ];
   for (const [line, says] of empty) {
-    it(`treats a folder that does not exist as empty for ${line}, and creates nothing`, async () => {
+    it(`--db treats a missing folder as empty for ${line}, and creates nothing`, async () => {
       const folder = join(dir, 'empty');
       mkdirSync(folder, { recursive: true });
       for (const db of [join(dir, 'new'), folder]) {
@@ -40,7 +40,7 @@ describe('ippool --db', () => {
     });
   }
 
-  it('refuses to change a folder that does not exist', async () => {
+  it('a command with --db refuses to change a folder that does not exist', async () => {
     const db = join(dir, 'misspelled');
     const { code, stdout, stderr } = await ippool(['allocate', '--db', db]);
     assert.deepEqual([code, stdout], [78, '']);
@@ -48,7 +48,7 @@ describe('ippool --db', () => {
     assert.equal(existsSync(db), false);
   });
 
-  it('creates one for the first network', async () => {
+  it('adding the first network with --db creates the data folder', async () => {
     const db = join(dir, 'made');
     assert.equal((await ippool(['network', 'add', 'fd00:1::/64', '--name', 'v6', '--db', db])).code, 0);
     const { stdout } = await ippool(['--db', db, 'allocate', '-n', 'v6', '--vm', 'vm-1', '--quiet']);

@@ -9,7 +9,7 @@ const { json, output, run, server } = served('10.60.0.0/24');
 // What an operator does with single allocations and reservations.
 
 describe('ippool allocate --quiet', () => {
-  it('prints every address of a range', async () => {
+  it('allocate --quiet prints every address of a range', async () => {
     const lines = (await output('allocate', '-k', '3', '-q')).trim().split('\n');
     assert.equal(lines.length, 3);
     assert.equal(new Set(lines).size, 3);
@@ -18,7 +18,7 @@ describe('ippool allocate --quiet', () => {
 });
 
 describe('ippool allocation', () => {
-  it('shows, edits, and renews, by address and by id', async () => {
+  it('an allocation can be shown, edited, and renewed by address or by ID', async () => {
     const { ip, id } = await json<NetworkAllocation>('allocate', '--vm', 'vm-1', '-T', '1h', '-d', 'old', '-t', 'a');
     assert.match(await output('get', ip), new RegExp(`^${ip}:\n[^]* VM: +vm-1\n`));
     assert.equal((await json<NetworkAllocation>('allocation', 'show', id)).ip, ip);
@@ -28,14 +28,14 @@ describe('ippool allocation', () => {
     assert.ok(Date.parse(expires_at ?? '') > Date.now() + 47 * 3600 * 1000, String(expires_at));
   });
 
-  it('gives an allocation without a VM to one, and moves it only with --force', async () => {
+  it('allocation claim gives an ownerless allocation to a VM, and reassigns it only with --force', async () => {
     const ip = (await output('allocate', '-q')).trim();
     assert.equal((await json<NetworkAllocation>('allocation', 'claim', ip, '--vm', 'vm-new')).vm_id, 'vm-new');
     assert.equal((await run('allocation', 'claim', ip, '--vm', 'vm-other')).code, 1);
     assert.equal((await json<NetworkAllocation>('claim', ip, '--vm', 'vm-other', '--force')).vm_id, 'vm-other');
   });
 
-  it('refuses an edit without a change, and an address that is free', async () => {
+  it('ippool allocation refuses an edit without a change, and a free address', async () => {
     assert.equal((await run('allocation', 'edit', '10.60.0.200')).code, 2);
     assert.match((await run('get', 'vm-1')).stderr, /No allocation has the ID vm-1: .*list --vm vm-1/);
     assert.match(
@@ -44,7 +44,7 @@ describe('ippool allocation', () => {
     );
   });
 
-  it('requires the VRF of an address that several VRFs have', async () => {
+  it('ippool allocation requires --vrf for an address that exists in several VRFs', async () => {
     for (const vrf of ['red', 'blue']) {
       const { id } = await json<{ id: string }>('network', 'add', '10.61.0.0/24', '--vrf', vrf);
       await output('allocate', '-n', id, '--ip', '10.61.0.7');
@@ -58,7 +58,7 @@ describe('ippool allocation', () => {
 });
 
 describe('ippool release', () => {
-  it('releases several, and continues after one that is not found', async () => {
+  it('release takes several addresses, and continues after one that is not found', async () => {
     const [a = '', b = ''] = (await output('allocate', '-k', '2', '--separate', '--vm', 'vm-2', '-q')).split('\n');
     const { code, stdout, stderr } = await run('release', a, '10.60.0.201', b);
     assert.equal(code, 1);
@@ -66,7 +66,7 @@ describe('ippool release', () => {
     assert.match(stderr, /^ippool: IP 10\.60\.0\.201 not found[^\n]*\n$/);
   });
 
-  it('succeeds with --ignore-not-found, but not without a service or with its wrong URL', async () => {
+  it('release --ignore-not-found succeeds, unless the service is down or the URL is wrong', async () => {
     assert.equal(await output('rm', '10.60.0.201', '--ignore-not-found'), '');
     assert.equal(await output('release', '--vm', 'nobody', '--ignore-not-found'), '');
     for (const noun of ['network', 'account', 'host', 'fenced-group'])
@@ -84,7 +84,7 @@ describe('ippool release', () => {
 });
 
 describe('ippool reservation', () => {
-  it('adds to the network that contains the range, lists, and deletes', async () => {
+  it('ippool reservation adds a range to the network that contains it, lists it, and deletes it', async () => {
     const range = '10.60.0.100-10.60.0.110';
     const reservation = await json<Reservation>('reservation', 'add', range, '--reason', 'printers', '--ttl', '7d');
     assert.ok(Date.parse(reservation.expires_at ?? '') > Date.now() + 6 * 86_400_000);
@@ -98,21 +98,21 @@ describe('ippool reservation', () => {
     assert.match((await run('reservation', 'rm', range)).stderr, /not found/);
   });
 
-  it('deletes the range that was added, in the same spelling', async () => {
+  it('reservation delete accepts a range in the notation in which it was added', async () => {
     for (const range of ['10.60.0.128/28', '10.60.0.7/32', '10.60.0.8 - 10.60.0.9']) {
       await output('reservation', 'add', range);
       assert.equal(await output('reservation', 'rm', range), `Reservation ${range} deleted successfully.\n`);
     }
   });
 
-  it('names what is wrong with a range', async () => {
+  it('ippool reservation explains why a range is invalid', async () => {
     assert.match((await run('reservation', 'add', '10.60.0.9-')).stderr, /10\.60\.0\.9- is not an address/);
     assert.match((await run('reservation', 'add', '192.0.2.1')).stderr, /No network contains 192\.0\.2\.1/);
   });
 });
 
 describe('ippool pool', () => {
-  it('adds, changes, lists, and deletes pools, and allocate uses them', async () => {
+  it('ippool pool adds, changes, lists, and deletes pools, and allocate uses them', async () => {
     const range = '10.60.0.208-10.60.0.217';
     await output('pool', 'add', 'vip', '--range', range, '--purpose', 'vip', '--max-ttl', '1h');
     assert.match((await run('pool', 'add', 'vip', '--share', '1')).stderr, /vip already exists/);
@@ -130,7 +130,7 @@ describe('ippool pool', () => {
     assert.equal(await output('pools'), 'No pools found.\n');
   });
 
-  it('loses no pool to another change at the same time', async () => {
+  it('concurrent changes with ippool pool lose no pool', async () => {
     await Promise.all(['a', 'b', 'c'].map((name) => output('pool', 'add', name, '--share', '1')));
     assert.equal((await json<unknown[]>('pool', 'list')).length, 3);
     await output('pool', 'delete', 'a', 'b', 'c');
@@ -138,7 +138,7 @@ describe('ippool pool', () => {
 });
 
 describe('ippool verify --online', () => {
-  it('says what it has compared', async () => {
+  it('verify --online says what it has compared', async () => {
     const text = await output('verify', '--online');
     assert.match(
       text,
@@ -148,7 +148,7 @@ describe('ippool verify --online', () => {
 });
 
 describe('ippool job', () => {
-  it('lists and runs jobs, and reports the use of networks', async () => {
+  it('ippool job lists and runs jobs, and reports network utilization', async () => {
     const ran = await output('job', 'run', 'ip_conflicts');
     assert.match(ran, /^Job ip_conflicts has ended, without changes:\n +high: +0\n/);
     assert.match(await output('job', 'list'), /\nip_conflicts +off .* high 0, /);
@@ -159,7 +159,7 @@ describe('ippool job', () => {
 });
 
 describe('ippool check', () => {
-  it('shows what is wrong and what helps, and fails for it', async () => {
+  it('ippool check shows each problem with its remedy, and exits with an error', async () => {
     assert.match(await output('check'), /^No problems found\.\n/);
     const mac = '52:54:00:00:00:01';
     for (const vm of ['mac-1', 'mac-2']) assert.equal((await run('allocate', '--vm', vm, '--mac', mac)).code, 0);

@@ -48,40 +48,40 @@ const listed = (view?: Parameters<typeof written>[1], things: readonly Thing[] =
   written((out) => out.list(things, LISTED), view);
 
 describe('output.list', () => {
-  it('writes CSV without control characters to a terminal, and exactly to anything else', async () => {
+  it('CSV output drops control characters in a terminal, and is exact everywhere else', async () => {
     const things = [{ name: 'a\u001b[2J\rb', size: 1 }];
     assert.equal(await listed({ format: 'csv', columns: 80 }, things), 'name,size\n"a?[2J?b",1.0\n');
     assert.equal(await listed({ format: 'csv' }, things), 'name,size\n"a\u001b[2J\rb",1.0\n');
   });
 
-  it('aligns columns for a pipe, with - for an empty cell', async () => {
+  it('a piped list has aligned columns, with - for an empty cell', async () => {
     assert.equal(await listed(), 'Name   Size\na         5\n-     12345\n');
   });
 
-  it('omits a column without values at a terminal only', async () => {
+  it('a list omits an empty column only in a terminal', async () => {
     const nameless = [{ name: '', size: 5 }];
     assert.doesNotMatch(await listed({ columns: 80 }, nameless), /Name/);
     assert.match(await listed({ columns: 80 }), /Name/);
     assert.equal(await listed({}, nameless), 'Name  Size\n-        5\n');
   });
 
-  it('prints an array with one item per line as JSON', async () => {
+  it('a JSON list is an array with one item per line', async () => {
     assert.equal(await listed({ format: 'json' }), '[\n{"name":"a","size":5},\n{"name":"","size":12345}\n]\n');
     assert.deepEqual(JSON.parse(await listed({ format: 'json' }, [])), []);
   });
 
-  it('prints exact values as CSV, and names alone', async () => {
+  it('a list prints exact values as CSV, and can print only names', async () => {
     assert.equal(await listed({ format: 'csv' }), 'name,size\na,5.0\n,12345.0\n');
     assert.equal(await listed({ format: 'name' }), 'a\n\n');
   });
 
-  it('says that there is nothing, but not to a program', async () => {
+  it('an empty list prints a notice for people, but not for programs', async () => {
     assert.equal(await listed({}, []), 'No things.\n');
     assert.equal(await listed({ format: 'name' }, []), '');
     assert.equal(await listed({ format: 'csv' }, []), 'name,size\n');
   });
 
-  it('sorts as people count, reverses, and limits', async () => {
+  it('a list can be sorted in natural order, reversed, and limited', async () => {
     const things = ['vm-10', 'vm-9', '10.0.0.10', '10.0.0.9', 'fd00::10', 'fd00::a'].map((name, size) => ({
       name,
       size,
@@ -94,7 +94,7 @@ describe('output.list', () => {
     assert.equal(await names({ limit: 1 }), 'vm-10\n');
   });
 
-  it('sorts what has no value last, also in reverse', async () => {
+  it('rows without a value sort last, even in reverse order', async () => {
     const things = ['', 'b', 'a'].map((name, size) => ({ name, size }));
     const sizes = async (isReverse: boolean) =>
       (JSON.parse(await listed({ format: 'json', sort: 'name', isReverse }, things)) as Thing[]).map(
@@ -103,19 +103,19 @@ describe('output.list', () => {
     assert.deepEqual([await sizes(false), await sizes(true)], [[2, 1, 0], [1, 2, 0]]); // prettier-ignore
   });
 
-  it('keeps the smallest of many rows', async () => {
+  it('a sorted and limited list keeps the smallest of many rows', async () => {
     const many = Array.from({ length: 9000 }, (_, at) => ({ name: `vm-${(at * 7919) % 9000}`, size: 1 }));
     assert.equal(await listed({ format: 'name', sort: 'name', limit: 3 }, many), 'vm-0\nvm-1\nvm-2\n');
   });
 
-  it('prints a long list while it arrives', async () => {
+  it('a long list is printed while its rows are still arriving', async () => {
     const many = Array.from({ length: 2500 }, (_, size) => ({ name: 'x', size }));
     const lines = (await listed({}, many)).split('\n');
     assert.equal(lines.length, 2502);
     assert.equal(lines[2500], 'x     2499');
   });
 
-  it('lets no text move the cursor', async () => {
+  it("text in a list cannot move the terminal's cursor", async () => {
     const evil = [{ name: '\u001B[2J\u202Ex', size: 1 }];
     for (const view of [{}, { columns: 80 }]) {
       const text = await listed(view, evil);
@@ -125,7 +125,7 @@ describe('output.list', () => {
 });
 
 describe('output.value', () => {
-  it('prints a title and the facts that have a text', async () => {
+  it('a single value is printed with a title and its non-empty fields', async () => {
     const facts = [
       ['ID', 'x'],
       ['Name', ''],
@@ -134,12 +134,12 @@ describe('output.value', () => {
     assert.equal(await written((out) => out.value({}, 'Done.')), 'Done.\n');
   });
 
-  it('lets no text move the cursor', async () => {
+  it("text in a single value cannot move the terminal's cursor", async () => {
     const text = await written((out) => out.value({}, 'a\u001B[2J', [['Name', 'b\nc\u202E']]));
     assert.equal(text, 'a?[2J:\n  Name:        b?c?\n');
   });
 
-  it('prints the value as JSON', async () => {
+  it('a single value can be printed as JSON', async () => {
     const text = await written((out) => out.value({ id: 'x' }, 'Done', [['ID', 'x']]), { format: 'json' });
     assert.deepEqual(JSON.parse(text), { id: 'x' });
   });

@@ -4,7 +4,7 @@ import { Client } from '../../src/client/client.ts';
 import { ippool, startService } from './in-process.ts';
 
 describe('how full a network is', () => {
-  it('is rounded as in the console on a terminal, and stays a plain number in a pipe', async (t) => {
+  it("a network's utilization is rounded in a terminal as in the console, but plain in a pipe", async (t) => {
     const service = await startService();
     t.after(() => service.stop());
     const client = new Client({ server: service.url });
@@ -19,7 +19,7 @@ describe('how full a network is', () => {
 });
 
 describe('a count above 2^53 in the report', () => {
-  it('is a number with its digits beside it in JSON, and has all digits in a table', async (t) => {
+  it('a report keeps all digits of a count above 2^53, in a table and in an extra JSON field', async (t) => {
     const service = await startService();
     t.after(() => service.stop());
     await new Client({ server: service.url }).networks.add({ cidr: 'fd00::/64', name: 'v6' });

@@ -41,7 +41,7 @@ describe('a plan file is declarative', () => {
     'a container': [[box, { parent_ref: 'box', purpose: 'dmz' }], { parent_ref: 'box', purpose: 'dmz' }],
   } as const;
   for (const [what, [requirements, line]] of Object.entries(cases)) {
-    it(`with ${what}: a second run changes nothing, and a new line adds one network`, async (t) => {
+    it(`a plan file with ${what} changes nothing when rerun, and a new line adds one network`, async (t) => {
       const { run, plan, cidrs } = await start(t);
       const file = { supernet, requirements };
       await plan(file, '--apply');
@@ -62,7 +62,7 @@ describe('a plan file is declarative', () => {
     });
   }
 
-  it('does not take an unnamed network of somebody else, or of a plan with another name', async (t) => {
+  it('a plan does not take over an unnamed network created by someone else or by another plan', async (t) => {
     const { run, plan, cidrs } = await start(t);
     await run(`network add ${supernet} --container`);
     await run('network add 10.50.0.0/24');
@@ -70,14 +70,14 @@ describe('a plan file is declarative', () => {
     assert.equal((await cidrs()).length, 3);
   });
 
-  it('without a container', async (t) => {
+  it('a plan file without a container changes nothing when it is applied again', async (t) => {
     const { plan } = await start(t);
     const file = { requirements: [{ min_hosts: 50 }] };
     assert.match(await plan(file, '--apply'), /added 1 network/);
     assert.match(await plan(file, '--apply'), /Nothing was changed/);
   });
 
-  it('refuses a named network that has become too small', async (t) => {
+  it('a plan refuses an existing named network that is now too small', async (t) => {
     const { plan } = await start(t);
     await plan({ supernet, requirements: [{ name: 'db', min_hosts: 50 }] }, '--apply');
     assert.match(
@@ -86,7 +86,7 @@ describe('a plan file is declarative', () => {
     );
   });
 
-  it('notices when the place in an existing container is taken before the plan is applied', async (t) => {
+  it('a plan notices if its place in an existing container is taken before it is applied', async (t) => {
     const { run, plan, save } = await start(t);
     await plan({ supernet, requirements: [box] }, '--apply');
     const id = await save({ supernet, requirements: [box, { name: 'web', parent_ref: 'box', prefix_length: 24 }] });
@@ -98,7 +98,7 @@ describe('a plan file is declarative', () => {
 describe('a saved plan with a new supernet, after a network was added inside', () => {
   const file = { supernet, requirements: [{ name: 'web', prefix_length: 24 }] };
 
-  it('applies if its own blocks are still free', async (t) => {
+  it('a saved plan still applies after a network is added to its supernet, if its blocks are free', async (t) => {
     const { run, save, cidrs } = await start(t);
     const id = await save(file);
     await run('network add 10.50.9.0/24');
@@ -106,7 +106,7 @@ describe('a saved plan with a new supernet, after a network was added inside', (
     assert.deepEqual(await cidrs(), ['10.50.0.0/24', '10.50.9.0/24']);
   });
 
-  it('applies after the rebase that the error advises', async (t) => {
+  it('a saved plan that conflicts with a new network applies after the advised rebase', async (t) => {
     const { run, save, cidrs } = await start(t);
     const id = await save(file);
     await run('network add 10.50.0.0/25');

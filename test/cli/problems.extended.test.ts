@@ -205,7 +205,7 @@ const PROBLEMS: Record<string, Problem> = {
 };
 
 describe('the problems of ippool status', () => {
-  it('all have a test here, and a row in the manual', () => {
+  it('every kind of problem in ippool status has a test and a row in the manual', () => {
     const kinds = Object.keys(ATTENTION_SEVERITIES).sort();
     assert.deepEqual(Object.keys(PROBLEMS).sort(), kinds);
     const page = readFileSync(new URL('../../docs/reference/health-checks.md', import.meta.url), 'utf8');
@@ -216,7 +216,7 @@ describe('the problems of ippool status', () => {
   });
 
   for (const [kind, { cause, shows, vm, flags = '' }] of Object.entries(PROBLEMS)) {
-    it(`${kind}: all views agree, and the advice ${shows ? 'explains' : 'ends'} it without harming other VMs`, async (t) => {
+    it(`all views report the problem ${kind}, and the advice ${shows ? 'explains' : 'ends'} it without harming other VMs`, async (t) => {
       const site = await start(t);
       const { run, problems, bystanders } = site;
       const before = await bystanders();
@@ -249,7 +249,7 @@ describe('the problems of ippool status', () => {
     });
   }
 
-  it('do not include a router, a laptop, or a host that only runs scripts', async (t) => {
+  it('status does not report a router, a laptop, or a host that only runs scripts', async (t) => {
     const { run, see } = await start(t);
     await see({ ip: '10.9.0.1', mac: macOf(6) }, { ip: '10.9.0.77', mac: macOf(7) });
     assert.deepEqual(await run('status --check'), { code: 0, stdout: '', stderr: '' });
@@ -258,14 +258,14 @@ describe('the problems of ippool status', () => {
     assert.equal((await run('why micro')).code, 0);
   });
 
-  it('include a host of scripts whose name resembles that of an agent', async (t) => {
+  it("status reports a script-only host whose name resembles an agent's name", async (t) => {
     const { run, admin } = await start(t);
     await admin.allocations.create({ network: 'lan', vm_id: 'stray', host: 'hv1.example.com' });
     for (const line of ['status --check', 'check --severity info'])
       assert.match((await run(line)).stdout, /hv1\.example\.com/);
   });
 
-  it('show a machine that is off in one row, unless that row is ignored or a program reads them', async (t) => {
+  it('status shows a powered-off machine in one row, unless that row is ignored or a program reads it', async (t) => {
     const site = await start(t);
     const { run, problems, register, hv1, silenceHv1 } = site;
     await register(3);
@@ -288,7 +288,7 @@ describe('the problems of ippool status', () => {
     assert.equal((await run('status --check --ignore hosts_offline,member_unhealthy')).code, 0);
   });
 
-  it('turn the mark of a leak into a warning after a day, until it is cleared', async (t) => {
+  it('status warns about a suspected leak after a day, until its mark is cleared', async (t) => {
     const site = await start(t);
     await markLeak(site);
     site.app.pass(DAY_MS + HOUR_MS);
@@ -298,7 +298,7 @@ describe('the problems of ippool status', () => {
     assert.equal((await site.run('status --check')).code, 0);
   });
 
-  it('stay within a tenant, even if another tenant has a VM with the same ID', async (t) => {
+  it("status shows only a tenant's own problems, even if another tenant has a VM with the same ID", async (t) => {
     const { run, admin } = await start(t);
     const codes = [];
     for (const [name, macs] of [
@@ -318,7 +318,7 @@ describe('the problems of ippool status', () => {
 });
 
 describe('ippool status --check', () => {
-  it('fails if it cannot read the list', async (t) => {
+  it('status --check fails if it cannot read the list of problems', async (t) => {
     const { run, hv1 } = await start(t);
     for (const flags of [`--token ${hv1.token}`, '--token wrong', '--server unix:/nonexistent/ippool.sock']) {
       const { code, stderr } = await run(`status --check ${flags}`);
@@ -326,7 +326,7 @@ describe('ippool status --check', () => {
     }
   });
 
-  it("reports a node's full disk, even while the service is unreachable", async (t) => {
+  it("status --check reports a node's full disk, even while the service is unreachable", async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-check-'));
     t.after(() => rmSync(dir, { recursive: true }));
     const made = await ippool(
@@ -348,7 +348,7 @@ describe('ippool status --check', () => {
     assert.equal((await ippool(['status', '--check', '--ignore', 'disk_space'], { env })).stdout, '');
   });
 
-  it('still reads the list if it cannot check this machine', async (t) => {
+  it("status --check still reads the service's problems if it cannot check the local machine", async (t) => {
     const { env, silenceHv1 } = await start(t);
     await silenceHv1();
     const { stdout } = await ippool(['status', '--check', '--ignore', 'certificate'], {
@@ -357,7 +357,7 @@ describe('ippool status --check', () => {
     assert.match(stdout, /^warning disk_space: Not checked: .*\n.*\nerror hosts_offline/);
   });
 
-  it('lists the codes if it is told to ignore an unknown one', async (t) => {
+  it('status --check lists the valid problem codes if told to ignore an unknown code', async (t) => {
     const { code, stderr } = await (await start(t)).run('status --check --ignore backups');
     assert.equal(code, 2);
     assert.match(stderr, /no code backups; the codes are .*backup\b/);

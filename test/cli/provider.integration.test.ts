@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { ippool, startService } from './in-process.ts';
 
 describe('ippool provider', () => {
-  it('adds, tests, syncs, lists, and removes a provider', async (t) => {
+  it('ippool provider adds, tests, syncs, lists, and removes a provider', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-provider-'));
     const server = await startService({ data: folder });
     t.after(async () => {

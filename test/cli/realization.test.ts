@@ -39,7 +39,7 @@ function planFile(requirement: object): string {
   return file;
 }
 
-it('ippool plan shows the calls of a file with realize, and says what it did', async () => {
+it('ippool plan shows the cloud calls for a file that sets realize, and reports what it did', async () => {
   const file = planFile({ name: 'db', prefix_length: 24 });
   assert.match(
     await output('plan', file),

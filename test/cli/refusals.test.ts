@@ -12,7 +12,7 @@ async function refused(args: readonly string[], exit: number, env: Readonly<Reco
   return stderr;
 }
 
-it('an error lets no text that it quotes move the cursor', async () => {
+it("text quoted in an error cannot move the terminal's cursor", async () => {
   assert.match(await refused(['import', 'a\u001B[2Jb'], 2), /a\?\[2Jb/);
 });
 
@@ -53,22 +53,24 @@ describe('exit code 2 means a wrong command line:', () => {
     ['export --format xml', /--format/],
     ['server -a nowhere', /--address/],
   ];
-  for (const [line, names] of lines) it(line, async () => assert.match(await refused(line.split(' '), 2), names));
+  for (const [line, names] of lines)
+    it(`the invalid command line "${line}" exits with 2`, async () =>
+      assert.match(await refused(line.split(' '), 2), names));
 
-  it('an actor that does not fit into a header', async () => {
+  it('an actor name that is invalid in an HTTP header causes exit code 2', async () => {
     assert.match(await refused(['list', '--actor', 'Zoë'], 2), /--actor/);
   });
 });
 
 describe('exit code 3 means no service:', () => {
-  it('nothing listens', async () => {
+  it('a command exits with 3 if no service is listening', async () => {
     assert.match(await refused(['list'], 3), /127\.0\.0\.1:2: connect ECONNREFUSED .*--server/);
     assert.match(await refused(['list', '--server', '127.0.0.1:2'], 3, {}), /127\.0\.0\.1:2: connect ECONNREFUSED/);
   });
 });
 
 describe('exit code 1 means that the service refuses,', () => {
-  it('with its code', async (t) => {
+  it('a request that the service refuses exits with 1, and prints the error code', async (t) => {
     const server = await startService();
     t.after(() => server.stop());
     const env = { IPPOOL_SERVER: server.url };
@@ -80,7 +82,7 @@ describe('exit code 1 means that the service refuses,', () => {
     assert.match(await refused(['release', 'fd00::1'], 1, env), /fd00::1 not found: no network/);
   });
 
-  it('and the code of the fault, wherever it is found', async (t) => {
+  it('an invalid value exits with 2, whether the CLI or the service detects it', async (t) => {
     const server = await startService();
     t.after(() => server.stop());
     const env = { IPPOOL_SERVER: server.url };
@@ -91,7 +93,7 @@ describe('exit code 1 means that the service refuses,', () => {
 });
 
 describe('an error with --json', () => {
-  it('is one JSON object on stderr, with the code of the API', async (t) => {
+  it("with --json, an error is one JSON object on stderr, with the API's error code", async (t) => {
     const server = await startService();
     t.after(() => server.stop());
     const lines: readonly [line: string, exit: number, code: string][] = [

@@ -29,7 +29,7 @@ async function refused(args: readonly string[], env: Readonly<Record<string, str
 const isWarning = (line: string) => line.includes('"level":40') && !line.includes('this machine uses');
 
 describe('ippool', () => {
-  it('prints the version of package.json', async () => {
+  it('ippool prints the version from package.json', async () => {
     const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
       version: string;
     };
@@ -38,7 +38,7 @@ describe('ippool', () => {
     }
   });
 
-  it('shows every setting with its default and its meaning if asked for all, within 120 columns', async () => {
+  it('the full help shows every setting with its default and meaning, within 120 columns', async () => {
     for (const args of [
       ['serve', '-h', '--all'],
       ['help', 'server', '--all'],
@@ -61,7 +61,7 @@ describe('ippool', () => {
 });
 
 describe('ippool refuses in one line, with exit code 2,', () => {
-  it('unknown flags and commands', async () => {
+  it('unknown flags and commands cause a one-line error and exit code 2', async () => {
     await Promise.all([
       refused(['--prot', '1']).then((line) => assert.match(line, /--prot/)),
       refused(['-x']).then((line) => assert.match(line, /-x/)),
@@ -71,7 +71,7 @@ describe('ippool refuses in one line, with exit code 2,', () => {
     ]);
   });
 
-  it('bad values of flags', async () => {
+  it('invalid flag values cause a one-line error and exit code 2', async () => {
     await Promise.all([
       refused(['--network', '10.1.2.3/16']).then((line) => assert.match(line, /--network .*10\.1\.0\.0\/16/)),
       refused(['--memory', 'maybe']).then((line) => assert.match(line, /maybe/)),
@@ -86,7 +86,7 @@ describe('ippool refuses in one line, with exit code 2,', () => {
     ]);
   });
 
-  it('bad values of the environment and of a file', async () => {
+  it('invalid values in the environment or a settings file cause a one-line error and exit code 2', async () => {
     const [best, torn] = [join(dir, 'best.json'), join(dir, 'torn.json')];
     writeFileSync(best, '{\n  "strategy": "best"\n}');
     writeFileSync(torn, '{\n  "strategy": oops\n}');
@@ -98,11 +98,11 @@ describe('ippool refuses in one line, with exit code 2,', () => {
     ]);
   });
 
-  it('data that must exist where nothing is stored', async () => {
+  it('--require-existing with --memory causes a one-line error and exit code 2', async () => {
     await refused(['--memory', '--require-existing']).then((line) => assert.match(line, /--require-existing/));
   });
 
-  it('a gateway that the default network cannot have', async () => {
+  it('an invalid gateway for the default network causes a one-line error and exit code 2', async () => {
     const { code, stderr } = await runCli(['--gateway', '10.0.0.1', ...data]);
     assert.equal(code, 2);
     assert.match(stderr, /^ippool: --gateway: gateway 10\.0\.0\.1 [^\n]+\n$/);
@@ -110,7 +110,7 @@ describe('ippool refuses in one line, with exit code 2,', () => {
 });
 
 describe('ippool serve', () => {
-  it('prints the port that port 0 picked, and the settings it runs with', async (t) => {
+  it('serve prints the port that was chosen for port 0, and its effective settings', async (t) => {
     const server = await startServer({ args: ['--memory', '-n', '10.9.0', '-g', '10.9.0.9', '--exclude', '10.9.0.4'] });
     t.after(() => server.kill('SIGKILL'));
     const ready = server
@@ -133,7 +133,7 @@ describe('ippool serve', () => {
     assert.equal(server.stderr(), '');
   });
 
-  it('warns that --memory stores nothing, and stores nothing', async (t) => {
+  it('serve --memory stores nothing, and warns about that', async (t) => {
     const server = await startServer({ args: ['--memory'], cwd: dir });
     t.after(() => server.kill('SIGKILL'));
     const warnings = server.stdout().split('\n').filter(isWarning);
@@ -143,7 +143,7 @@ describe('ippool serve', () => {
     assert.equal(existsSync(join(dir, 'ippool-data')), false);
   });
 
-  it('warns of variables that look like settings and are none', async (t) => {
+  it('serve warns of environment variables that look like settings but are unknown', async (t) => {
     const known = { IPPOOL_STRATEGY: 'lowest', IPPOOL_URL: 'http://hook', IPPOOL_PORT_8080_TCP: 'tcp://10.0.0.1:8080' };
     const server = await startServer({ args: ['--memory'], env: { ...known, IPPOOL_EXCLUDES: '172.16.0.5' } });
     t.after(() => server.kill('SIGKILL'));
@@ -153,7 +153,7 @@ describe('ippool serve', () => {
     assert.deepEqual(await server.stop(), { code: 0, signal: null });
   });
 
-  it('ends with 69 and names the port when another process listens there', async () => {
+  it('serve exits with 69 and names the port if the port is in use', async () => {
     const other = createServer();
     await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
     const { port } = other.address() as AddressInfo;
@@ -164,13 +164,13 @@ describe('ippool serve', () => {
     assert.match(stderr, new RegExp(`^ippool: [^\\n]*${port}[^\\n]*\\n$`));
   });
 
-  it('ends with 69 when it cannot listen on the host', async () => {
+  it('serve exits with 69 if it cannot listen on the given host', async () => {
     const { code, stderr } = await runCli(['--memory', '--port', '0', '--host', '203.0.113.1']); // of RFC 5737: nobody's
     assert.equal(code, 69);
     assert.match(stderr, /^ippool: [^\n]*203\.0\.113\.1[^\n]*--host[^\n]*\n$/);
   });
 
-  it('ends with 74 and names the remedy when the data folder is a file', async () => {
+  it('serve exits with 74 and names the remedy if the data folder is a file', async () => {
     const file = join(dir, 'a-file');
     writeFileSync(file, '');
     for (const path of [file, join(file, 'below')]) {
@@ -180,7 +180,7 @@ describe('ippool serve', () => {
     }
   });
 
-  it('takes flags before and after the command, short, long and with =', async (t) => {
+  it('serve accepts flags before and after the command, in short, long, and = form', async (t) => {
     const server = await startServer({ args: ['serve', '--memory', '--network=10.8.0.0/30', '-d'] });
     t.after(() => server.kill('SIGKILL'));
     const stats = (await (await fetch(`${server.url}/api/v1/ip/stats`)).json()) as { network: string };
@@ -189,14 +189,14 @@ describe('ippool serve', () => {
     assert.match(server.stdout(), /"path":"\/api\/v1\/ip\/stats"/); // -d logs every request
   });
 
-  it('ends at SIGTERM even if some work never does', async (t) => {
+  it('serve exits on SIGTERM even if some work never finishes', async (t) => {
     const endless = 'data:text/javascript,setInterval(()=>{},100)';
     const server = await startServer({ args: ['--memory'], command: [process.execPath, '--import', endless, MAIN] });
     t.after(() => server.kill('SIGKILL'));
     assert.deepEqual(await server.stop(), { code: 0, signal: null });
   });
 
-  it('finishes what is under way at the first signal, and ends at once at the second, whichever it is', async (t) => {
+  it('serve finishes running requests on the first signal, and exits at once on the second', async (t) => {
     for (const [first, second] of [
       ['SIGTERM', 'SIGINT'],
       ['SIGINT', 'SIGTERM'],

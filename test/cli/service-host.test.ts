@@ -42,7 +42,7 @@ async function cutOffHost(t: TestContext): Promise<LibvirtHost> {
 }
 
 describe('a refused start', () => {
-  it('names the recovery before the override', async (t) => {
+  it('a VM start that fails without the service advises recovery before ippool force', async (t) => {
     const hv2 = await cutOffHost(t);
     await assert.rejects(hv2.start(2), /ippool setup server --restore FOLDER.*ippool force/);
   });
@@ -52,20 +52,20 @@ describe('host declare-dead', () => {
   const remedy = (server: string, deadHost?: string) =>
     unreachableRemedy('http://127.0.0.1:8080', {}, { deadHost, agent: withDefaults({ server, bindings: [] }) });
 
-  it('says that the service ran on that host, and advises no login there', async (t) => {
+  it('declare-dead says that the service ran on the dead host, and does not advise logging in there', async (t) => {
     const text = await remedy(await deadUrl(t), 'localhost');
     assert.match(text, /ran on localhost/);
     assert.match(text, RECOVERY);
     assert.doesNotMatch(text, /ippool login/);
   });
 
-  it('says the same to a user who names the service', async (t) => {
+  it('declare-dead advises recovery first if --server points to the dead host', async (t) => {
     const { code, stderr } = await ippool(['host', 'declare-dead', 'localhost', '--server', await deadUrl(t)]);
     assert.equal(code, 3);
     assert.match(stderr, /ran on localhost\. Recover it first/);
   });
 
-  it('names the recovery as a possibility, if the service may have run elsewhere', async () => {
+  it('declare-dead mentions recovery as an option if the service may have run elsewhere', async () => {
     const server = 'https://192.0.2.1:8080';
     const agent = withDefaults({ server, bindings: [] });
     const text = await unreachableRemedy(server, {}, { deadHost: '192.0.2.2', agent });
@@ -73,14 +73,14 @@ describe('host declare-dead', () => {
     assert.doesNotMatch(text, /ran on/);
   });
 
-  it('still advises a login while the service answers', async (t) => {
+  it('declare-dead still advises a login while the service responds', async (t) => {
     const { url } = await listen(t);
     assert.match(await remedy(url, 'localhost'), /run ippool login https:/);
   });
 });
 
 describe('why', () => {
-  it('shows what the agent knows about a VM, by any of its names', async (t) => {
+  it('without the service, ippool why shows what the agent knows about a VM, by any of its names', async (t) => {
     const hv2 = await cutOffHost(t);
     await assert.rejects(hv2.start(2));
     const folder = mkdtempSync(join(tmpdir(), 'why-'));
@@ -114,7 +114,7 @@ describe('after the restore, while hv3 has the old URL', () => {
     return { ...site, hv2, done };
   }
 
-  it('a start and an allocation name the host, and first of all how to reconnect it', async (t) => {
+  it('after a restore, blocked requests name the host with the old URL, and how to reconnect it', async (t) => {
     const { admin, hv2, done } = await start(t);
     await assert.rejects(
       admin.allocations.create({ network: 'lan', vm_id: 'a' }),
@@ -125,7 +125,7 @@ describe('after the restore, while hv3 has the old URL', () => {
     await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'a' }), RECONNECT_FIRST);
   });
 
-  it('host show and why give the same advice', async (t) => {
+  it('host show and why give the same advice for a host that still has the old service URL', async (t) => {
     const { admin, url } = await start(t);
     const { secret } = await admin.tokens.create({ name: 'operator', role: 'admin' });
     const env = { IPPOOL_SERVER: url, IPPOOL_TOKEN: secret };
@@ -134,7 +134,7 @@ describe('after the restore, while hv3 has the old URL', () => {
     assert.match(links.find(({ link }) => link === 'agent')?.remedy ?? '', RECONNECT_FIRST);
   });
 
-  it('a token that may not list hosts learns no name', async (t) => {
+  it('errors after a restore reveal no host name to a token that may not list hosts', async (t) => {
     const { admin, clientWith } = await start(t);
     const { secret } = await admin.tokens.create({ name: 'script', role: 'allocator', networks: ['lan'] });
     const error = await clientWith(secret)

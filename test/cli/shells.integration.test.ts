@@ -45,7 +45,7 @@ const LINES: readonly [words: readonly string[], completed: readonly string[]][]
 ];
 
 describe('ippool completion', () => {
-  it('completes in bash', { skip: missing('bash') }, () => {
+  it('command completion works in bash', { skip: missing('bash') }, () => {
     const calls = LINES.map(([words]) => `try ippool ${words.map((word) => `'${word}'`).join(' ')}`);
     const script = `source <(ippool completion bash)
 try() { COMP_WORDS=("$@"); COMP_CWORD=$(($#-1)); _ippool 2>/dev/null; echo "\${COMPREPLY[*]}"; }
@@ -56,7 +56,7 @@ try ippool list --sort = vm`;
     assert.deepEqual(sorted, [...LINES.map(([, completed]) => completed), ['vm_id']]);
   });
 
-  it('completes in fish', { skip: missing('fish') }, () => {
+  it('command completion works in fish', { skip: missing('fish') }, () => {
     for (const [words, completed] of LINES) {
       const script = `ippool completion fish | source; complete -C "ippool ${words.join(' ')}"`;
       const found = output('fish', '-c', script).trimEnd().split('\n');
@@ -64,7 +64,7 @@ try ippool list --sort = vm`;
     }
   });
 
-  it('completes in zsh', { skip: missing('zsh') }, () => {
+  it('command completion works in zsh', { skip: missing('zsh') }, () => {
     // Its completion runs only in the line editor, which needs a terminal.
     const script = `zmodload zsh/zpty
 zpty z zsh -f -i
@@ -85,7 +85,7 @@ describe('ippool man', () => {
   const fail = () => Promise.reject(new Error('It only has a description'));
   const page = join(dir, 'ippool.1');
 
-  it('is read by man', { skip: missing('man') }, () => {
+  it('man displays the generated manual page', { skip: missing('man') }, () => {
     writeFileSync(page, output('ippool', 'man'));
     const text = output('man', page);
     assert.match(text, /^NAME\n +ippool - give every VM/m);
@@ -94,7 +94,7 @@ describe('ippool man', () => {
     assert.match(text, /^ +75 +Try again later$/m);
   });
 
-  it('has no text that groff takes for a request', () => {
+  it('the manual page has no text that groff mistakes for a formatting request', () => {
     const [, , ...lines] = manualPage(
       [{ words: 'x', group: 'Shell', help: "'a' .b", flags: [], run: fail }],
       '1',
@@ -102,7 +102,7 @@ describe('ippool man', () => {
     assert.ok(lines.includes("\\&'a' .b."), lines.join('\n'));
   });
 
-  it('has no error for mandoc', { skip: missing('mandoc') }, () => {
+  it('mandoc finds no error in the manual page', { skip: missing('mandoc') }, () => {
     writeFileSync(page, output('ippool', 'man'));
     assert.equal(output('mandoc', '-T', 'lint', '-W', 'error', page), '');
   });

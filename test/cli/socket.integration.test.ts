@@ -13,7 +13,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 const start = (path: string) => startServer({ args: ['--memory', '--network', '10.20.0.0/24', '--socket', path] });
 
 describe('ippool --server unix:PATH', () => {
-  it('runs every kind of command, and the client streams', async (t) => {
+  it("every kind of command and the client's streams work over a Unix socket", async (t) => {
     const server = await start(join(folder, 'a'));
     t.after(() => server.kill('SIGKILL'));
     const rows: readonly (readonly [args: string, prints: RegExp])[] = [
@@ -41,7 +41,7 @@ describe('ippool --server unix:PATH', () => {
     await assert.rejects(client.health(), Unreachable);
   });
 
-  it('reports a socket that does not exist with the exit code of a service that is down', async () => {
+  it('a missing Unix socket causes the same exit code as a service that is down', async () => {
     const { code, stderr } = await runCli(['stats', '--server', `unix:${join(folder, 'none')}`]);
     assert.equal(code, 3);
     assert.match(stderr, /Cannot reach unix:.*ENOENT/);
@@ -49,7 +49,7 @@ describe('ippool --server unix:PATH', () => {
 });
 
 describe('two processes on the socket of one that was killed', () => {
-  it('one serves, and the other names the reason and exits with 69', async (t) => {
+  it('of two servers started on a stale socket, one serves and the other explains and exits with 69', async (t) => {
     const path = join(folder, 'race');
     await (await start(path)).kill('SIGKILL');
     const starts = await Promise.allSettled([start(path), start(path)]);

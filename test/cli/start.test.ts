@@ -12,24 +12,24 @@ import { served } from './served.ts';
 const { dir, server } = served();
 
 describe('the ippool binary', () => {
-  it('reads its environment and standard input, and prints to standard output', async () => {
+  it('the ippool binary reads its environment and standard input, and prints to standard output', async () => {
     const options = { env: { IPPOOL_SERVER: server.url }, stdin: 'vm_id,ip\nvm-1,10.50.0.7\n' };
     const finished = await runCli(['allocate', '--from', '-', '-q'], options);
     assert.deepEqual(finished, { code: 0, stdout: '10.50.0.7\n', stderr: '' });
   });
 
-  it('exits with the code of an error, which it prints on standard error', async () => {
+  it("the ippool binary prints an error on standard error, and exits with that error's code", async () => {
     const stderr = 'ippool: Unknown command alocate. Did you mean allocate?\n';
     assert.deepEqual(await runCli(['alocate']), { code: 2, stdout: '', stderr });
   });
 
-  it('exits with 0 when the reader of its output has gone, as in `ippool man | head`', async () => {
+  it('ippool exits with 0 when the reader of its output has gone, as in `ippool man | head`', async () => {
     const child = spawn(process.execPath, [MAIN, 'man'], { stdio: ['ignore', 'pipe', 'inherit'] });
     child.stdout.destroy();
     assert.deepEqual(await once(child, 'exit'), [0, null]);
   });
 
-  it('loads no other command to print its version', async () => {
+  it('the ippool binary loads no other command to print its version', async () => {
     for (const flag of ['--version', '-v']) {
       const { sources } = await loadedBy(async (env) => {
         assert.match((await runCli([flag], { env })).stdout, /^ippool, \d/);
@@ -41,7 +41,7 @@ describe('the ippool binary', () => {
     }
   });
 
-  it('loads only the command, its parser, and node:http to call a service', async () => {
+  it('a call to a service loads only the command, its parser, and node:http', async () => {
     const { sources, packages, builtins } = await loadedBy(async (env) => {
       const { code, stderr } = await runCli(['allocate', '-q', '--vm', 'vm-2', '--server', server.url], {
         env,

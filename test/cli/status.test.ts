@@ -17,7 +17,7 @@ interface Status {
 }
 
 describe('ippool status', () => {
-  it('shows the server, its version, its store, and the use of its networks', async () => {
+  it('status shows the server, its version, its store, and the utilization of its networks', async () => {
     await output('allocate', '--ttl', '1h');
     const text = await output('status');
     assert.match(text, new RegExp(`^ippool is ready:\n +Server: +${server.url}\n +Version: +\\d+\\.\\d+`));
@@ -25,7 +25,7 @@ describe('ippool status', () => {
     assert.match(text, /Fullest: +10\.50\.0\.0\/24, 0\.4%\n +Expiring: +1 lease .*\n\nNothing needs attention\.\n$/);
   });
 
-  it('lists what needs attention, and still succeeds', async () => {
+  it('ippool status lists what needs attention, and still succeeds', async () => {
     for (const [name, cidr, count] of [
       ['full', '10.1.0.0/29', '6'],
       ['tight', '10.2.0.0/29', '5'],
@@ -41,7 +41,7 @@ describe('ippool status', () => {
     );
   });
 
-  it('lists a host whose agent reports a problem', async () => {
+  it('ippool status lists a host whose agent reports a problem', async () => {
     const { hosts } = new Client({ server: server.url });
     await hosts.report('hv1', { bindings: [] });
     await hosts.report('hv2', { bindings: [], problems: ['dnsmasq is not running'] });
@@ -51,7 +51,7 @@ describe('ippool status', () => {
     assert.match(text, /Node loss: +would stop the service \(one server; see docs\/guides\/cluster\.md\)\n/);
   });
 
-  it('warns for as long as VMs are left on a dead host', async () => {
+  it('ippool status warns for as long as VMs are left on a dead host', async () => {
     await output('vm', 'set', 'stranded', '-n', 'default', '--host', 'hv2');
     await output('host', 'declare-dead', 'hv2', '--force');
     assert.match(
@@ -62,7 +62,7 @@ describe('ippool status', () => {
     assert.doesNotMatch(await output('status'), /dead host/);
   });
 
-  it('shows a limited token what it may see, and fails without a token', async () => {
+  it('status shows a limited token only what it may see, and fails without a token', async () => {
     const admin = (await output('token', 'create', 'root', '--role', 'admin', '-q')).trim();
     const statusWith = async (name: string, ...flags: string[]) => {
       const secret = await output('token', 'create', name, ...flags, '-q', '--token', admin);
@@ -78,17 +78,17 @@ describe('ippool status', () => {
     assert.match(stderr, /IPPOOL_TOKEN.*\(unauthorized\)\n$/);
   });
 
-  it('describes a data folder', async () => {
+  it('ippool status describes a data folder', async () => {
     await output('network', 'add', 'fd00::/64', '--db', 'data');
     const { stdout } = await ippool(['status'], { env: { IPAM_DB_PATH: 'data' }, cwd: dir });
     assert.match(stdout, /^Data folder data:\n +Networks: +1\n +IPv6: +0 allocated, 1\.8e\+19 available\n/);
   });
 
-  it('exits with 3 if the service is unreachable', async () => {
+  it('ippool status exits with 3 if the service is unreachable', async () => {
     assert.equal((await run('status', '--server', `unix:${dir}/none`)).code, 3);
   });
 
-  it('exits with 75 while the service is loading or shutting down', async (t) => {
+  it('ippool status exits with 75 while the service is loading or shutting down', async (t) => {
     for (const [code, status, reason, says] of [
       [200, 'loading', 'reading the data folder, 40 %', /^ippool is not ready \(reading the data folder, 40 %\)/],
       [503, 'draining', 'shutting down', /^ippool is not ready \(shutting down/],

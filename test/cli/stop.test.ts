@@ -13,7 +13,7 @@ function watch(t: TestContext, resources: string[] = []) {
 }
 
 describe('stopProcess', () => {
-  it('kills the process when the stop hangs, but allows the longest regular stop', (t) => {
+  it('a hanging shutdown kills the process, but only after the longest regular shutdown time', (t) => {
     const { endings, printError } = watch(t);
     void stopProcess(() => new Promise(() => undefined), printError);
     t.mock.timers.tick(10_000);
@@ -22,14 +22,14 @@ describe('stopProcess', () => {
     assert.deepEqual([endings[0], printError.mock.callCount()], ['SIGKILL', 1]);
   });
 
-  it('exits when other work outlives the stop', async (t) => {
+  it('the process exits even if other work outlives the shutdown', async (t) => {
     const { endings, printError } = watch(t, ['Timeout']);
     await stopProcess(() => Promise.resolve(), printError);
     t.mock.timers.tick(1000);
     assert.deepEqual([endings, printError.mock.callCount()], [['exit'], 0]);
   });
 
-  it('does not try to exit while a file operation hangs, because that would wait for it', async (t) => {
+  it('shutdown does not call exit while a file operation hangs, because exit would wait for it', async (t) => {
     const { endings, printError } = watch(t, ['FSReqPromise']);
     await stopProcess(() => Promise.resolve(), printError);
     t.mock.timers.tick(15_000);

@@ -34,7 +34,7 @@ async function startWithVms(t: TestContext, cwd?: string) {
 }
 
 describe('--subnet-length', () => {
-  it('is shown with the network and its allocations, and can be removed', async (t) => {
+  it('--subnet-length is shown with the network and its allocations, and can be removed', async (t) => {
     const { run, attempt } = await start(t);
     const added = await run('network add 10.200.0.0/24 --name micro --subnet-length 30');
     assert.match(added, /Subnets: +a \/30 for each VM/);
@@ -47,12 +47,12 @@ describe('--subnet-length', () => {
     assert.match(stderr, /--subnet-length.* from 24 to 31/);
   });
 
-  it("gives the guest its subnet's gateway in vm config", async (t) => {
+  it("with --subnet-length, vm config gives the guest its own subnet's gateway", async (t) => {
     const { run } = await startWithVms(t);
     assert.match(await run('vm config a --format kernel-ip'), /10\.200\.0\.1::10\.200\.0\.0:255\.255\.255\.254:/);
   });
 
-  it('survives a backup and a restore', async (t) => {
+  it('--subnet-length survives a backup and a restore', async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-subnets-'));
     const [file, data] = [join(dir, 'backup.gz'), join(dir, 'restored')];
     await (await startWithVms(t)).run(`backup ${file}`);
@@ -67,7 +67,7 @@ describe('--subnet-length', () => {
     ['JSON', ['--format json --out all.json']],
     ['CSV', ['--networks --out networks.csv', '--out addresses.csv']],
   ] as const) {
-    it(`survives an export as ${name} and an import`, async (t) => {
+    it(`--subnet-length survives an export as ${name} and an import`, async (t) => {
       const dir = folder(t);
       const [from, to] = [await startWithVms(t, dir), await start(t, dir)];
       for (const flags of files) {

@@ -10,7 +10,7 @@ describe('fit', () => {
   ];
   const widths = (available: number) => fit(columns, rows, available).map(({ at, width }) => [at, width]);
 
-  it('gives the last column the rest of the line', () => {
+  it('a table gives its last column the rest of the line', () => {
     assert.deepEqual(widths(60), [
       [0, 8],
       [1, 6],
@@ -18,7 +18,7 @@ describe('fit', () => {
     ]);
   });
 
-  it('shortens text first, then drops the column with the highest rank', () => {
+  it('a table that is too wide shortens text first, then drops the column with the highest rank', () => {
     assert.deepEqual(widths(22), [
       [0, 8],
       [1, 6],
@@ -31,44 +31,44 @@ describe('fit', () => {
     assert.deepEqual(widths(13), [[0, 8]]);
   });
 
-  it('keeps a second column, even if little of its text is left', () => {
+  it('a narrow table keeps a second column, even if little of its text is left', () => {
     const owners = [{ rank: 1 }, { rank: 2, shrinksTo: 36 }, { rank: 3 }];
     const cells = [['', '', ''], ['2001:db8::1', '7d3f9b1e-8f5c-4a58-9b6e-0d1c2b3a4f51', 'x']]; // prettier-ignore
     const found = (available: number) => fit(owners, cells, available).map(({ width }) => width);
     assert.deepEqual([found(52), found(51), found(25), found(24)], [[11, 36, 1], [11, 38], [11, 12], [11]]);
   });
 
-  it('makes as many columns whole as it can', () => {
+  it('a narrow table shows as many columns in full as it can', () => {
     const shrinking = [{ rank: 1, shrinksTo: 3 }, { rank: 2, shrinksTo: 3 }, { rank: 3 }];
     const cells = [['', '', ''], ['1234567890', '123456', 'x']]; // prettier-ignore
     const found = fit(shrinking, cells, 18).map(({ width }) => width);
     assert.deepEqual(found, [7, 6, 1]);
   });
 
-  it('shares the room among the columns that stay shortened', () => {
+  it('a narrow table shares the remaining width among its shortened columns', () => {
     const shrinking = [{ rank: 1, shrinksTo: 3 }, { rank: 2, shrinksTo: 3 }]; // prettier-ignore
     const cells = [['', ''], ['x'.repeat(40), 'y'.repeat(30)]]; // prettier-ignore
     assert.deepEqual(fit(shrinking, cells, 22).map(({ width }) => width), [10, 10]); // prettier-ignore
   });
 
-  it('gives each column its own width if the line has no limit', () => {
+  it('a table gives each column its full width if the line has no limit', () => {
     assert.deepEqual(widths(Infinity).at(-1), [2, 18]);
   });
 
-  it('drops the last of several columns with one rank, and never all of them', () => {
+  it('a narrow table drops the last of several equally ranked columns, but never all of them', () => {
     const equal = [{ rank: 1 }, { rank: 1 }, { rank: 1 }];
     const found = fit(equal, [['', '', ''], ['123456', '123456', '123456']], 14); // prettier-ignore
     assert.deepEqual([found.length, fit(equal, rows, 5).length], [2, 1]);
   });
 
-  it('never exceeds the line, not even with one column', () => {
+  it('a table never exceeds the line width, even with a single column', () => {
     for (let available = 1; available < 70; available++) {
       const sum = widths(available).reduce((total, [, width = 0]) => total + width + 2, -2);
       assert.ok(sum <= available, `${sum} of ${available}`);
     }
   });
 
-  it('omits columns without values', () => {
+  it('a table omits columns without values', () => {
     assert.deepEqual(
       fit(columns, [rows[0]!, ['x', '', 'y']], 80).map(({ at }) => at),
       [0, 2],
@@ -86,8 +86,8 @@ describe('cellOf', () => {
     ['Zoë', 4, 'Zoë '],
   ];
   for (const [text, width, cell] of cells) {
-    it(`${text} in ${width}`, () => assert.equal(cellOf(text, width, false), cell));
+    it(`a table cell fits ${text} into ${width} columns`, () => assert.equal(cellOf(text, width, false), cell));
   }
 
-  it('aligns numbers to the right', () => assert.equal(cellOf('12', 4, true), '  12'));
+  it('a table cell aligns numbers to the right', () => assert.equal(cellOf('12', 4, true), '  12'));
 });

@@ -34,15 +34,16 @@ describe('targetOf', () => {
     [{ IPPOOL_SERVER: 'http://a', IPPOOL_PORT: '9000' }, 'http://a'],
   ];
   for (const [env, server] of servers) {
-    it(`finds the server of ${JSON.stringify(env)}`, () => assert.equal(targetOf({}, env).server, server));
+    it(`the CLI finds its server from the environment ${JSON.stringify(env)}`, () =>
+      assert.equal(targetOf({}, env).server, server));
   }
 
   for (const [flags, env, target] of rows) {
-    it(`${JSON.stringify(flags)} with ${JSON.stringify(env)}`, () =>
+    it(`the CLI chooses its target from the flags ${JSON.stringify(flags)} and ${JSON.stringify(env)}`, () =>
       assert.deepEqual(targetOf(flags, env), { token: undefined, ...target }));
   }
 
-  it('refuses a socket without an absolute path', () => {
+  it('the CLI refuses a Unix socket without an absolute path', () => {
     for (const server of ['unix:', 'unix:ippool.sock']) {
       assert.throws(() => targetOf({ server }, {}), /--server must be .* or a socket such as unix:/);
     }
@@ -50,7 +51,7 @@ describe('targetOf', () => {
 });
 
 describe('loadConfig', () => {
-  it("takes go-ipam's variables where ours are not set", () => {
+  it("go-ipam's environment variables apply where ippool's are not set", () => {
     const env = { IPAM_DB_PATH: 'd', IPAM_HOST: '127.0.0.2', IPAM_PORT: '1' };
     const { data, host, port, withoutEffect } = loadConfig({}, undefined, env);
     assert.deepEqual([data, host, port, withoutEffect], ['d', '127.0.0.2', 1, []]);

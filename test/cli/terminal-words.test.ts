@@ -10,7 +10,7 @@ const atTerminal = async (...args: string[]) =>
   (await ippool(args, { columns: 80, env: { IPPOOL_SERVER: server.url } })).stdout;
 
 describe('ippool address', () => {
-  it('calls a former gateway retired only in a terminal', async () => {
+  it('ippool address labels a former gateway "retired" only in a terminal', async () => {
     await output('network', 'add', '10.51.0.0/24', '--name', 'lan', '--gateway', 'first');
     await output('allocate', '-n', 'lan', '--vm', 'older');
     await output('network', 'update', 'lan', '--gateway', '10.51.0.254');
@@ -22,7 +22,7 @@ describe('ippool address', () => {
 });
 
 describe('ippool backup and restore', () => {
-  it('name the two checksums and a sticky address only in a terminal', async () => {
+  it('backup and restore name the two checksums and a sticky address only in a terminal', async () => {
     await output('allocate', '-n', 'default', '--vm', 'gone');
     await output('vm', 'delete', 'gone');
     const file = join(dir, 'words.gz');
@@ -43,7 +43,7 @@ describe('ippool backup and restore', () => {
     }
   });
 
-  it('take the data folder as --data, like serve', async () => {
+  it('backup and restore take the data folder as --data, like serve', async () => {
     await output('allocate', '-n', 'default', '--vm', 'kept');
     const [file, folder] = [join(dir, 'data.gz'), join(dir, 'restored')];
     await output('backup', file);

@@ -37,17 +37,17 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
   const stats = (columns: number, env = {}) =>
     terminal(`stty cols ${columns} && ${ippool} stats --server ${server.url}`, env);
 
-  it('prints a bold head and colored states', async () => {
+  it('a terminal gets a bold table header and colored states', async () => {
     const [head = '', row = ''] = (await stats(80)).split('\n');
     assert.match(head, /^\u001B\[1mNetwork/);
     assert.match(row, /\u001B\[32m +0\.0%/);
   });
 
-  it('prints no escape sequence if NO_COLOR is set', async () => {
+  it('a terminal gets no escape sequences if NO_COLOR is set', async () => {
     assert.match(await stats(80, { NO_COLOR: '1' }), /^Network [^\u001B]* 0\.0%[^\u001B]*$/);
   });
 
-  it('offers to add the network that an import needs', async (t) => {
+  it('in a terminal, import offers to add a missing network', async (t) => {
     const folder = mkdtempSync(`${tmpdir()}/ippool-terminal-`);
     t.after(() => rmSync(folder, { recursive: true }));
     writeFileSync(`${folder}/vms.csv`, 'VM,IP\nweb,10.72.0.5');
@@ -57,7 +57,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     assert.match(await terminal(line, {}, question, 'y'), /Imported 1 network and 1 allocation/);
   });
 
-  it('shows the progress of an import', async () => {
+  it('import shows its progress in a terminal', async () => {
     const file = '{"networks":[{"cidr":"10.71.0.0/24"}]}';
     const text = await terminal(`echo '${file}' | ${ippool} import - --server ${server.url}`, {});
     assert.match(
@@ -66,20 +66,20 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     );
   });
 
-  it('logs for people, with colors unless NO_COLOR is set', async () => {
+  it("the server's log is human-readable in a terminal, with colors unless NO_COLOR is set", async () => {
     const line = `${ippool} serve --memory --port 0 & read -r enter; kill $!; wait $!`;
     const serve = (env = {}) => terminal(line, env, /ready on/);
     assert.match(await serve(), /\u001B\[32mINFO[^\n]*ready on http/);
     assert.match(await serve({ NO_COLOR: '1' }), /^[^\u001B]*INFO: ready on http[^\u001B]*$/);
   });
 
-  it('names the console and a first command after the start', async () => {
+  it("a server started in a terminal prints the console's URL and a first command", async () => {
     const line = `${ippool} serve --memory --port 0 & read -r enter; kill $!; wait $!`;
     const text = await terminal(line, {}, /Try: /);
     assert.match(text, /^Console: (http:\S+)\r\nTry: +ippool allocate --vm vm-1 --server \1\r$/m);
   });
 
-  it('fits its width', async () => {
+  it('output fits the width of the terminal', async () => {
     let before = 0;
     for (const columns of [30, 60, 120]) {
       const lines = (await stats(columns, { NO_COLOR: '1' })).split(/\r?\n/);
@@ -89,7 +89,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     }
   });
 
-  it('shows the time of a history rather than what the caller has named', async () => {
+  it('in a narrow terminal, history keeps its time columns rather than the queried VM or address', async () => {
     const vm = '7d3f9b1e-8f5c-4a58-9b6e-0d1c2b3a4f51';
     const line = `stty cols 80 && ${ippool} allocate --vm ${vm} && ${ippool} release --vm ${vm} && ${ippool} history`;
     const env = { NO_COLOR: '1', IPPOOL_SERVER: server.url };
@@ -97,7 +97,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
       assert.match(await terminal(`${line} ${named}`, env), / From +Until/);
   });
 
-  it('breaks the lines of help between words', async () => {
+  it('help wraps between words in a terminal', async () => {
     for (const words of ['help', 'help serve']) {
       const text = await terminal(`stty cols 72 && ${ippool} ${words}`, {});
       // A command to copy stays on its line.

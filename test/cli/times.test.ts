@@ -7,7 +7,7 @@ const { json, output, run } = served();
 const HOUR = 3_600_000;
 
 describe('ippool audit', () => {
-  it('filters by --user, and says that --actor does not', async () => {
+  it('ippool audit filters by --user, and says that --actor does not', async () => {
     for (const name of ['bert', 'carl']) await output('allocate', '--vm', name, '--actor', name);
     const usersOf = (entries: AuditEntry[]) => entries.map(({ user }) => user);
     assert.deepEqual(usersOf(await json('audit', '--user', 'bert')), ['bert']);
@@ -16,7 +16,7 @@ describe('ippool audit', () => {
     assert.match(stderr, /--user bert/);
   });
 
-  it('counts a duration back from now', async () => {
+  it('ippool audit reads a duration as a time before now', async () => {
     await output('allocate', '--vm', 'recent', '--actor', 'dora');
     const count = async (...flags: string[]) => (await json<AuditEntry[]>('audit', '--user', 'dora', ...flags)).length;
     assert.equal(await count('--since', '12h'), 1);
@@ -26,7 +26,7 @@ describe('ippool audit', () => {
 });
 
 describe('ippool history --at', () => {
-  it('takes a day for all of that day, and a duration for a moment', async () => {
+  it('history --at reads a date as that whole day, and a duration as a single moment', async () => {
     const ip = '10.50.0.77';
     await output('allocate', '--vm', 'owner', '--ip', ip);
     const [tenure] = await json<Tenure[]>('history', ip);
@@ -38,7 +38,7 @@ describe('ippool history --at', () => {
 });
 
 describe('the flag --until', () => {
-  it('sets and removes the end of a reserved network', async () => {
+  it('--until sets and removes the end date of a reserved network', async () => {
     await output('network', 'add', '10.60.0.0/16', '--container');
     const reserved = ['--status', 'reserved', '--until', '2999-01-01'];
     const [carved] = await json<Network[]>('network', 'carve', '10.60.0.0/16', '--length', '24', ...reserved);
@@ -46,13 +46,13 @@ describe('the flag --until', () => {
     assert.equal((await json<Network>('network', 'update', carved.id, '--until', 'none')).expires_at, undefined);
   });
 
-  it('is refused for a new network that is not reserved', async () => {
+  it('--until is refused for a new network that is not reserved', async () => {
     const { stderr } = await run('network', 'add', '10.61.0.0/24', '--until', '7d');
     assert.match(stderr, /--until .*--status reserved/);
     assert.doesNotMatch(await output('network', 'list'), /10\.61\./);
   });
 
-  it('counts a duration from now on', async () => {
+  it('--until reads a duration as a time after now', async () => {
     const before = Date.now();
     const { expires_at } = await json<Reservation>('reservation', 'add', '10.50.0.200', '--until', '1d12h');
     const start = Date.parse(String(expires_at)) - 36 * HOUR;

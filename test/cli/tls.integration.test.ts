@@ -33,14 +33,14 @@ const assertPrints = ({ code, stdout, stderr }: Finished, pattern: RegExp) => {
 };
 
 describe('ippool --server https://…', () => {
-  it('trusts the authority that --cacert or IPPOOL_CACERT names', async () => {
+  it('the CLI trusts the CA that --cacert or IPPOOL_CACERT names', async () => {
     assert.match(server.url, /^https:/);
     const flags = ['allocate', '--vm', 'vm-1', '--server', server.url, '--cacert', files.ca];
     assertPrints(await runCli(flags), /172\.16\.0\./);
     assertPrints(await runCli(['list'], { env: { IPPOOL_SERVER: server.url, IPPOOL_CACERT: files.ca } }), /vm-1/);
   });
 
-  it('refuses any other certificate, and names the flag', async () => {
+  it('the CLI refuses an untrusted certificate, and names the flag for the CA', async () => {
     for (const more of [[], ['--cacert', others.ca]]) {
       const { code, stderr } = await runCli(['stats', '--server', server.url, ...more]);
       assert.equal(code, 3);
@@ -48,13 +48,13 @@ describe('ippool --server https://…', () => {
     }
   });
 
-  it('is named by the error for http://', async () => {
+  it('the error for an http:// URL of a TLS server suggests https://', async () => {
     const { code, stderr } = await runCli(['stats', '--server', server.url.replace('https', 'http')]);
     assert.equal(code, 2);
     assert.match(stderr, /This port uses TLS: write https:/);
   });
 
-  it('shows a client certificate', async () => {
+  it('the CLI presents a client certificate', async () => {
     const { port } = new URL(strict.url);
     const env = { IPPOOL_PORT: port, IPPOOL_TLS_CERT: elsewhere.cert };
     const { code, stderr } = await runCli(['stats'], { env });
@@ -65,7 +65,7 @@ describe('ippool --server https://…', () => {
 });
 
 describe('a command with the variables of a server with TLS', () => {
-  it('finds it, and trusts its certificate and no other', async () => {
+  it("a command with a TLS server's variables finds that server, and trusts only its certificate", async () => {
     const { port } = new URL(server.url);
     assertPrints(await runCli(['stats'], { env: { IPPOOL_PORT: port, IPPOOL_TLS_CERT: files.cert } }), /172\.16\.0\.0/);
     const { code, stderr } = await runCli(['stats'], { env: { IPPOOL_PORT: port, IPPOOL_TLS_CERT: others.cert } });
@@ -75,7 +75,7 @@ describe('a command with the variables of a server with TLS', () => {
 });
 
 describe('vm-hook.sh', () => {
-  it('works with an https URL', async () => {
+  it('vm-hook.sh works with an https URL', async () => {
     const env = { PATH: process.env.PATH, IPPOOL_URL: server.url, IPPOOL_CACERT: files.ca };
     const { stdout } = await promisify(execFile)('config/vm-hook.sh', ['start', 'vm-2'], { env });
     assert.match(stdout, /^IP='172\.16\.0\./);

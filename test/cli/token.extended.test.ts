@@ -10,7 +10,7 @@ const dir = mkdtempSync(join(tmpdir(), 'ippool-token-'));
 after(() => rmSync(dir, { recursive: true }));
 
 describe('ippool token', () => {
-  it('restores access for anyone who can read the data folder', async () => {
+  it('ippool token restores access for anyone who can read the data folder', async () => {
     const db = join(dir, 'lost');
     const on = async (...args: string[]) => ippool(['token', ...args, '--db', db]);
     const secret = (await on('create', 'root', '--role', 'admin', '-q')).stdout.trim();
@@ -33,7 +33,7 @@ describe('ippool token', () => {
     assert.match((await on('list')).stdout, /nobody needs one/);
   });
 
-  it('rotates a secret, and accepts the old one only for the grace period', async (t) => {
+  it('ippool token rotates a secret, and the old secret works only for the grace period', async (t) => {
     const server = await startService();
     t.after(() => server.stop());
     const secretOf = async (env: Record<string, string>, ...args: string[]) =>
@@ -47,7 +47,7 @@ describe('ippool token', () => {
     assert.deepEqual(await Promise.all([first, second, third].map(statusOf)), [401, 401, 200]);
   });
 
-  it('takes a secret that was made elsewhere, as often as a setup is repeated', async () => {
+  it('ippool token accepts a secret that was generated elsewhere, and is idempotent', async () => {
     const db = join(dir, 'setup');
     const secret = 'x'.repeat(40);
     const file = join(dir, 'secret');

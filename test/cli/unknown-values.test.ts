@@ -26,7 +26,7 @@ describe('a misspelled value is no empty result', () => {
 
   const lines = ['drift list', 'drift summary', 'drift import', 'resource list', 'proposal list'];
   for (const line of lines) {
-    it(`${line} --provider`, async () => {
+    it(`${line} rejects a misspelled --provider`, async () => {
       const { code, stderr } = await run(`${line} --provider clodu`);
       assert.equal(code, 1);
       assert.match(stderr, /clodu.*provider_not_found/);
@@ -34,13 +34,13 @@ describe('a misspelled value is no empty result', () => {
     });
   }
 
-  it('watch --tenant warns and goes on, because the tenant may be added later', { timeout: 60_000 }, async () => {
+  it('watch only warns of an unknown --tenant, which may be added later', { timeout: 60_000 }, async () => {
     const { stderr } = await run('watch --tenant amce --network missing'); // the service ends the command
     assert.match(stderr, /Tenant amce does not exist.*network_not_found/s);
   });
 
   for (const line of ['rule set r --severity info', 'policy set p --approvals two']) {
-    it(`${line} --provider is stored with a warning, because the provider may be added later`, async () => {
+    it(`${line} stores an unknown --provider with a warning, because it may be added later`, async () => {
       const { code, stderr } = await run(`${line} --provider later`);
       assert.equal(code, 0, stderr);
       assert.match(stderr, /Provider later does not exist/);
@@ -60,10 +60,11 @@ describe('a misspelled value is no empty result', () => {
     'list --status actve',
     'account set aws:1 --tier prdd',
   ]) {
-    it(line, async () => assert.equal((await run(line)).code, 2));
+    it(`the misspelled value in "${line}" causes exit code 2`, async () => assert.equal((await run(line)).code, 2));
   }
 
   for (const line of ['list --vm nobody', 'list --tag nothing', 'audit --action network_created']) {
-    it(`${line} succeeds`, async () => assert.equal((await run(line)).code, 0));
+    it(`the filter in "${line}" is accepted even if nothing matches`, async () =>
+      assert.equal((await run(line)).code, 0));
   }
 });

@@ -12,7 +12,7 @@ async function refusal(line: string): Promise<string> {
 }
 
 describe('ippool vm set --replace', () => {
-  it('changes an address without the NICs, and prints the command that frees the old one', async () => {
+  it('vm set --replace changes an address without listing NICs, and prints how to free the old one', async () => {
     await output('allocate --network default --vm vm-1 --hostname shop --mac 52:54:00:00:00:01');
     const shown = await output('vm set vm-1 --ip 10.50.0.50 --replace');
     assert.match(
@@ -24,7 +24,7 @@ describe('ippool vm set --replace', () => {
     assert.match(await output('vm set vm-1 --nic eth0 --ip 10.50.0.52 --replace'), /Replaced: +10\.50\.0\.51,/);
   });
 
-  it('suggests the ID for a host name, and ignores no flag', async () => {
+  it("vm set --replace suggests the VM's ID for a host name, and ignores no flag", async () => {
     await output('vm set vm-2 -n default --hostname blog');
     for (const nics of ['', ' -n default'])
       assert.match(await refusal(`vm set blog --ip 10.50.0.60 --replace${nics}`), /host name of VM vm-2/);
@@ -35,7 +35,7 @@ describe('ippool vm set --replace', () => {
 });
 
 describe('ippool vm set without NICs', () => {
-  it('exits with 2 for the host name of an unknown VM, and with 1 for its aliases', async () => {
+  it('vm set without NICs on an unknown VM exits with 2 for --hostname, and with 1 for --aliases', async () => {
     const { code, stderr } = await service.run('vm', 'set', 'unknown', '--hostname', 'www');
     assert.equal(code, 2);
     assert.match(stderr, /unknown.*To create the VM, list its NICs/);
@@ -44,7 +44,7 @@ describe('ippool vm set without NICs', () => {
 });
 
 describe('ippool vm move', () => {
-  it('moves one VM by its name, or all VMs of a host', async () => {
+  it('vm move moves one VM by its name, or all VMs of a host', async () => {
     await output('vm set vm-3 -n default --hostname mail');
     await output('vm set vm-4 -n default --host hv1');
     assert.equal(await output('vm move mail --to hv1'), 'VM vm-3 (mail) moved to hv1\n');
@@ -56,7 +56,7 @@ describe('ippool vm move', () => {
 });
 
 describe('ippool vm restore', () => {
-  it('takes a host name unless several VMs have had it, or it was an ID', async () => {
+  it('vm restore accepts a host name, unless several VMs have had it or it was also an ID', async () => {
     await output('vm set vm-5 -n default --hostname wiki');
     await output('vm delete vm-5');
     assert.match(await output('vm restore wiki'), /^VM vm-5 restored:/);

@@ -11,7 +11,7 @@ const ipsOf = ({ nics }: Vm) => nics.map(({ name, addresses }) => [name, ...addr
 describe('ippool vm', () => {
   before(() => output('network', 'add', 'fd00:5::/64', '--name', 'six'));
 
-  it('declares, shows, lists, and deletes a VM', async () => {
+  it('ippool vm declares, shows, lists, and deletes a VM', async () => {
     const shown = await output(
       'vm',
       'set',
@@ -38,7 +38,7 @@ describe('ippool vm', () => {
     await output('vm', 'delete', 'web', '--ignore-not-found');
   });
 
-  it('takes several NICs, and only shows the result of a dry run', async () => {
+  it('vm set takes several NICs, and a dry run only shows the result', async () => {
     const nics = [
       '--nic',
       'a,network=default,network=six,ip=10.50.0.9,ip=fd00:5::9',
@@ -53,7 +53,7 @@ describe('ippool vm', () => {
     assert.notEqual((await run('vm', 'show', 'db')).code, 0);
   });
 
-  it('prints a configuration, with warnings apart from it', async () => {
+  it('vm config prints the configuration separately from its warnings', async () => {
     await output('vm', 'set', 'odd', '-n', 'default,six', '--ip', '10.50.0.20', '--hostname', 'a,b');
     const { stdout, stderr } = await run('vm', 'config', 'odd', '--format', 'kernel-ip', '--family', '4');
     assert.equal(stdout, 'ip=10.50.0.20::10.50.0.1:255.255.255.0:::off\n');
@@ -61,7 +61,7 @@ describe('ippool vm', () => {
     assert.match((await run('vm', 'config', 'odd', '--format', 'kernel-ip')).stderr, /no IPv6/);
   });
 
-  it("writes a seed, and keeps the user's user-data", async () => {
+  it("ippool vm writes a cloud-init seed, and keeps the user's user-data", async () => {
     const read = (name: string) => readFileSync(join(dir, 'seed', name), 'utf8');
     await output('vm', 'set', 'new', '-n', 'default', '--mac', 'auto', '--hostname', 'no');
     await output('vm', 'config', 'new', '--seed', 'seed');
@@ -74,7 +74,7 @@ describe('ippool vm', () => {
     assert.match((await run('vm', 'config', 'new', '--seed', 'seed/user-data')).stderr, /Cannot write the seed/);
   });
 
-  it('refuses NICs that it does not understand', async () => {
+  it('vm set refuses malformed NICs', async () => {
     const cases: [string[], RegExp][] = [
       [[], /Specify the NICs/],
       [['--nic', 'eth0'], /needs a network for eth0/],
@@ -86,7 +86,7 @@ describe('ippool vm', () => {
     for (const [flags, message] of cases) assert.match((await run('vm', 'set', 'bad', ...flags)).stderr, message);
   });
 
-  it('sets aliases with the NICs, or alone by the ID', async () => {
+  it("vm set sets aliases together with the NICs, or alone by the VM's ID", async () => {
     await output('network', 'add', '10.77.0.0/24', '--name', 'mail', '--domain', 'vm.test');
     const { stderr } = await run('vm', 'set', 'mail-1', '-n', 'mail', '--hostname', 'mx', '--ptr', 'mx.example.org');
     assert.match(stderr, /^Warning: The PTR name .* --dns-zones/);

@@ -25,20 +25,20 @@ async function start(t: TestContext, warning: string | string[]) {
 }
 
 describe('a warning of the service', () => {
-  it('is printed once on stderr', async (t) => {
+  it('a warning from the service is printed once on stderr', async (t) => {
     const cli = await start(t, [STALE, '299 - "A \\"quoted\\" name, ignored"']);
     const { code, stdout, stderr } = await cli('reservation', 'list'); // three requests
     assert.deepEqual([code, stdout], [0, 'No reservations found.\n']);
     assert.equal(stderr, 'Warning: Response is Stale\nWarning: A "quoted" name, ignored\n');
   });
 
-  it('is JSON with --json, and leaves stdout as it is', async (t) => {
+  it('with --json, a warning is JSON and leaves stdout unchanged', async (t) => {
     const cli = await start(t, STALE);
     const { code, stdout, stderr } = await cli('reservation', 'list', '--json');
     assert.deepEqual([code, stdout, stderr], [0, '[]\n', '{"warning":"Response is Stale"}\n']);
   });
 
-  it('about stale data is left out if the responses have no data', async (t) => {
+  it('the warning about stale data is omitted if the responses have no data', async (t) => {
     const server = createServer((request, response) => {
       const isHealth = request.url === '/api/v1/health';
       const refusal = { error: 'No quorum', code: 'store_unavailable', status: 503 };
@@ -52,7 +52,7 @@ describe('a warning of the service', () => {
     assert.deepEqual([code, stderr.match(/^Warning.*/gm)], [75, ['Warning: Other']]);
   });
 
-  it('is also printed with --db', async (t) => {
+  it("the service's warnings are also printed with --db", async (t) => {
     const db = await mkdtemp(join(tmpdir(), 'ippool-warnings-'));
     t.after(() => rm(db, { recursive: true }));
     const { code, stderr } = await ippool(['network', 'add', '169.254.0.0/16', '--db', db]);
@@ -62,7 +62,7 @@ describe('a warning of the service', () => {
 });
 
 describe('IPPOOL_URL, which only the hook scripts read', () => {
-  it('causes a warning if the command uses another service that the user has not named', async (t) => {
+  it('IPPOOL_URL causes a warning if the command uses another service that the user has not named', async (t) => {
     const service = await startService();
     t.after(() => service.stop());
     const { url } = service;

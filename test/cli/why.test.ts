@@ -33,7 +33,7 @@ async function start(t: TestContext) {
 }
 
 describe('the names of a VM', () => {
-  it('include its name in the hypervisor and each DNS name', async (t) => {
+  it("a VM's names include its name in the hypervisor and each DNS name", async (t) => {
     const { admin, hv1, run } = await start(t);
     await hv1.declare(1, { hostname: 'my-vm' });
     await hv1.declare(2, { hostname: 'my-vm2' });
@@ -48,7 +48,7 @@ describe('the names of a VM', () => {
     assert.match(await run('why', 'shop.vm.test'), /several VMs \(vm1, vm2\)/);
   });
 
-  it('are changed by vm set, which keeps every address', async (t) => {
+  it("vm set changes a VM's names and keeps every address", async (t) => {
     const { admin, piped } = await start(t);
     const nics = [1, 2].map((n) => ({ name: `eth${n}`, ...nicOf(n) }));
     await admin.vms.set(UUID, { hostname: 'web2', aliases: ['www'], nics });
@@ -71,7 +71,7 @@ describe('the names of a VM', () => {
     assert.equal((await admin.vms.get(UUID)).hostname, null);
   });
 
-  it('are left to a hypervisor that names the VM, except for the aliases', async (t) => {
+  it('vm set cannot change the names that a hypervisor has given a VM, except for aliases', async (t) => {
     const { admin, hv1, piped, follow } = await start(t);
     await hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web2', nics: [nicOf(1)] });
     await admin.vms.update(UUID, { hostname: 'web2', aliases: ['www'] });
@@ -82,7 +82,7 @@ describe('the names of a VM', () => {
     assert.deepEqual([hostname, aliases?.toSorted()], ['web2', ['shop2', 'www']]);
   });
 
-  it('can be changed for an entered VM, whose name a start does not replace', async (t) => {
+  it('a manually entered VM can be renamed, and a start does not replace its name', async (t) => {
     const { admin, hv1, piped } = await start(t);
     await admin.vms.set('entered', { hostname: 'web2', nics: [{ name: 'eth0', ...nicOf(1) }] });
     const boot = () => hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web2', nics: [nicOf(1)] });
@@ -91,7 +91,7 @@ describe('the names of a VM', () => {
     assert.equal((await boot()).vm.hostname, 'shop2');
   });
 
-  it('cost the VM no address if one is mistaken for its ID, and still lead why to it', async (t) => {
+  it('a VM loses no address if its name is mistaken for its ID, and ippool why still finds it', async (t) => {
     const { admin, hv1, piped, follow } = await start(t);
     await hv1.declare(1, { hostname: 'web2', nics: [nicOf(1), nicOf(2)] });
     const before = await admin.vms.get('vm1');
@@ -104,7 +104,7 @@ describe('the names of a VM', () => {
     assert.match(stderr, /^Warning: This is VM vm1, .* ID web2 was deleted\n$/);
   });
 
-  it('lead to a restore only if the VM has existed', async (t) => {
+  it('an unknown VM name leads to the advice to restore only if the VM has existed', async (t) => {
     const { admin, hv1, piped } = await start(t);
     await hv1.declare(1, { hostname: 'shop' });
     for (const name of ['nobody', 'shop.other.test', 'No body']) {
@@ -115,7 +115,7 @@ describe('the names of a VM', () => {
     assert.match((await piped('why', 'shop')).stdout, /10\.9\.0\.2 was released.*\n.*ippool vm restore vm1/);
   });
 
-  it('show the guest of an entry without a MAC, and how to join the two', async (t) => {
+  it('ippool why shows the guest that matches an entry without a MAC, and how to merge the two', async (t) => {
     const { admin, hv1, run, follow } = await start(t);
     await run('vm', 'set', 'pin1', '--network', 'lan', '--ip', '10.9.0.5', '--hostname', 'pin1');
     await hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'pin1', nics: [nicOf(1)] });
@@ -131,7 +131,7 @@ describe('the names of a VM', () => {
 });
 
 describe('a second address', () => {
-  it("reaches the guest by the command in the warning, and stays through the VM's next start", async (t) => {
+  it('the command in the warning gives a guest its second address, which survives the next start', async (t) => {
     const { admin, hv1, piped, follow } = await start(t);
     const boot = () => hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web1', nics: [nicOf(1)] });
     await boot();
@@ -144,7 +144,7 @@ describe('a second address', () => {
 });
 
 describe("a guest at its neighbor's address", () => {
-  it('is named with its host everywhere, except to a limited token', async (t) => {
+  it("a guest that uses a neighbor's address is named with its host, except to a limited token", async (t) => {
     const { app, admin, hv1, register, clientWith, run, piped } = await start(t);
     await hv1.declare(1);
     await (await register(2)).declare(2);
@@ -175,7 +175,7 @@ describe("a guest at its neighbor's address", () => {
 });
 
 describe('the words for people', () => {
-  it('say where to look next, and leave piped output as it is', async (t) => {
+  it('terminal output says where to look next, and piped output stays unchanged', async (t) => {
     const { admin, hv1, run, piped } = await start(t);
     await hv1.declare(1);
     const address = { vrf: 'default', ip: '10.9.0.2', mac: macOf(1), guest: 'running', lease: 'current' } as const;
@@ -196,7 +196,7 @@ describe('the words for people', () => {
     }
   });
 
-  it('name a VM in the heading, and in a command if the name leads to it', async (t) => {
+  it("ippool why shows a VM's name in the heading, and in commands if the name is unambiguous", async (t) => {
     const { admin, hv1, run, piped } = await start(t);
     const nics = (number: number) => [{ name: 'eth0', ...nicOf(number) }];
     await admin.vms.set(UUID, { hostname: 'web1', host: 'hvv1', nics: nics(1) });
@@ -211,7 +211,7 @@ describe('the words for people', () => {
     assert.equal(await names.apply(`ippool vm move ${UUID}`), `ippool vm move ${UUID}`);
   });
 
-  it('show a refused start as past once the VM has started', async (t) => {
+  it('a refused start is shown as past once the VM has started', async (t) => {
     const { app, hv1, piped } = await start(t);
     await hv1.declare(1);
     app.pass(1000);
@@ -224,7 +224,7 @@ describe('the words for people', () => {
     assert.equal(code, 0);
   });
 
-  it('repeat a resize with a command that works', async (t) => {
+  it('the output of network resize suggests a working command to repeat the resize', async (t) => {
     const { hv1, run, follow } = await start(t);
     await hv1.report({ subnets: [{ vrf: 'default', cidr: '10.9.0.0/29', needs: [] }] });
     await follow(await run('network', 'resize', '10.9.0.0/29', '--cidr', '10.9.0.0/28'));
@@ -232,7 +232,7 @@ describe('the words for people', () => {
 });
 
 describe('a terminal of 80 columns', () => {
-  it('shows the effect of a problem, its whole text, and a command that can be copied', async (t) => {
+  it("80 columns show a problem's effect, its whole text, and a command that can be copied", async (t) => {
     const { admin, narrow, piped } = await start(t);
     await admin.vms.set('reports', { host: 'hvv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     const text = await narrow('why', 'reports');
@@ -246,7 +246,7 @@ describe('a terminal of 80 columns', () => {
     assert.match((await piped('host', 'list')).stdout, /Held/);
   });
 
-  it('lists an address that was never seen before the others', async (t) => {
+  it('list --sort seen puts an address that was never seen before the others', async (t) => {
     const { hv1, narrow, piped } = await start(t);
     await hv1.declare(1);
     await hv1.declare(2);

@@ -3,13 +3,13 @@ import { describe, it } from 'node:test';
 import { wrap, wrapAdvice, wrapCommand } from '../../src/cli/help/wrap.ts';
 
 describe('wrap', () => {
-  it('breaks between words, and indents what follows', () => {
+  it('wrap breaks lines between words, and indents continuation lines', () => {
     const text = 'How an address is chosen  (default round-robin)';
     assert.equal(wrap(text, 4, 29), 'How an address is chosen\n    (default round-robin)');
     assert.equal(wrap(text, 4, 120), text);
   });
 
-  it('keeps a word that is longer than a line, and uses 20 columns at least', () => {
+  it('wrap keeps an overlong word whole, and uses at least 20 columns', () => {
     assert.equal(
       wrap('see http://127.0.0.1:8080/api/v1 there', 10, 12),
       'see\n          http://127.0.0.1:8080/api/v1\n          there',
@@ -20,11 +20,11 @@ describe('wrap', () => {
 describe('wrapCommand', () => {
   const command = 'ippool allocate -k 5 --description "Load balancer pool" --separate';
 
-  it('leaves a line that just fits', () => {
+  it('wrapCommand does not break a line that just fits', () => {
     assert.equal(wrapCommand(command, 2, command.length + 2), command);
   });
 
-  it('keeps a flag with its value, or at least a quoted value whole', () => {
+  it('wrapCommand keeps a flag with its value, or at least a quoted value whole', () => {
     assert.equal(
       wrapCommand(command, 0, 44),
       'ippool allocate -k 5 \\\n    --description "Load balancer pool" \\\n    --separate',
@@ -37,7 +37,7 @@ describe('wrapCommand', () => {
 });
 
 describe('wrapAdvice', () => {
-  it('keeps a suggested command on one line, and wraps the sentence around it', () => {
+  it('wrapAdvice keeps a suggested command on one line, and wraps the sentence around it', () => {
     for (const [text, lines] of [
       [
         'If it is wrong, run ippool vm move a --to hv2 --force',

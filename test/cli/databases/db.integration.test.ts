@@ -26,7 +26,7 @@ describe('ippool db', { skip: missingPostgres() }, () => {
     };
   };
 
-  it('creates the tables, and says whether an ippool can serve from them', async () => {
+  it('ippool db creates the tables, and says whether a server can use them', async () => {
     assert.equal((await db('one', 'check')).code, 78);
     assert.equal((await db('one', 'status')).version, 0);
     const { version, newest } = await db('one', 'migrate');
@@ -35,7 +35,7 @@ describe('ippool db', { skip: missingPostgres() }, () => {
     assert.equal((await db('one', 'check')).code, 0);
   });
 
-  it('refuses tables of a later version, or of another build, until they are stamped', async () => {
+  it('ippool db refuses tables of a later version, or of another build, until they are stamped', async () => {
     await db('two', 'migrate');
     await postgres.sql(`UPDATE two.schema_info SET checksum = 'x'`);
     assert.equal((await db('two', 'check')).code, 78);
@@ -53,7 +53,7 @@ describe('ippool db', { skip: missingPostgres() }, () => {
     );
   });
 
-  it('lets a role serve that can change no table, and runs the queries of the documentation', async (t) => {
+  it('a PostgreSQL role that cannot alter tables can serve, and the documented queries run', async (t) => {
     await postgres.sql('CREATE ROLE app LOGIN; CREATE ROLE reporting LOGIN');
     await db('ippool', 'migrate', '--grant', 'app');
     const url = postgres.url.replace('postgres@', 'app@');

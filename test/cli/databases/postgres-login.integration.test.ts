@@ -52,7 +52,7 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     assert.deepEqual([code, remedy.test(stderr)], [75, true], stderr);
   };
 
-  it('takes the password from the URL, a variable, or the password file', async () => {
+  it('the PostgreSQL password comes from the URL, a variable, or the password file', async () => {
     await accepts('postgresql://app:se%3Acret@127.0.0.1:PORT/postgres');
     await accepts('postgresql://app@127.0.0.1:PORT/postgres', { PGPASSWORD: 'se:cret' });
     const file = join(folder, 'pgpass');
@@ -63,18 +63,18 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     await refuses('postgresql://app:se%3Acret@127.0.0.1:PORT/none', /createdb/);
   });
 
-  it('takes everything from the variables of libpq, with nothing in the URL', async () => {
+  it("the PostgreSQL connection takes all settings from libpq's variables if the URL has none", async () => {
     const login = { PGUSER: 'app', PGPASSWORD: 'se:cret', PGDATABASE: 'postgres' };
     await accepts('postgresql://', { ...login, PGHOST: '127.0.0.1', PGPORT: String(postgres.port) });
   });
 
-  it('reaches a server at an IPv6 address, and at a Unix socket', async () => {
+  it('ippool reaches PostgreSQL at an IPv6 address and at a Unix socket', async () => {
     await accepts('postgresql://postgres@[::1]:PORT/postgres');
     await accepts(`postgresql://postgres@${encodeURIComponent(postgres.folder)}:PORT/postgres`);
     await accepts(`postgresql://postgres@/postgres?port=PORT&host=${postgres.folder}`);
   });
 
-  it('checks the certificate of the server and its name, and says what to do', async () => {
+  it("ippool verifies PostgreSQL's certificate and name, and says how to fix a failure", async () => {
     const url = 'postgresql://secure:se%3Acret@localhost:PORT/postgres';
     const full = `sslmode=verify-full&sslrootcert=${files.ca}`;
     await accepts(`${url}?${full}`);
@@ -87,12 +87,12 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     await refuses(url, /no encryption/);
   });
 
-  it('ends a server that cannot log in', async () => {
+  it('the server exits if it cannot log in to PostgreSQL', async () => {
     const url = `postgresql://secure@127.0.0.1:${postgres.port}/postgres?sslmode=verify-full&sslrootcert=${files.ca}`;
     await assert.rejects(startServer({ args: ['--postgres', url] }), /75[^]*host name from the server's certificate/);
   });
 
-  it('finds the server that accepts changes behind one that is away and a standby', async (t) => {
+  it('ippool finds the writable PostgreSQL server after an unreachable host and a standby', async (t) => {
     const standby = await postgres.standby();
     t.after(() => standby.stop());
     const url = `postgresql://postgres@127.0.0.1:1,127.0.0.1:${standby.port},[::1]:${postgres.port}/postgres`;
@@ -102,12 +102,12 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     await refuses(url.replace(/,\[.*\d\//, '/'), /standby/);
   });
 
-  it('needs no optional package', () => {
+  it('connecting to PostgreSQL needs no optional package', () => {
     const words = [copyProgram(join(folder, 'program')), 'db', 'status', '--postgres', postgres.url];
     assert.match(execFileSync(process.execPath, words, { encoding: 'utf8' }), /version/);
   });
 
-  it('takes DATABASE_URL where --postgres-schema is set, and says so', async (t) => {
+  it('ippool uses DATABASE_URL if --postgres-schema is set, and says so', async (t) => {
     const env = { DATABASE_URL: postgres.url };
     const server = await startServer({ args: ['--postgres-schema', 'platform', '--node-id', 'a'], env });
     t.after(() => server.kill('SIGKILL'));

@@ -9,7 +9,7 @@ import { eventually } from '../../support/until.ts';
 const REVISION = 'X-Ippool-Revision';
 
 // About 15 s.
-it('answers reads from a standby, also after that has become the server', { skip: missingPostgres() }, async (t) => {
+it('a PostgreSQL standby serves reads, also after its promotion', { skip: missingPostgres() }, async (t) => {
   const first = await Postgres.start();
   t.after(() => first.stop());
   const standby = await first.standby();

@@ -76,7 +76,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
 
     exposedNode(() => flags(201));
 
-    it('shows a tenant nothing of another one', async () => {
+    it('nodes that share a database show a tenant nothing of other tenants', async () => {
       const ids: string[] = [];
       for (const tenant of ['red', 'blue']) {
         const network = { cidr: '10.9.0.0/24', vrf: tenant, name: `net-of-${tenant}` };
@@ -109,7 +109,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       }
     });
 
-    it('permits what the role of a caller does', async () => {
+    it("nodes that share a database permit only what the caller's role allows", async () => {
       const roles = { viewer: [200, 403, 403, 403], allocator: [200, 201, 403, 403], auditor: [403, 403, 403, 200] };
       for (const [role, expected] of Object.entries(roles)) {
         await create('a', role, role);
@@ -127,7 +127,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       }
     });
 
-    it('shows a hypervisor with its own token what it has allocated, on whichever node', async () => {
+    it('every node shows a hypervisor with its own token what that hypervisor has allocated', async () => {
       for (const host of ['host-1', 'host-2']) {
         await create('a', host, 'allocator', { own: true });
         assert.equal(
@@ -144,7 +144,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.equal((await send('b', 'host-1', 'DELETE', 'ip/release/vm-host-1')).status, 200);
     });
 
-    it('accepts the old secret of a token as long as it was said, and not after the next rotation', async () => {
+    it("another node accepts a token's old secret for the grace period, but not after the next rotation", async () => {
       await create('a', 'rotated', 'viewer');
       const rotate = async (grace_seconds: number) => {
         secrets.set('before', secrets.get('rotated') ?? '');
@@ -162,13 +162,13 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.deepEqual(await statuses(), [200, 401]);
     });
 
-    it('limits the requests of a token that the other node has created', async () => {
+    it('a node rate-limits a token that another node has created', async () => {
       await create('a', 'limited', 'viewer', { requests: 1 });
       assert.equal((await send('b', 'limited', 'GET', 'networks')).status, 200);
       assert.equal((await send('b', 'limited', 'GET', 'networks')).status, 429);
     });
 
-    it('serves a tenant while another one never finishes its requests', async (t) => {
+    it('a node serves one tenant while another tenant never finishes its requests', async (t) => {
       const headers = { ...headersOf('red'), Expect: '100-continue' };
       const url = new URL('/api/v1/import', servers.get('b')?.url);
       const slow = Array.from({ length: 8 }, () =>
@@ -179,7 +179,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.equal((await send('b', 'blue', 'GET', 'networks')).status, 200);
     });
 
-    it('ends an open stream of a token that is revoked on the other node', async () => {
+    it('an open event stream ends when its token is revoked on another node', async () => {
       await create('a', 'watcher', 'auditor');
       const headers = { Accept: 'text/event-stream', ...headersOf('watcher') };
       const stream = await open('b', '/api/v1/events', { headers });
@@ -193,7 +193,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.equal((await send('b', 'watcher', 'GET', 'audit')).status, 401);
     });
 
-    it('ends the session of a person who signs out on the other node', async () => {
+    it("a user's session ends on this node when the user signs out on another node", async () => {
       const session = await provider.sign({
         aud: provider.clientId,
         roles: 'viewer',

@@ -49,7 +49,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
     };
     const times = <T>(count: number, make: (n: number) => T) => Array.from({ length: count }, (_, n) => make(n));
 
-    it('renumber a network, whichever of them is asked', async (t) => {
+    it('three nodes renumber a network together, whichever node is asked', async (t) => {
       const [a, b, c] = await nodes(t);
       await fillForRenumbering(a, 120);
       await b.renumberings.start('default', { to: 'new' });
@@ -61,7 +61,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.match(await allocate(c, { network: 'default', vm_id: 'vm-0' }), /^10\.2\./);
     });
 
-    it('apply one of three plans for the same block, and all of that one', async (t) => {
+    it('of three concurrent plans for the same block, exactly one is applied, in full', async (t) => {
       const all = await nodes(t);
       await all[0].networks.add({ cidr: '10.8.0.0/16', kind: 'container', name: 'site' });
       const plans: string[] = [];
@@ -76,7 +76,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       for (const client of all) assert.equal((await client.networks.get('10.8.4.0/24')).name, `plan${winner}-5`);
     });
 
-    it('give a pool no more than its quota', async (t) => {
+    it("three concurrent nodes never exceed a pool's quota", async (t) => {
       const all = await nodes(t);
       const pools = [{ name: 'vip', range: '10.2.0.100-10.2.0.199', max_addresses: 20 }];
       await all[0].networks.add({ cidr: '10.2.0.0/24', name: 'pools', pools });
@@ -87,7 +87,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       for (const client of all) assert.equal((await listed(client, 'pools')).length, 20);
     });
 
-    it('move a floating address, which has one owner at any time', async (t) => {
+    it('a floating address has one owner at any time while three nodes move it', async (t) => {
       const all = await nodes(t);
       const vip = { network: 'default', ip: '10.1.0.240', nic: 'vip', floating: true };
       const moves = times(30, (n) => allocate(all[n % 3]!, { ...vip, vm_id: `lb-${n}` }));
@@ -105,7 +105,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.equal(history.filter((entry) => entry.until === null).length, 1);
     });
 
-    it('give a VM one address in all networks that it selects, until all are full', async (t) => {
+    it('concurrent nodes give a VM one address from the networks that it selects, until all are full', async (t) => {
       const all = await nodes(t);
       const networks = ['10.3.0.0/29', '10.4.0.0/29', 'fd00::/125'];
       for (const cidr of networks) await all[0].networks.add({ cidr, site: 'ams1', gateway: 'none', max_addresses: 5 });
@@ -118,7 +118,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.deepEqual([ips.length, new Set(ips).size], [15, 15], String(ips));
     });
 
-    it('serve requests that wait, after a release, an expiry, and a cool-down on any node', async (t) => {
+    it('waiting requests are served after a release, an expiry, or a cool-down on any node', async (t) => {
       const all = await nodes(t);
       const [a, b, c] = all;
       await a.networks.add({ cidr: '10.5.0.0/30', name: 'one', gateway: 'first', cooldown_seconds: 1 });

@@ -59,7 +59,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       });
     const body = async (answer: Response) => (await answer.json()) as Record<string, unknown>;
 
-    it('makes nodes that are started together one service', async (t) => {
+    it('nodes that start together on one database form one service', async (t) => {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       assert.equal((await body(await ask(a, '/api/v1/health'))).cluster_mode, true);
@@ -80,7 +80,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.ok(valueOf('cluster_lag_seconds') >= 0 && valueOf('cluster_conflicts_total') >= 0, metrics);
     });
 
-    it('gives no address twice, whichever node is asked, and keeps all over kill -9', async (t) => {
+    it('no node allocates an address twice, and all allocations survive kill -9', async (t) => {
       const { place, servers } = await nodes(t);
       const given = new Map<unknown, unknown>();
       const all = Array.from({ length: 200 }, async (_, n) => {
@@ -97,7 +97,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.deepEqual(new Map(list.map(({ ip, vm_id }) => [ip, vm_id])), given);
     });
 
-    it('lists at once what another node has acknowledged', async (t) => {
+    it('a node immediately lists an allocation that another node has acknowledged', async (t) => {
       const { servers } = await nodes(t);
       for (let n = 1; n <= 40; n++) {
         await allocate(servers[n % 2]!, `vm${n}`);
@@ -106,7 +106,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       }
     });
 
-    it('never responds with a state older than one that the client has seen', async (t) => {
+    it('a node never responds with older state than the client has already seen', async (t) => {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       for (let n = 1; n <= 20; n++) {
@@ -120,12 +120,12 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.equal(bad.status, 400);
     });
 
-    it('refuses to start for another network than that of the cluster', async (t) => {
+    it("a node refuses to start with a network that differs from the cluster's", async (t) => {
       const { place } = await nodes(t);
       await assert.rejects(startServer({ args: args(place, 'c', ['--network', '10.2.0.0/16']) }), /78/);
     });
 
-    it('ends what has expired, once, on whichever node', async (t) => {
+    it('each expired allocation is released exactly once across all nodes', async (t) => {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       const leases = Array.from({ length: 80 }, async (_, n) => {
@@ -149,7 +149,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       await assertEachEndedOnce();
     });
 
-    it('accepts a token on every node, until one of them revokes it', async (t) => {
+    it('every node accepts a token until one node revokes it', async (t) => {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       const send = (server: Server, method: string, path: string, secret: string, sent?: object) =>
@@ -188,7 +188,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.deepEqual(await events(a, `?after=${first?.id ?? ''}`), [], 'its ids lead on from any node');
     });
 
-    it('gives a tenant, a network, and a token no more than their quota, also from three nodes at once', async (t) => {
+    it('quotas of a tenant, a network, and a token are enforced across three concurrent nodes', async (t) => {
       const { place, servers } = await nodes(t);
       const third = await startServer({ args: args(place, 'c') });
       t.after(() => third.kill('SIGKILL'));
@@ -232,7 +232,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
     });
 
     // 5 to 6 s on a quiet machine, 22 s on a busy one: 2,000 networks, for which three processes compete.
-    it('carves 1,000 networks of each family from three nodes at once, none of which overlap', async (t) => {
+    it('three concurrent nodes carve 1,000 networks of each IP family without overlap', async (t) => {
       const { place, servers } = await nodes(t);
       const third = await startServer({ args: args(place, 'c') });
       t.after(() => third.kill('SIGKILL'));
@@ -263,7 +263,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       }
     });
 
-    it('continues an event stream of a killed node on another one, without a gap and with nothing twice', async (t) => {
+    it("a killed node's event stream resumes on another node, with no event missed or sent twice", async (t) => {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       const seen: string[] = [];
@@ -305,7 +305,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.ok(cut > 0 && cut < seen.length, `cut after ${cut} of ${seen.length}`);
     });
 
-    it('records who joins and leaves, and goes on with webhooks on another node when one is killed', async (t) => {
+    it('joins and leaves are recorded, and another node takes over webhooks from a killed node', async (t) => {
       const { servers } = await nodes(t, ['--network', '10.1.0.0/16', '--webhook-allow', '127.0.0.1']);
       const { url, received } = await startReceiver(t);
       const [a, b] = servers;
@@ -337,7 +337,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.deepEqual(order, events);
     });
 
-    it('gives a bulk its addresses, reconciles hundreds, and says what is too much at once', async (t) => {
+    it('nodes serve bulk requests for addresses, reconcile hundreds, and reject oversized requests', async (t) => {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       const post = (server: Server, path: string, sent: object) =>

@@ -4,7 +4,7 @@ import { checkService } from '../../../src/cli/doctor/service.ts';
 import { Unreachable } from '../../../src/client/errors.ts';
 import { explainTls } from '../../../src/client/tls-error.ts';
 
-it('gives the remedy of a TLS error only once', async () => {
+it('doctor gives the remedy for a TLS error only once', async () => {
   const server = 'https://127.0.0.1:8080';
   const refusal = Object.assign(new Error('self-signed certificate'), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
   const error = new Unreachable(server, explainTls(refusal, new URL(server), { trustRemedy: 'pass --cacert' }));

@@ -59,7 +59,7 @@ async function startHost(t: TestContext) {
 
 describe("the check of a host's firewall", { skip }, () => {
   for (const iptables of ['iptables-nft', 'iptables-legacy'])
-    it(`names the bridged traffic that Docker's rules drop, and only that, with ${iptables}`, async (t) => {
+    it(`doctor names exactly the bridged traffic that Docker's rules drop, with ${iptables}`, async (t) => {
       const { run, finds } = await startHost(t);
       await run(dockerRules(iptables));
       const remedy = await finds(/^problem br0: bridged traffic is dropped.*$/);
@@ -72,7 +72,7 @@ describe("the check of a host's firewall", { skip }, () => {
       );
     });
 
-  it('names the NAT that a flush has removed, and changes nothing on the host', async (t) => {
+  it('doctor names NAT rules that a firewall flush has removed, and changes nothing on the host', async (t) => {
     const { run, finds } = await startHost(t);
     await run(
       `nft 'table ip nat { chain out { type nat hook postrouting priority 100; oifname eth0 counter masquerade; }; }'`,
@@ -87,7 +87,7 @@ describe("the check of a host's firewall", { skip }, () => {
     await finds(/^problem br0: IP forwarding is off/, 'eth0');
   });
 
-  it('says so if a copy of the rules cannot tell', async (t) => {
+  it('doctor says so if a copy of the firewall rules gives no clear result', async (t) => {
     const { run, finds } = await startHost(t);
     const input = (rule: string) =>
       `nft flush ruleset; nft 'table inet own { chain in { type filter hook input priority 0; policy drop; ${rule}; }; }'`;
@@ -97,7 +97,7 @@ describe("the check of a host's firewall", { skip }, () => {
     await finds(/^unknown br0: cannot test a copy of the rules/);
   });
 
-  it('raises no alarm about rules that single out its own test packets', async (t) => {
+  it('doctor raises no false alarm about firewall rules that match only its test packets', async (t) => {
     const { run, finds } = await startHost(t);
     await run(`${bridgeNetfilter(1)}; ${natRules('iptables-nft')}`);
     for (const rule of [
@@ -115,7 +115,7 @@ describe("the check of a host's firewall", { skip }, () => {
     await finds(/^unknown br0: cannot test DNS.*$/);
   });
 
-  it("gives the rule for Proxmox's firewall", async (t) => {
+  it("doctor prints the rule that Proxmox's firewall needs", async (t) => {
     const { run, finds } = await startHost(t);
     await run(
       'iptables-legacy -N PVEFW-HOST-IN; iptables-legacy -A PVEFW-HOST-IN -j DROP; iptables-legacy -A INPUT -j PVEFW-HOST-IN',
@@ -126,7 +126,7 @@ describe("the check of a host's firewall", { skip }, () => {
     );
   });
 
-  it('gives the commands for ufw, and is content with them', async (t) => {
+  it('doctor prints the commands for ufw, and passes once they have run', async (t) => {
     const { run, finds } = await startHost(t);
     await run(`cp layers/root/usr/share/ufw/{iptables/*.rules,ufw.conf} layers/root/etc/ufw
       sed -i /^IPT_SYSCTL/d layers/root/etc/default/ufw
@@ -138,7 +138,7 @@ describe("the check of a host's firewall", { skip }, () => {
     await finds(/^ok .*NAT/, 'eth0');
   });
 
-  it('gives the commands for firewalld, and is content with them', async (t) => {
+  it('doctor prints the commands for firewalld, and passes once they have run', async (t) => {
     const { machine, run, finds } = await startHost(t);
     await run(`cd layers/root; mkdir -p run/dbus; ln -sfn /run var/run; echo messagebus:x:100:100::/:/bin/false >> etc/passwd
       dbus-daemon --system --fork`);

@@ -13,17 +13,17 @@ describe("doctor's checks of a node", { skip: missingEtcd() }, () => {
   const check = (raft_addr: string) =>
     checkOwnMember({ binary: etcdBinary(), file: { raft_addr } as ClusterFile, tls: undefined }, process.env);
 
-  it('accepts each address of this machine, and a name', async () => {
+  it("doctor accepts any of this machine's addresses, or a name, for a cluster node", async () => {
     for (const host of [...machineAddresses(), '127.0.0.2', '0:0::1', 'node.test'])
       assert.deepEqual(await check(host.includes(':') ? `[${host}]:7380` : `${host}:7380`), [], host);
   });
 
-  it('names an address that the machine has lost', async () => {
+  it("doctor names a node's address that the machine no longer has", async () => {
     const [finding] = await check('[2001:db8::11]:7380');
     assert.match(`${finding?.level} ${finding?.what}`, /^warning .*2001:db8::11, which this machine does not have/);
   });
 
-  it('names a missing etcd although the service works', async (t) => {
+  it('doctor reports a missing etcd even while the service works', async (t) => {
     const [service, dir] = [await startService(), mkdtempSync(join(tmpdir(), 'ippool-member-'))];
     t.after(() => service.stop().finally(() => rmSync(dir, { recursive: true })));
     const { host, port } = new URL(service.url);

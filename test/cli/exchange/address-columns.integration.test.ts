@@ -5,7 +5,7 @@ import { workbookOf } from '../../input/workbook.ts';
 import { startSite } from './site.ts';
 
 describe('ippool import of a subnet plan', () => {
-  it('adds its networks, and leaves their addresses free', async (t) => {
+  it('importing a subnet plan adds its networks, and leaves their addresses free', async (t) => {
     const site = await startSite(t);
     const plan = fixture('01-subnet-plan-with-range.csv');
     assert.match(await site.import(plan), /list of networks.*--map 'IP Range=ip'/);
@@ -14,7 +14,7 @@ describe('ippool import of a subnet plan', () => {
     assert.equal((await site.run('allocate', '--vm', 'fir', '-c', '10.20.1.0/24', '-q')).stdout, '10.20.1.2\n');
   });
 
-  it('reads the usual spellings of a range', async (t) => {
+  it('import reads the usual notations of an address range', async (t) => {
     const site = await startSite(t);
     const ends = ['-250', ' - .250', ' – N.250', '—N.250', ' to N.250', '..N.250', ' ~ N.250'];
     const cells = [...ends.map((end) => `N.10${end}`), '.10 - .250', 'N.010-N.250'];
@@ -30,14 +30,14 @@ describe('ippool import of a subnet plan', () => {
     'Interface,CIDR,Start Address,End Address\nVlan7,10.7.0.0/24,10.7.0.2,10.7.0.254',
     'Subnet,IP Range,\n10.7.0.0/24,10.7.0.2,10.7.0.254',
   ]) {
-    it(`reads the header ${text.split('\n')[0]}`, async (t) => {
+    it(`import reads a subnet plan with the header ${text.split('\n')[0]}`, async (t) => {
       const site = await startSite(t);
       await site.import(text);
       assert.deepEqual([await site.added('ranges'), await site.held()], [['10.7.0.0/24 10.7.0.2-10.7.0.254'], []]);
     });
   }
 
-  it('keeps a network whose range is invalid, and one that contains the others', async (t) => {
+  it('import keeps a network with an invalid range, and a network that contains the others', async (t) => {
     const site = await startSite(t);
     const rows = ['10.7.0.0/16,10.7.0.1-255.254', '10.7.1.0/24,tbd', '10.7.2.0/24,10.7.3.1-9'];
     assert.match(await site.import(['Subnet,IP Range', ...rows].join('\n')), /line 3: without "tbd"/);
@@ -55,7 +55,7 @@ describe('ippool import of a subnet plan', () => {
       ['10.7.0.2 10.7.0.9', '10.7.0.20 10.7.0.220'],
     ],
   ] as const) {
-    it(`still takes ${what} for addresses in use`, async (t) => {
+    it(`import treats ${what} in a subnet plan as addresses in use`, async (t) => {
       const site = await startSite(t);
       await site.import(`Subnet,IP Range,Notes\n${rows}`, ...flags);
       assert.deepEqual(await site.held('end_ip'), held);
@@ -70,14 +70,14 @@ describe('ippool import of a subnet plan', () => {
     'IP Range,Status\n10.6.0.2-254,in use',
     'ip,hostname\n10.6.0.2-254,vpn',
   ]) {
-    it(`takes the range below ${text.split('\n')[0]} for addresses in use`, async (t) => {
+    it(`import treats the range below the header ${text.split('\n')[0]} as addresses in use`, async (t) => {
       const site = await startSite(t);
       await site.import(text);
       assert.deepEqual(await site.held('end_ip'), ['10.6.0.2 10.6.0.254']);
     });
   }
 
-  it('never allocates from the range of a DHCP server', async (t) => {
+  it("a DHCP server's range in an imported subnet plan is never used for allocation", async (t) => {
     const site = await startSite(t);
     const text = 'Subnet,IP Range,Use\n10.7.0.0/24,10.7.0.1-200,DHCP\n10.7.1.0/24,10.7.1.10-250,"Servers, no DHCP"';
     assert.match(await site.import(text), /line 2 .*in use.*excluded/);
@@ -85,7 +85,7 @@ describe('ippool import of a subnet plan', () => {
     assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24', '10.7.1.0/24 10.7.1.10-10.7.1.250']);
   });
 
-  it('limits a network to a range under another heading only on request', async (t) => {
+  it('import limits a network to a range under an unknown heading only on request', async (t) => {
     const site = await startSite(t);
     const text = 'Subnet,Host Range\n10.7.0.0/24,10.7.0.10-200';
     assert.match(await site.import(text), /--map 'Host Range=ranges'/);
@@ -94,7 +94,7 @@ describe('ippool import of a subnet plan', () => {
     assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24', '10.8.0.0/24 10.8.0.10-10.8.0.200']);
   });
 
-  it('offers to read a small range as the usable one', async (t) => {
+  it("import offers to read a small range as the network's usable range", async (t) => {
     const site = await startSite(t);
     const text = 'Network,IP Range\n10.6.0.0/24,10.6.0.10-19';
     assert.match(await site.import(text, '--dry-run'), /counts as in use.*--map 'IP Range=ranges'/);
@@ -102,7 +102,7 @@ describe('ippool import of a subnet plan', () => {
     assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24 10.7.0.10-10.7.0.19']);
   });
 
-  it('leaves out a range that would take a whole network, unless it is reserved', async (t) => {
+  it('import skips a range that would fill a whole network, unless the range is reserved', async (t) => {
     const site = await startSite(t);
     for (const text of ['Name,IP Range\nLab,10.6.0.2-254', 'Lab 10.7.0.0/24\nIP,Notes\n10.7.0.1-254,Lab'])
       assert.match(await site.import(text), /Left out line \d: the range would take the whole network/);
@@ -114,7 +114,7 @@ describe('ippool import of a subnet plan', () => {
 });
 
 describe('ippool import of several columns of addresses', () => {
-  it('gives a host its IPv4 and its IPv6 address', async (t) => {
+  it('import gives a host its IPv4 and IPv6 addresses from two columns', async (t) => {
     const site = await startSite(t);
     for (const cidr of ['10.0.1.0/24', 'fd00:1::/64']) await site.client.networks.add({ cidr });
     await site.import(fixture('03-ipv4-and-ipv6.csv'));
@@ -127,7 +127,7 @@ describe('ippool import of several columns of addresses', () => {
     ]);
   });
 
-  it('imports a row without a second address that is invalid or has no network', async (t) => {
+  it('a row is imported without its second address if that is invalid or has no network', async (t) => {
     const site = await startSite(t);
     const text = 'ip,ipv6\n10.6.0.5,fd00:9::5\n10.6.0.6,fd00::x';
     assert.equal((await site.tryImport(text, '--strict')).code, 1);
@@ -135,13 +135,13 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.held(), ['10.6.0.5', '10.6.0.6']);
   });
 
-  it('gives an address to its own row, even if an earlier row has it as the second', async (t) => {
+  it('import gives an address to its own row, even if an earlier row lists it as a second address', async (t) => {
     const site = await startSite(t);
     await site.import('ip,vm_id,Secondary IP\n10.6.0.5,fir,10.6.0.6\n10.6.0.6,oak,10.6.0.5\n10.6.0.7,ash,10.6.0.8');
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak', '10.6.0.7 ash', '10.6.0.8']);
   });
 
-  it('names the addresses that it leaves out of JSON and of an inventory', async (t) => {
+  it('import names the addresses that it skips in JSON and in an inventory', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import('[{"ip":"10.6.0.5","ipv6":"fd00::5"}]'), /"ipv6" contains addresses/);
     const inventory = '[web] # front\nfir ansible_host=10.6.0.6 ip=10.6.0.6 ilo="10.6.0.106"';
@@ -151,7 +151,7 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.held('hostname'), ['10.6.0.5', '10.6.0.6 fir']);
   });
 
-  it('names any other column with addresses, and the flag that imports it', async (t) => {
+  it('import names any unread column with addresses, and the flag that imports the column', async (t) => {
     const site = await startSite(t);
     const text = 'IP,iLO,Firmware,Wildcard\n10.6.0.5,10.6.0.105,2.81,255.0.0.0';
     assert.deepEqual((await site.import(text)).match(/".*" contains addresses.*/g), [
@@ -162,7 +162,7 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.held(), ['10.6.0.105', '10.6.0.5']);
   });
 
-  it('names such a column of a list of networks', async (t) => {
+  it('import names an unread column with addresses in a list of networks', async (t) => {
     const site = await startSite(t);
     const text = 'Subnet,DHCP\n10.7.0.0/24,10.7.0.100 to 200';
     assert.match(await site.import(text, '--dry-run'), /contains addresses.*--map 'DHCP=excluded'/);
@@ -170,7 +170,7 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.added('excluded'), ['10.7.0.0/24 10.7.0.100-10.7.0.200']);
   });
 
-  it('names a sheet whose addresses have no heading, and a gateway that the network lacks', async (t) => {
+  it('import names a sheet whose addresses have no heading, and a gateway that the network lacks', async (t) => {
     const site = await startSite(t);
     const Lab = [
       ['IP', 'Gateway'],
@@ -183,7 +183,7 @@ describe('ippool import of several columns of addresses', () => {
 });
 
 describe('ippool import of a file without a usable row', () => {
-  it('ends with a warning, and keeps its exit code and output', async (t) => {
+  it('importing a file without a usable row warns, and keeps the exit code and output', async (t) => {
     const site = await startSite(t);
     for (const text of ['IP Address\n10.6.0.256', 'IP Address\n192.0.2.9', 'ip,hostname', '127.0.0.1 localhost']) {
       const { code, stdout, stderr } = await site.tryImport(text);
@@ -194,7 +194,7 @@ describe('ippool import of a file without a usable row', () => {
     assert.match((await site.tryImport('ip', '--json', '--dry-run')).stderr, /^\{"warning":".*no row was understood/);
   });
 
-  it('does not warn of rows that are already there', async (t) => {
+  it('import does not warn about rows that already exist', async (t) => {
     const site = await startSite(t);
     for (const text of ['ip\n10.6.0.5', 'cidr\n10.7.0.0/24', 'subnet 10.8.0.0 netmask 255.255.255.0 {}']) {
       await site.import(text);

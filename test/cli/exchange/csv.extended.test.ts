@@ -7,7 +7,7 @@ import { readCsv } from '../../../src/input/csv.ts';
 import { linesOfItems } from '../../../src/input/json.ts';
 
 describe('guarded', () => {
-  it('keeps a spreadsheet from running a cell, and is undone', () => {
+  it('escaping keeps a spreadsheet from running a cell as a formula, and is reversible', () => {
     const cell = fc.string({ unit: fc.constantFrom('=', '+', '-', '@', "'", '\t', '\r', 'a', ',', '"', '\n') });
     fc.assert(
       fc.property(cell, (text) => {
@@ -17,13 +17,13 @@ describe('guarded', () => {
     );
   });
 
-  it('leaves other cells alone', () => {
+  it('formula escaping leaves ordinary cells unchanged', () => {
     for (const text of ['', 'web', "'quoted'", '10.0.0.1', 'a=b']) assert.equal(escapeFormula(text), text);
   });
 });
 
 describe('csvWriter', () => {
-  it('writes what is read back', async () => {
+  it('csvWriter writes CSV that reads back unchanged', async () => {
     const row = await csvWriter(['ip', 'description']);
     const text = row(['ip', 'description']) + row(['10.0.0.1', '=a,"b"\nc']);
     const [read] = readCsv(text, 'x.csv', () => 0).rows;
@@ -34,7 +34,7 @@ describe('csvWriter', () => {
 describe('linesOfItems', () => {
   const list = (text: string, name: string) => linesOfItems(text).get(name);
 
-  it('finds the elements of each list of the outermost object', () => {
+  it('linesOfItems finds the line of each element in the lists of a top-level JSON object', () => {
     const text = '{"networks":[\n{"cidr":"[,]"},\n\n{"tags":[1,\n2]}],\n"allocations": [{}, {"a":{"b":[1]}},\n"x"]}';
     JSON.parse(text);
     assert.deepEqual(
@@ -46,11 +46,11 @@ describe('linesOfItems', () => {
     );
   });
 
-  it('finds those of an outermost list', () => {
+  it('linesOfItems finds the line of each element in a top-level JSON list', () => {
     assert.deepEqual(list('[\n{"allocations":[1,2]},\n 3]', ''), [2, 3]);
   });
 
-  it('counts as many as there are', () => {
+  it('linesOfItems returns one line number for each element', () => {
     fc.assert(
       fc.property(fc.array(fc.jsonValue()), (items) => {
         const text = JSON.stringify({ other: [1], items }, undefined, 1);

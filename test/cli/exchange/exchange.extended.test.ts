@@ -38,7 +38,7 @@ const lasting = ({ network, ip, end_ip, vm_id, nic, hostname, mac, description, 
 };
 
 describe('ippool export and import', () => {
-  it('bring back networks and allocations, as JSON and as CSV', async () => {
+  it('export and import restore networks and allocations, as JSON and as CSV', async () => {
     await client.networks.add({ cidr: 'fd40::/56', name: 'v6', tags: ['a'], cooldown_seconds: 60, gateway: 'fd40::1' });
     const description = '=1+1, "quoted"\'';
     await client.allocations.create({
@@ -75,7 +75,7 @@ describe('ippool export and import', () => {
     }
   });
 
-  it('bring back the same CIDR in two VRFs', async () => {
+  it('export and import restore the same CIDR in two VRFs', async () => {
     const ids: string[] = [];
     for (const vrf of ['red', 'blue']) {
       const added = await run('network', 'add', '10.41.0.0/24', '--vrf', vrf);
@@ -120,7 +120,7 @@ describe('ippool export and import', () => {
     }
   });
 
-  it('bring back allocations of equal CIDRs as CSV', async () => {
+  it('a CSV export and import restore the allocations of networks with equal CIDRs', async () => {
     for (const vrf of ['red', 'blue']) {
       const { id } = await client.networks.add({ cidr: '10.42.0.0/24', vrf });
       await client.allocations.create({ network: id, vm_id: `vm-${vrf}`, ip: '10.42.0.7' });
@@ -138,7 +138,7 @@ describe('ippool export and import', () => {
     rmSync(join(dir, 'vrfs.csv'));
   });
 
-  it('replace no file when the export fails', async () => {
+  it('a failed export does not replace an existing file', async () => {
     file('kept.json', ['{}']);
     assert.equal((await ippool(['export', '-o', 'kept.json', '--server', 'http://127.0.0.1:2'], { cwd: dir })).code, 3);
     assert.equal(readFileSync(join(dir, 'kept.json'), 'utf8'), '{}\n');
@@ -146,7 +146,7 @@ describe('ippool export and import', () => {
 });
 
 describe('ippool import', () => {
-  it('changes nothing when one row is refused, and names each by its line', async () => {
+  it('import changes nothing if any row is refused, and names each such row by line', async () => {
     const name = file('bad.csv', [
       'ip,vm_id,hostname,network',
       '10.40.0.50,vm-50,,',
@@ -167,7 +167,7 @@ describe('ippool import', () => {
     assert.deepEqual(await held({ vm_id: 'vm-50' }), []);
   });
 
-  it('names the lines of JSON too, and all of it as JSON', async () => {
+  it('import --json reports the line of each invalid entry in a JSON file', async () => {
     const name = file('bad.json', ['{"networks":[', '{"cidr":"10.41.0.0/24"},', '{"cidr":"10.41.0.0/16"}', ']}']);
     const { code, stdout } = await run('import', name, '--json');
     assert.equal(code, 1);
@@ -179,7 +179,7 @@ describe('ippool import', () => {
     assert.equal((await run('network', 'show', '10.41.0.0/24')).code, 1);
   });
 
-  it('stops before anything with --dry-run', async () => {
+  it('import --dry-run changes nothing', async () => {
     const name = file('good.csv', ['ip,vm_id', '10.40.0.60,vm-60']);
     const { code, stdout } = await run('import', name, '--dry-run');
     assert.equal(code, 0);
@@ -187,7 +187,7 @@ describe('ippool import', () => {
     assert.deepEqual(await held({ vm_id: 'vm-60' }), []);
   });
 
-  it("takes NetBox's export of IP addresses", async () => {
+  it("import reads NetBox's export of IP addresses", async () => {
     const name = file('netbox.csv', [
       'address,vrf,tenant,status,role,dns_name,description,tags,id',
       '10.40.0.70/24,,Acme Corp,active,vip,web.example.net,Web front,"web,prod",1',
@@ -223,7 +223,7 @@ describe('ippool import', () => {
 });
 
 describe('ippool allocate --from', () => {
-  it('allocates for each row, and names the rows that are refused', async () => {
+  it('allocate --from allocates for each row, and names the rows that are refused', async () => {
     const name = file('vms.csv', ['vm_id,hostname,ip', 'vm-a,a,', 'vm b,,', 'vm-c,,10.40.0.70', 'vm-d,,10.40.0.200']);
     const { code, stdout, stderr } = await run('allocate', '--from', name);
     assert.equal(code, 1);
@@ -235,7 +235,7 @@ describe('ippool allocate --from', () => {
     assert.equal((await held({ vm_id: 'vm-d' }))[0]?.ip, '10.40.0.200');
   });
 
-  it('gives all or nothing with --atomic', async () => {
+  it('allocate --from --atomic allocates for all rows or for none', async () => {
     const name = file('atomic.csv', ['vm_id,ip', 'vm-e,', 'vm-f,10.40.0.70']);
     const unreadable = file('unreadable.csv', ['vm_id', 'vm-e', 'vm f']);
     for (const from of [name, unreadable]) {

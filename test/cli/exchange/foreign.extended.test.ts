@@ -33,7 +33,7 @@ async function held(cidr: string) {
 }
 
 describe("ippool import of NetBox's files", () => {
-  it('makes networks and containers of prefixes', async () => {
+  it('import turns NetBox prefixes into networks and containers', async () => {
     const prefixes = [
       'prefix,status,vrf,tenant,site,vlan,role,description,tags',
       '10.61.0.0/16,Container,,,,,,all sites,',
@@ -64,7 +64,7 @@ describe("ippool import of NetBox's files", () => {
     ';;;;;;;;;',
   ];
 
-  it('takes what it can, and names the rest with line and reason', async () => {
+  it('a NetBox import takes the valid rows, and names the rest with line and reason', async () => {
     const dry = await run('ips.csv', addresses.join('\r\n'), '--dry-run');
     assert.equal(dry.code, 0, dry.stderr);
     assert.match(dry.stdout, /^Rows +Take +Change +Leave out +Refuse\nallocations +[34] +[01] +3 +0$/m);
@@ -87,7 +87,7 @@ describe("ippool import of NetBox's files", () => {
     );
   });
 
-  it('takes a row without what it cannot have', async () => {
+  it('a NetBox row is imported without its invalid MAC', async () => {
     const { code, stdout } = await run('mac.csv', 'address,mac_address\n10.60.0.30/24,01:00:5e:00:00:01\n');
     assert.equal(code, 0);
     assert.match(stdout, /^Changed line 2: without mac: [^]*\nImported 0 networks and 1 allocation\n$/);
@@ -97,13 +97,13 @@ describe("ippool import of NetBox's files", () => {
     );
   });
 
-  it('names a VRF that becomes a tag, and no change of a row that it leaves out', async () => {
+  it('a NetBox import reports a VRF that becomes a tag, but no changes to skipped rows', async () => {
     const rows = ['address,vrf,tenant', '10.60.0.31/24,elsewhere,', '10.60.0.1/24,,R&D'];
     const { stdout } = await run('vrf.csv', rows.join('\n'), '--dry-run');
     assert.match(stdout, /^allocations +0 +1 +1 +0\nChanged line 2: .*vrf:elsewhere.*\nLeft out line 3: .*\nWould/m);
   });
 
-  it('refuses the file as a whole with --strict', async () => {
+  it('import --strict refuses a whole NetBox file that has a bad row', async () => {
     const { code, stderr } = await run(
       'strict.csv',
       addresses.join('\n').replaceAll('10.60.0.1', '10.60.0.2'),
@@ -131,7 +131,7 @@ describe('ippool import of a spreadsheet', () => {
     ['a title above', `Addresses of Berlin,,,,,\r\n\r\n${text(',')}`],
   ];
   for (const [index, [what, content]] of files.entries()) {
-    it(`reads ${what}`, async () => {
+    it(`import reads a spreadsheet with ${what}`, async () => {
       const { code, stdout, stderr } = await run('sheet.csv', content);
       assert.equal(code, 0, stderr);
       assert.equal(
@@ -148,7 +148,7 @@ describe('ippool import of a spreadsheet', () => {
     });
   }
 
-  it('finds its columns however they are written, and names those without effect', async () => {
+  it('import finds columns however their headings are spelled, and names unused columns', async () => {
     const sheet =
       'IP Address;VMID;MAC Address;Host Name;Status;Rack\n10.60.0.44;vm-44;52:54:00:00:00:44;web;Active;r7\n';
     const { code, stderr } = await run('people.csv', sheet);
@@ -159,12 +159,12 @@ describe('ippool import of a spreadsheet', () => {
     assert.match((await run('people.json', json)).stderr, /^Warning: .*rack\n$/);
   });
 
-  it('leaves out addresses that nobody has', async () => {
+  it('import skips addresses whose status is free or released', async () => {
     const { stdout } = await run('free.csv', 'ip,status\n10.60.0.46,Free\n10.60.0.47,released\n10.60.0.48,in use\n');
     assert.match(stdout, /^Imported 0 networks and 1 allocation \(2 left out\)$/m);
   });
 
-  it('gives an address without a VM to the VM of the row, and leaves its lease alone', async () => {
+  it("import gives an ownerless address to the row's VM, and leaves its lease unchanged", async () => {
     const { ip, id } = await client.allocations.create({ network: 'default', ttl: 3600 });
     const { code, stdout } = await run('owners.csv', `ip,vm_id,expires_at\n${ip},vm-late,2036-01-01T00:00:00Z\n`);
     assert.deepEqual([code, stdout], [0, 'Imported 0 networks and 1 allocation\n']);
@@ -173,7 +173,7 @@ describe('ippool import of a spreadsheet', () => {
     assert.ok(Date.parse(found.expires_at ?? '') < Date.UTC(2036, 0));
   });
 
-  it('lets a VM claim an address that was imported without one', async () => {
+  it('a VM can claim an address that was imported without an owner', async () => {
     assert.equal((await run('printer.csv', 'ip,description\n10.60.0.77,printer\n')).code, 0);
     const args = ['allocate', '--ip', '10.60.0.77', '--vm', 'vm-77', '-q', '--server', server.url];
     assert.equal((await ippool(args)).code, 1);
@@ -191,7 +191,7 @@ describe('ippool import of a spreadsheet', () => {
     ['local.csv', 'ip,expires_at\n10.60.0.50,2027-02-01T12:00:00\n', /line 2 .*--utc-offset/],
   ];
   for (const [name, content, message] of refusals) {
-    it(`refuses ${name} with exit code 1`, async () => {
+    it(`import refuses ${name} with exit code 1`, async () => {
       const { code, stderr } = await run(name, content);
       assert.equal(code, 1, stderr);
       assert.match(stderr, message);

@@ -111,7 +111,7 @@ describe('ippool import of a list of machines', () => {
   const site = useSite();
 
   for (const [input, held, output = /Imported/] of IMPORTED) {
-    it(`reads ${input.split('\n')[0]}`, async () => {
+    it(`import reads a list of machines with the header ${input.split('\n')[0]}`, async () => {
       const printed = await site().import(contentOf(input));
       assert.deepEqual(await site().all(), held, printed);
       assert.match(printed, output);
@@ -119,29 +119,29 @@ describe('ippool import of a list of machines', () => {
   }
 
   for (const [input, message] of REFUSED) {
-    it(`refuses ${input.split('\n')[0]}`, async () => {
+    it(`import refuses a list of machines with the header ${input.split('\n')[0]}`, async () => {
       const { code, stderr } = await site().tryImport(contentOf(input));
       assert.match(stderr, message);
       assert.deepEqual([code, await site().all()], [1, []]);
     });
   }
 
-  it('does not call a refused row another NIC', async () => {
+  it('import does not report a refused row as an additional NIC', async () => {
     assert.equal((await site().tryImport(contentOf('01-same-name.csv'))).stdout, '');
   });
 
-  it('keeps the hypervisors of VMs that have only numbers, and one host each', async () => {
+  it('import keeps the hypervisors of VMs that have only numbers, with one host for each VM', async () => {
     await site().import(`VM,Host,IP\n101,zeus,${A}\n102,hera,${B}\n103,ares,${C}`);
     assert.deepEqual(await site().held('host'), [`${A} zeus`, `${B} hera`, `${C} ares`]);
   });
 
-  it('reads a plan with a column of addresses as networks', async () => {
+  it('import reads a subnet plan as networks even if one column contains addresses', async () => {
     assert.match(await site().import(contentOf('09-plan-with-an-address.csv')), /"Primary DC IP" contains addresses/);
     const added = ['10.0.1.0/24 lan', '10.0.10.0/24 office 10', '10.0.20.0/24 lab 20'];
     assert.deepEqual([await site().added('name', 'vlan'), await site().all()], [added, []]);
   });
 
-  it("takes mapped columns and ippool's exports literally", async () => {
+  it("import takes mapped columns and ippool's own exports literally, without guessing", async () => {
     await site().import(`VM,IP\nnone,${C}`, '--map', 'VM=vm_id');
     await site().import(contentOf('01-same-name.csv'), '--map', 'VM=vm_id');
     const held = [`${A} debian debian kvm1`, `${B} debian eth1 debian kvm2`, `${C} none none`];
@@ -152,7 +152,7 @@ describe('ippool import of a list of machines', () => {
     assert.deepEqual(await site().all(), held);
   });
 
-  it('does not join a VM with its namesake from the sheet of another hypervisor', async () => {
+  it('import does not merge VMs with the same name from the sheets of different hypervisors', async () => {
     await site().import(`VM,Host,IP,MAC\ndebian,kvm1,${A},${M1}`);
     const { code, stderr } = await site().tryImport(`VM,Host,IP,MAC\ndebian,kvm2,10.6.0.9,${M2}`);
     assert.match(stderr, /line 2: "debian" is on kvm2 here, but ippool has it on kvm1/);
@@ -161,12 +161,12 @@ describe('ippool import of a list of machines', () => {
     assert.deepEqual(await site().all(), [`${A} debian debian kvm2`]);
   });
 
-  it('counts a row as in use although its name is a placeholder', async () => {
+  it('import --skip-unnamed counts a row named "reserved" as in use, but not a row named "free"', async () => {
     await site().import(`IP,Hostname\n${A},reserved\n${B},free`, '--skip-unnamed');
     assert.deepEqual(await site().all(), [A]);
   });
 
-  it('says that a MAC keeps the address of an earlier import', async () => {
+  it('import warns that a MAC also keeps its address from an earlier import', async () => {
     for (const [heading, mac, old] of [
       ['Name', M1, A],
       ['VM', M3, C],
@@ -183,7 +183,7 @@ describe('ippool import of a list of machines', () => {
 });
 
 describe('the hypervisors of a sheet', () => {
-  it('get the names of their agents, and the unknown ones are listed', async (t) => {
+  it("import matches a sheet's hypervisors to the names of their agents, and lists unknown ones", async (t) => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: '10.0.1.0/24' });
     await site.client.networks.update('default', { unique_mac: true });

@@ -17,7 +17,7 @@ async function start(t: TestContext) {
 }
 
 describe('a sheet for a site with agents', () => {
-  it('needs no VM column, and can be imported again after the start', async (t) => {
+  it('a sheet for a site with agents needs no VM column, and can be imported again after VMs start', async (t) => {
     const site = await start(t);
     const sheet = `Hostname,IP,MAC\nweb1,10.6.0.50,${MAC}`;
     await site.import(sheet);
@@ -27,7 +27,7 @@ describe('a sheet for a site with agents', () => {
   });
 
   for (const host of ['HV2', 'hv2.example.com']) {
-    it(`whose host ${host} was stored as it is, is reported by status, whose command lets the VM start`, async (t) => {
+    it(`status reports a VM imported with the unknown host ${host}, and its advice lets the VM start`, async (t) => {
       const site = await start(t);
       await site.client.import({ allocations: [{ vm_id: 'web1', ip: '10.6.0.50', mac: MAC, host }] });
       const [, command = ''] = /no agent has registered.*\n +→ ippool (.*)/.exec(await site.status()) ?? [];
@@ -38,7 +38,7 @@ describe('a sheet for a site with agents', () => {
     });
   }
 
-  it('with another unknown host is reported only for a network that agents serve', async (t) => {
+  it("status reports an imported VM's unknown host only in a network that agents serve", async (t) => {
     const site = await start(t);
     await site.client.networks.add({ cidr: '10.7.0.0/24' });
     await site.import(`VM,IP,MAC,Hypervisor\nweb1,10.7.0.50,${MAC},hv3`);

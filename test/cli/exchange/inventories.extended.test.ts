@@ -114,7 +114,7 @@ const REFUSED: [input: string, message: RegExp][] = [
 
 describe('ippool import of an inventory', () => {
   for (const [input, held, output = /Imported/] of IMPORTED) {
-    it(`reads ${input.split('\n')[0]}, and changes nothing the second time`, async (t) => {
+    it(`import reads the inventory ${input.split('\n')[0]}, and changes nothing the second time`, async (t) => {
       const site = await start(t);
       assert.match(await site.import(contentOf(input)), output);
       assert.deepEqual(await site.all(), held);
@@ -122,7 +122,7 @@ describe('ippool import of an inventory', () => {
     });
   }
 
-  it('imports nothing of a file that is wrong or unknown', async (t) => {
+  it('import takes nothing from an invalid or unknown inventory file', async (t) => {
     const site = await start(t);
     for (const [input, message] of REFUSED) {
       const { code, stderr } = await site.tryImport(contentOf(input));
@@ -131,7 +131,7 @@ describe('ippool import of an inventory', () => {
     }
   });
 
-  it('offers a complete command for each plausible reading, and shows the columns on a terminal', async (t) => {
+  it('import offers a command for each plausible reading of a file, and shows columns in a terminal', async (t) => {
     const site = await start(t);
     const { code, stderr } = await site.tryImport(`VM,Front,Back\nalder,${A},${B}`, '--strict');
     assert.deepEqual([code, await site.all()], [1, []]);
@@ -141,7 +141,7 @@ describe('ippool import of an inventory', () => {
     assert.deepEqual(await site.held(), [B]);
   });
 
-  it('never gives different names one ID, in any order and across files', async (t) => {
+  it('import never gives two different VM names the same ID, in any order and across files', async (t) => {
     const site = await start(t);
     const rows = ['a b', 'a-b', 'a/b', '邮件', '网站', 'c d'].map((name, at) => `${name},10.0.1.${10 + at}`);
     await site.import(['VM,IP', ...rows].join('\n'));
@@ -150,14 +150,14 @@ describe('ippool import of an inventory', () => {
     assert.equal(new Set((await site.held('vm_id')).map((each) => each.split(' ')[1])).size, 7);
   });
 
-  it('skips the sheets of a workbook that have no addresses', async (t) => {
+  it('import skips the sheets of a workbook that have no addresses', async (t) => {
     const site = await start(t);
     const book = sheetsOf({ Disks: 'VM;NICs\nalder;1', VMs: `VM;IP\nalder;${A}\nbirch;${B}` });
     assert.match(await site.import(book), /Ignored .*"Disks"/);
     assert.deepEqual(await site.all(), BOTH);
   });
 
-  it('joins the sheets of RVTools, and tells VMs of one name apart', async (t) => {
+  it('import joins the sheets of RVTools, and distinguishes VMs with the same name', async (t) => {
     const site = await start(t);
     const vInfo = `VM;Primary IP Address;DNS Name;VM ID\nweb;${A};localhost;vm-1\nweb;${B};;vm-2\ndb;${C};;vm-3`;
     const nics = [
@@ -171,7 +171,7 @@ describe('ippool import of an inventory', () => {
     assert.deepEqual(await site.held('hostname', 'mac'), [`${A} web-vm-1 ${M1}`, `${B} web-vm-2 ${M2}`, `${C} db`]);
   });
 
-  it("accepts the rows of Proxmox VE's IPAM in the API", async (t) => {
+  it("the import API accepts rows from Proxmox VE's IPAM", async (t) => {
     const site = await start(t);
     await site.client.import({ allocations: JSON.parse(String(contentOf('20-proxmox-ipam.json'))) });
     assert.deepEqual(await site.all(), [`${A} 100 alder ${M1}`]);
@@ -179,7 +179,7 @@ describe('ippool import of an inventory', () => {
 });
 
 describe('an imported VM that starts with its old MACs', () => {
-  it('is refused with a working remedy if the file names its former host', async (t) => {
+  it("an imported VM's start is refused, with a working remedy, if the file names its former host", async (t) => {
     const site = await start(t);
     await site.import(`VM,Host,IP,MAC\nalder,srv1,${A},${M1}`);
     const remedy = 'vm move alder --to kvm1 --force';
@@ -188,7 +188,7 @@ describe('an imported VM that starts with its old MACs', () => {
     assert.deepEqual(await site.boot({ [M1]: 'lan' }), [`${M1} ${A}`]);
   });
 
-  it('starts on any host if the column of its former host is ignored', async (t) => {
+  it('an imported VM starts on any host if the column with its former host is ignored', async (t) => {
     const site = await start(t);
     await site.import(`VM,Host,IP,MAC\nalder,srv1,${A},${M1}`, '--map', 'Host=ignore');
     assert.deepEqual(await site.boot({ [M1]: 'lan' }), [`${M1} ${A}`]);
@@ -205,7 +205,7 @@ describe('an imported VM that starts with its old MACs', () => {
       [`${M1} ${A}`, `${M2} 10.6.0.9`],
     ],
   ] as const) {
-    it(`keeps its addresses from ${input.split('\n')[0]}`, async (t) => {
+    it(`an imported VM that starts with its old MACs keeps its addresses from ${input.split('\n')[0]}`, async (t) => {
       const site = await start(t);
       await site.import(contentOf(input));
       const before = await site.held();
@@ -217,7 +217,7 @@ describe('an imported VM that starts with its old MACs', () => {
 });
 
 describe('a lease file that yields nothing', () => {
-  it('says why', async (t) => {
+  it('ippool explains why a lease file yields no addresses', async (t) => {
     const site = await start(t);
     for (const [input, reason] of [
       ['16-expired.leases', /Warning: All leases .* have expired/],
@@ -228,7 +228,7 @@ describe('a lease file that yields nothing', () => {
       assert.match((await site.run('observe', '--name', 'old', site.write(contentOf(input)))).stderr, reason);
   });
 
-  it('still tells setup the last lease of a stopped VM', async (t) => {
+  it('setup reports the last lease of a stopped VM even if the lease has expired', async (t) => {
     const file = (await start(t)).write(contentOf('16-expired.leases'));
     const expired: LeaseFileEntry[] = [];
     const clues = await fileClues(

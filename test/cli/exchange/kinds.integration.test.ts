@@ -18,7 +18,7 @@ describe('ippool import reads', () => {
     ['10-ansible-inventory.ini', '10.0.1.5'],
     ['12-cells-without-position.xlsx', '10.0.1.5 alder'],
   ] as const) {
-    it(name, async (t) => {
+    it(`import reads the sample file ${name}`, async (t) => {
       const site = await startSite(t);
       await site.client.networks.add({ cidr: '10.0.1.0/24' });
       await site.import(fixture(name), '--strict');
@@ -26,14 +26,14 @@ describe('ippool import reads', () => {
     });
   }
 
-  it('a text in a code fence, and a number with an exponent', async (t) => {
+  it('import reads text in a code fence, and a number with an exponent', async (t) => {
     const site = await startSite(t);
     await site.import('```csv\nVLAN,Subnet\n1.2E+01,10.7.0.0/24\n```\n');
     await site.import(`\`\`\`json\n${fixture('05-kea-global-router.json').toString()}\`\`\``);
     assert.deepEqual(await site.added('vlan'), ['10.20.1.0/24', '10.7.0.0/24 12']);
   });
 
-  it('a table whose header is a comment by that header, although its rows could be those of dnsmasq', async (t) => {
+  it("import reads a table by its commented-out header, although its rows resemble dnsmasq's", async (t) => {
     const site = await startSite(t);
     await site.import('# Lab\n# vm_id,ip\nfir,10.6.0.5');
     await site.import('# Static addresses, do not edit\noak,10.6.0.6');
@@ -46,21 +46,21 @@ describe('ippool import reads', () => {
     );
   });
 
-  it('a table that resembles an inventory or a file of dnsmasq as a table', async (t) => {
+  it('import reads a table as a table even if it resembles an inventory or a dnsmasq file', async (t) => {
     const site = await startSite(t);
     await site.import('Servers\nip\tlabels\tvm_id\n10.6.0.5\tenv=prod\tfir');
     await site.import('// vm,ip\noak,10.6.0.6');
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak']);
   });
 
-  it("Kea's names and values with blanks around them", async (t) => {
+  it("import reads Kea's names and values that have spaces around them", async (t) => {
     const site = await startSite(t);
     const options = [{ name: ' routers ', space: 'dhcp4 ', data: ' 10.7.0.1' }];
     await site.import(JSON.stringify({ Dhcp4: { 'option-data': options, subnet4: [{ subnet: ' 10.7.0.0/24 ' }] } }));
     assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24 10.7.0.1']);
   });
 
-  it('05-kea-global-router.json', async (t) => {
+  it("import uses Kea's global router option as a subnet's gateway", async (t) => {
     const site = await startSite(t);
     await site.import(fixture('05-kea-global-router.json'));
     assert.deepEqual(await site.added('gateway'), ['10.20.1.0/24 10.20.1.1']);
@@ -73,13 +73,13 @@ describe('ippool import of a workbook', () => {
     return (xml: string) => xml.replace('</sheetData>', `$&<mergeCells>${merges}</mergeCells>`);
   };
 
-  it('counts a merged cell for each of its rows', async (t) => {
+  it('import applies a merged cell of a workbook to each row that it spans', async (t) => {
     const site = await startSite(t);
     await site.import(fixture('02-merged-cells.xlsx'));
     assert.deepEqual(await site.added('vrf'), ['10.20.1.0/24 blue', '10.20.2.0/24 blue']);
   });
 
-  it('keeps a cell that is merged across columns in the first one', async (t) => {
+  it('import keeps a cell that is merged across columns in its first column only', async (t) => {
     const site = await startSite(t);
     const Lab = [['IP', 'Notes', 'VM'], ['Printers'], ['10.6.0.5', 'Spare'], ['10.6.0.6']];
     const output = await site.import(workbookOf({ Lab }, merged('A2:C2', 'B3:C4')));
@@ -87,7 +87,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.held('description', 'vm_id'), ['10.6.0.5 Spare', '10.6.0.6 Spare']);
   });
 
-  it('imports a record that spans rows once, and every address of a merged VM', async (t) => {
+  it('a workbook record that spans rows is imported once, with every address of a merged VM', async (t) => {
     const site = await startSite(t);
     const Lab = [
       ['VM', 'IP', 'Rack'],
@@ -101,7 +101,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak', '10.6.0.7']);
   });
 
-  it('imports a network without the merged name and gateway of the one above it', async (t) => {
+  it('an imported network does not inherit the merged name and gateway of the network above it', async (t) => {
     const site = await startSite(t);
     const Lab = [
       ['Name', 'Subnet', 'Gateway', 'VLAN'],
@@ -115,7 +115,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.added('name', 'gateway', 'vlan'), ['10.7.0.0/24 lab 10.7.0.1 7', '10.7.1.0/24 7']);
   });
 
-  it('reads the forms that other programs write', async (t) => {
+  it('import reads the workbook variants that other programs write', async (t) => {
     const site = await startSite(t);
     const edits: ((xml: string) => string)[] = [
       (xml) => xml.replaceAll(/(<row) r="\d+"/g, '$1'),
@@ -143,7 +143,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.held('description', 'expires_at'), expected);
   });
 
-  it('skips a dialog sheet, and says that it has read a hidden one', async (t) => {
+  it("import skips a workbook's dialog sheet, and says that it has read a hidden sheet", async (t) => {
     const site = await startSite(t);
     const edit = (xml: string) =>
       merged('B2:B3')(xml.replace('/worksheet"', '/dialogsheet"').replace('name="Old"', '$& state="veryHidden"'));
@@ -160,7 +160,7 @@ describe('a file that ippool does not read', () => {
     );
   const bytes = (text: string) => Buffer.from(text, 'latin1');
 
-  it('is refused with the name of its kind, or the place of its damage', async (t) => {
+  it('import refuses an unsupported or damaged file, and names its type or the damaged place', async (t) => {
     const site = await startSite(t);
     for (const [content, message, exitCode = 1] of [
       [fixture('11-zone.txt'), /DNS zone file/],
@@ -210,7 +210,7 @@ describe('a file that ippool does not read', () => {
       assert.match((await site.run(...command, site.write(fixture('11-zone.txt')))).stderr, /DNS zone file/);
   });
 
-  it('is not confused with a table that quotes such a file', async (t) => {
+  it('import does not mistake a table that quotes an unsupported file for that file', async (t) => {
     const site = await startSite(t);
     await site.import('IP\tNotes\n10.6.0.5\tfir IN A 10.6.0.5\n10.6.0.6\tansible_user=root');
     await site.import('Site: Lab\nFloor: 2\nIP:\n  10.6.0.7');

@@ -9,14 +9,14 @@ const ROWS = Array.from({ length: 50_001 }, (_, index) => `10.7.${(index + 2) >>
 const sheetOf = (...more: string[]) => ['Lab 10.7.0.0/16', 'ip,vm_id', ...ROWS, ...more].join('\n');
 
 describe('ippool import of more rows than a request holds', () => {
-  it('imports nothing if rows of different requests have the same address or owner', async (t) => {
+  it('a large import changes nothing if rows in different batches share an address or owner', async (t) => {
     const site = await startSite(t);
     const { code, stderr } = await site.tryImport(sheetOf('10.7.0.2,late', '10.7.250.1,vm-7'));
     assert.deepEqual([code, stderr.match(/line \d+(?=:)/g)], [1, ['line 50004', 'line 50005']]);
     assert.deepEqual(await site.added(), []);
   });
 
-  it('imports nothing if a range overlaps a row of another request', async (t) => {
+  it('a large import changes nothing if a range overlaps a row in another batch', async (t) => {
     const site = await startSite(t);
     const text = sheetOf('10.7.250.5,inside', '10.7.0.2-4,around').replace('\n10.7.0.2,', '\n10.7.250.1-9,');
     const { code, stderr } = await site.tryImport(text);
@@ -24,14 +24,14 @@ describe('ippool import of more rows than a request holds', () => {
     assert.deepEqual(await site.added(), []);
   });
 
-  it('refuses a row that would get another address in a second run', async (t) => {
+  it('a large import refuses a row with neither address nor VM, which a rerun would duplicate', async (t) => {
     const site = await startSite(t);
     const { code, stderr } = await site.tryImport(['ip,vm_id,network', ...ROWS, ',,default'].join('\n'));
     assert.deepEqual([code, await site.held()], [1, []]);
     assert.match(stderr, /line 50003 has neither an address nor a VM/);
   });
 
-  it('says what was imported when a request fails, and finishes in a second run', async (t) => {
+  it('a large import says what was imported when a batch fails, and finishes in a second run', async (t) => {
     const site = await startSite(t);
     // The first row has no address, and must not get that of a later row.
     const text = ['Lab 10.7.0.0/16', 'ip,vm_id,network', ',any,10.7.0.0/16', ...ROWS, '10.7.0.1,last'].join('\n');
@@ -47,7 +47,7 @@ describe('ippool import of more rows than a request holds', () => {
     assert.match(await site.import(text), /Imported 0 networks and 30003 allocations \(20000 already there\)/);
   });
 
-  it('imports all rows', async (t) => {
+  it('an import that needs several requests imports all rows', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import(sheetOf()), /takes 6 requests[^]*Imported 1 network and 50001 allocations\n$/);
     assert.equal((await site.run('allocate', '--vm', 'vm-50000', '-c', '10.7.0.0/16', '-q')).stdout, '10.7.195.82\n');

@@ -4,7 +4,7 @@ import { workbookOf } from '../../input/workbook.ts';
 import { startSite } from './site.ts';
 
 describe('ippool import of columns that other programs use differently', () => {
-  it('takes Prefix, CIDR, and Prefix Length beside IP Address for the network of the address', async (t) => {
+  it("import reads Prefix, CIDR, or Prefix Length beside IP Address as the address's network", async (t) => {
     const site = await startSite(t);
     await site.import('IP Address,Prefix\n10.6.0.5,10.6.0.0/24\n10.7.0.5,10.7.0.0/24');
     await site.import('IP Address,CIDR\n10.6.0.6,10.6.0.6/24');
@@ -12,7 +12,7 @@ describe('ippool import of columns that other programs use differently', () => {
     assert.deepEqual(await site.held(), ['10.6.0.16', '10.6.0.5', '10.6.0.6', '10.7.0.5']);
   });
 
-  it('does not take the TTL of a DNS record for a lease', async (t) => {
+  it("import does not mistake a DNS record's TTL for a lease time", async (t) => {
     const site = await startSite(t);
     const text = 'Name,TTL,Address\nfir,300,10.6.0.5';
     assert.match(await site.import(text), /unknown columns: ttl\n/);
@@ -21,7 +21,7 @@ describe('ippool import of columns that other programs use differently', () => {
     assert.match(String(await site.held('expires_at')), /,10.6.0.6 \d{4}-/);
   });
 
-  it('imports a row without an invalid value whose column it has only guessed', async (t) => {
+  it('import drops an invalid value from a guessed column, and imports the rest of the row', async (t) => {
     const site = await startSite(t);
     const text = 'ip,vm_id,Interface,Expires,Mask,Namespace\n10.6.0.5,fir,Gi0/1,soon,DHCP,shop';
     assert.equal((await site.tryImport(text, '--strict')).code, 1);
@@ -31,19 +31,19 @@ describe('ippool import of columns that other programs use differently', () => {
     assert.deepEqual(await site.held('vm_id', 'nic', 'vrf'), ['10.6.0.5 fir default']);
   });
 
-  it('keeps a network that contains the prefix of a single address', async (t) => {
+  it('import keeps a network as a network if it contains only a single-address prefix', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import('Prefix,Status\n10.7.0.0/24,Active\n10.7.0.9/32,Active'), /Left out line 3/);
     assert.deepEqual(await site.added('kind'), ['10.7.0.0/24 network']);
   });
 
-  it('reads the short end of an IPv6 range as its last group', async (t) => {
+  it('import reads the abbreviated end of an IPv6 range as the last group', async (t) => {
     const site = await startSite(t);
     await site.import('Lab fd00::/64\nip\nfd00::1a-20\nfd00::a0-af');
     assert.deepEqual(await site.held('end_ip'), ['fd00::1a fd00::20', 'fd00::a0 fd00::af']);
   });
 
-  it('allocates for requests that also have a name or a VLAN', async (t) => {
+  it('rows that request an address are allocated even if they also have a name or a VLAN', async (t) => {
     const site = await startSite(t);
     const { code } = await site.run('allocate', '--from', site.write('network,description,vlan\ndefault,VIP,6'));
     assert.deepEqual([code, await site.held('description')], [0, ['10.6.0.2 VIP']]);
@@ -51,7 +51,7 @@ describe('ippool import of columns that other programs use differently', () => {
 });
 
 describe('ippool import of several tables in a sheet', () => {
-  it('reads each by its own header', async (t) => {
+  it('import reads each of several tables in a sheet by its own header', async (t) => {
     const site = await startSite(t);
     await site.import(`Subnet,Gateway
 10.7.0.0/24,10.7.0.1
@@ -67,7 +67,7 @@ IP,Status,Hostname
     assert.deepEqual(await site.held('hostname'), ['10.7.0.5 fir', '10.7.0.7 oak']);
   });
 
-  it('takes the network from a heading between rows', async (t) => {
+  it('import takes the network from a heading between rows', async (t) => {
     const site = await startSite(t);
     await site.import('Lab 10.7.0.0/24\nIP,Host\n10.7.0.5,fir\nDepot 10.8.0.0/24 (gateway 10.8.0.1.)\n10.8.0.5,oak');
     assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24', '10.8.0.0/24 10.8.0.1']);
@@ -78,12 +78,12 @@ describe('ippool import of formulas in a workbook', () => {
   const bookOf = (cell: string) =>
     workbookOf({ Lab: `<row r="1"><c r="A1" t="inlineStr"><is><t>IP</t></is></c></row><row r="2">${cell}</row>` });
 
-  it('names a row whose formula has failed', async (t) => {
+  it('import names a workbook row whose formula has failed', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import(bookOf('<c r="A2" t="e"><f>B9</f><v>#REF!</v></c>')), /line 2 .*"#REF!"/);
   });
 
-  it('refuses a formula without a saved result, but not one whose result is empty', async (t) => {
+  it('import refuses a formula without a saved result, but accepts an empty result', async (t) => {
     const site = await startSite(t);
     assert.match((await site.tryImport(bookOf('<c r="A2"><f>B9</f><v/></c>'))).stderr, /formula .* cell A2/);
     await site.import(bookOf('<c r="A2" t="str"><f>B9</f><v></v></c>'));
@@ -91,7 +91,7 @@ describe('ippool import of formulas in a workbook', () => {
 });
 
 describe('ippool import of a workbook', () => {
-  it('reads a number as the sheet shows it', async (t) => {
+  it('import reads a number in a workbook as the sheet displays it', async (t) => {
     const site = await startSite(t);
     const text = (place: string, value: string) => `<c r="${place}" t="inlineStr"><is><t>${value}</t></is></c>`;
     const header = `<row r="1">${text('A1', 'IP')}${text('B1', 'VM')}</row>`;
@@ -100,7 +100,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 101']);
   });
 
-  it('reads only the sheets that --sheet names', async (t) => {
+  it('import reads only the sheets that --sheet names', async (t) => {
     const site = await startSite(t);
     const book = workbookOf({ 'Lab, east': [['IP'], ['10.6.0.5']], Retired: [['IP'], ['10.6.0.6']] });
     assert.match((await site.tryImport(book, '--sheet', 'Lab')).stderr, /--sheet .*"Lab, east", "Retired"/);
@@ -124,19 +124,19 @@ describe('ippool import recognizes', () => {
     ['a host-record of dnsmasq', 'port=53\nhost-record=fir,10.6.0.5,300', '10.6.0.5 fir'],
     ['a host-record that repeats a dhcp-host', 'host-record=fir.lan,10.6.0.5\ndhcp-host=fir,10.6.0.5', '10.6.0.5 fir'],
   ] as const) {
-    it(what, async (t) => {
+    it(`import recognizes ${what}`, async (t) => {
       const site = await startSite(t);
       await site.import(text, '--strict');
       assert.deepEqual(await site.held('hostname'), [held]);
     });
   }
 
-  it('a configuration of dnsmasq that only includes others', async (t) => {
+  it('import recognizes a dnsmasq configuration that only includes other files', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import('port=0\nconf-dir=/etc/dnsmasq.d,*.conf'), /line 2: it refers to \/etc\/dnsmasq.d/);
   });
 
-  it('a router that a subnet of dhcpd inherits', async (t) => {
+  it('import recognizes a router that a dhcpd subnet inherits', async (t) => {
     const site = await startSite(t);
     await site.import('shared-network lab { option routers 10.7.0.1; subnet 10.7.0.0 netmask 255.255.255.0 {} }');
     assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24 10.7.0.1']);

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { startSite } from './site.ts';
 
 describe('aliases and PTR names', () => {
-  it('survive an export and an import, and can be removed', async (t) => {
+  it('aliases and PTR names survive an export and an import, and can be removed', async (t) => {
     const source = await startSite(t);
     const { stdout } = await source.run('allocate', '--vm', 'a', '--aliases', 'www,4711', '--ptr', 'mx.example.org.');
     assert.match(stdout, /Aliases: +www, 4711\n +PTR: +mx\.example\.org\./);
@@ -16,14 +16,14 @@ describe('aliases and PTR names', () => {
     assert.deepEqual(await source.held('aliases', 'ptr'), ['10.6.0.2']);
   });
 
-  it('do not cost a row of a sheet its address if they are invalid', async (t) => {
+  it("a row's address is imported even if its aliases or PTR name are invalid", async (t) => {
     const site = await startSite(t);
     const rows = ['IP Address,DNS Name,CNAMEs,PTR', '10.6.0.5,a,www shop,yes', '10.6.0.6,b,*.b,mx.example.org'];
     assert.match(await site.import(rows.join('\n')), /line 2: without ptr[^]*line 3: without aliases/);
     assert.deepEqual(await site.held('aliases', 'ptr'), ['10.6.0.5 www,shop', '10.6.0.6 mx.example.org']);
   });
 
-  it('do not stop a table with our own headings either', async (t) => {
+  it("invalid aliases and PTR names do not stop the import of a table with ippool's own headings", async (t) => {
     const site = await startSite(t);
     const output = await site.import('ip,hostname,ptr,aliases\n10.6.0.5,a,yes,old_db db', '--strict');
     assert.match(output, /without aliases "old_db"[^]*without ptr "yes"/);
@@ -32,14 +32,14 @@ describe('aliases and PTR names', () => {
     assert.deepEqual(await site.held('aliases', 'ptr'), ['10.6.0.2', '10.6.0.5 db', '10.6.0.6']);
   });
 
-  it('come from the further names of a static host, but not from remarks', async (t) => {
+  it("import takes aliases from a static host's additional names, but not from comments", async (t) => {
     const site = await startSite(t);
     assert.match(await site.import('10.6.0.5 a www old_db\n10.6.0.6 b 255.255.255.0 in rack'), /"old_db"[^]*in rack"/);
     await site.import('host-record=c,shop,10.6.0.7,300');
     assert.deepEqual(await site.held('aliases'), ['10.6.0.5 www', '10.6.0.6', '10.6.0.7 shop']);
   });
 
-  it('do not stop a file that was imported without them', async (t) => {
+  it('a hosts file that was imported without aliases can be imported again with them', async (t) => {
     const site = await startSite(t);
     await site.import('10.6.0.5 a');
     await site.import('10.6.0.5 a www', '--strict');
@@ -48,7 +48,7 @@ describe('aliases and PTR names', () => {
 });
 
 describe('a column with the name of a newer setting of networks, or a similar name', () => {
-  it('does not stop an import', async (t) => {
+  it('a column named like a newer network setting does not stop an import', async (t) => {
     const site = await startSite(t);
     const output = await site.import('kind,cidr,ntp_server,boot_server\nnetwork,10.77.0.0/24,10.0.0.1,tftp.test');
     assert.match(output, /ntp_server/);

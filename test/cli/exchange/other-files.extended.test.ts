@@ -8,7 +8,7 @@ import { CONFIGURATIONS, SAVED } from '../../input/samples.ts';
 import { startSite } from './site.ts';
 
 describe('ippool reconcile --live', () => {
-  it('releases no VM of the list, however the list is saved', async (t) => {
+  it('reconcile --live releases no listed VM, however the list is saved', async (t) => {
     const site = await startSite(t);
     for (const vm_id of ['fir', 'oak', 'ash']) await site.client.allocations.create({ network: 'default', vm_id });
     const reconcile = (content: string | Buffer) =>
@@ -25,7 +25,7 @@ describe('ippool reconcile --live', () => {
 });
 
 describe('ippool account import', () => {
-  it('reads any encoding, and names unknown columns', async (t) => {
+  it('account import reads any encoding, and names unknown columns', async (t) => {
     const site = await startSite(t);
     for (const [index, save] of Object.values(SAVED).entries()) {
       const file = site.write(save(`Key\tName\tRegion\tBudget\nonprem:a${index}\tKüche\teu\t9\n`));
@@ -35,7 +35,7 @@ describe('ippool account import', () => {
     assert.deepEqual(accounts, Array(5).fill(['Küche', 'eu']));
   });
 
-  it('changes nothing if a row is invalid or repeated', async (t) => {
+  it('account import changes nothing if a row is invalid or repeated', async (t) => {
     const site = await startSite(t);
     for (const [row, exitCode] of [
       [',Lab', 2],
@@ -51,12 +51,12 @@ describe('ippool account import', () => {
     }
   });
 
-  it('accepts the same row twice', async (t) => {
+  it('account import accepts the same row twice', async (t) => {
     const site = await startSite(t);
     assert.equal((await site.run('account', 'import', site.write('key,name\nonprem:a,A\nonprem:a,A'))).code, 0);
   });
 
-  it('needs an admin, as account set does', async (t) => {
+  it('account import requires an admin, as account set does', async (t) => {
     const site = await startSite(t);
     const create = async (role: string, ...flags: string[]) => {
       const { stdout } = await site.run('token', 'create', role, '--role', role, '--json', ...flags);
@@ -72,7 +72,7 @@ describe('ippool account import', () => {
 });
 
 describe('ippool allocate --from', () => {
-  it('maps columns, and names the rows that it leaves out', async (t) => {
+  it('allocate --from maps columns, and names the rows that it skips', async (t) => {
     const site = await startSite(t);
     const file = site.write('Guests\nServer;Status;Disks\nfir;;1\noak;expired;2\n;;(SSD)\nTotal;;3');
     const { code, stderr } = await site.run('allocate', '--from', file, '--map', 'Server=vm_id');
@@ -80,7 +80,7 @@ describe('ippool allocate --from', () => {
     assert.match(stderr, /line 4: it is expired\n.*line 5: it has no value.*\n.*line 6: it is a total/);
   });
 
-  it('allocates for the valid rows of JSON that is on one line', async (t) => {
+  it('allocate --from allocates for the valid rows of single-line JSON', async (t) => {
     const site = await startSite(t);
     const { code } = await site.run('allocate', '--from', site.write('[{"vm_id":"a b"},null,{"vm_id":"fir"}]'));
     assert.deepEqual([code, await site.held('vm_id')], [1, ['10.6.0.2 fir']]);
@@ -113,7 +113,7 @@ describe('ippool observe', () => {
       ['Lab/default Lab', SUBNET, 'Lab/default/10.7.0.10 a b', 'Lab/default/10.7.0.11 c'],
     ],
   ] as const) {
-    it(`reports ${what}`, async (t) => {
+    it(`ippool observe reports ${what}`, async (t) => {
       const site = await startSite(t);
       const words = ['observe', '--name', 'lab', site.write(text)];
       const { stdout, stderr } = await site.run(...words, '--dry-run');
@@ -128,7 +128,7 @@ describe('ippool observe', () => {
     });
   }
 
-  it('marks nothing as stale if a configuration includes other files', async (t) => {
+  it('ippool observe marks nothing as stale if a configuration includes other files', async (t) => {
     const site = await startSite(t);
     const { stdout } = await site.run('observe', '--name', 'lab', site.write('include "hosts.conf";'), '--dry-run');
     assert.match(stdout, /"complete": false/);
@@ -138,7 +138,7 @@ describe('ippool observe', () => {
 describe('the file of a plan', () => {
   const HEAD = 'supernet: 10.7.0.0/16\nrequirements:\n';
 
-  it('may have any encoding, block texts, and numbers as names', async (t) => {
+  it('a plan file may use any encoding, YAML block text, and numbers as names', async (t) => {
     const { write } = await startSite(t);
     const text = `${HEAD}  - name: 007\n    purpose: Küche\n    count: 2\n    description: |\n      a\n      b\n`;
     for (const save of Object.values(SAVED))
@@ -147,7 +147,7 @@ describe('the file of a plan', () => {
       ]);
   });
 
-  it('may share an anchor among many requirements', async (t) => {
+  it('a plan file may share a YAML anchor among many requirements', async (t) => {
     const site = await startSite(t);
     const others = Array.from({ length: 149 }, (_, index) => `  - { <<: *usual, name: n${index} }\n`);
     const file = site.write(`${HEAD}  - &usual { name: first, prefix_length: 24 }\n${others.join('')}`);
@@ -155,13 +155,13 @@ describe('the file of a plan', () => {
     assert.equal(stdout.match(/\/24,network/g)?.length, 150, stderr);
   });
 
-  it('may have as many items as the heap allows', async (t) => {
+  it('a plan file may have as many items as fit into memory', async (t) => {
     const { write } = await startSite(t);
     const commented = `# ${','.repeat(260_000)}\n${HEAD}  - { name: a, prefix_length: 24 }`;
     assert.equal(readPlan(write(commented)).requirements?.length, 1);
   });
 
-  it('is refused if it is endless, too deep, too large, or ambiguous', async (t) => {
+  it('a plan file is refused if it is endless, too deeply nested, too large, or ambiguous', async (t) => {
     const { write } = await startSite(t);
     const doubling = Array.from({ length: 40 }, (_, level) => `a${level + 1}: &a${level + 1} [*a${level}, *a${level}]`);
     for (const [text, message] of [
@@ -178,7 +178,7 @@ describe('the file of a plan', () => {
 });
 
 describe('the files of settings, templates, and secrets', () => {
-  it('may have any encoding', async (t) => {
+  it('settings, template, and secret files may use any encoding', async (t) => {
     const site = await startSite(t);
     for (const [index, save] of Object.values(SAVED).entries()) {
       const secret = `${'made-up-'.repeat(4)}${index}`;
@@ -192,7 +192,7 @@ describe('the files of settings, templates, and secrets', () => {
   });
 });
 
-it('a missing file, a file beyond the limit, and an invalid key get one line', async (t) => {
+it('a missing file, an oversized file, and an invalid key each cause a one-line error', async (t) => {
   const site = await startSite(t);
   const huge = site.write('ip\n');
   truncateSync(huge, 2 ** 30);

@@ -24,12 +24,12 @@ describe('ippool import of an export', () => {
     exported = await output('journal export source');
   });
 
-  it('reads standard input', async () => {
+  it('import reads an export from standard input', async () => {
     await output('import - --db piped', exported);
     assert.equal(await output('journal export piped'), exported);
   });
 
-  it('reads a named pipe', async () => {
+  it('import reads an export from a named pipe', async () => {
     writeFileSync(join(cwd, 'export.json'), exported);
     const line = `"${process.execPath}" "${MAIN}" import <(cat export.json) --db substituted`;
     execFileSync('bash', ['-c', line], { cwd });
@@ -38,7 +38,7 @@ describe('ippool import of an export', () => {
 });
 
 describe('ippool allocate --from -', () => {
-  it('reads standard input, as CSV or JSON', async () => {
+  it('allocate --from - reads CSV or JSON from standard input', async () => {
     await output('network add 10.40.0.0/24 --name default --db bulk');
     for (const stdin of ['vm_id\nvm-g\n', ' [{"vm_id":"vm-g"}]'])
       assert.equal(await output('allocate --from - -q --db bulk', stdin), '10.40.0.1\n', stdin);

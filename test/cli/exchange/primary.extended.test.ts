@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { startSite } from './site.ts';
 
 describe('the primary NIC', () => {
-  it('survives an export and an import', async (t) => {
+  it("a VM's primary NIC survives an export and an import", async (t) => {
     const source = await startSite(t);
     await source.run('vm', 'set', 'a', '--nic', 'eth0,network=default', '--nic', 'eth1,network=default,primary=yes');
     for (const format of ['csv', 'json']) {
@@ -14,7 +14,7 @@ describe('the primary NIC', () => {
     }
   });
 
-  it('does not stop allocate --from, and is added by a later import', async (t) => {
+  it('allocate --from warns about a primary column, and a later import applies it', async (t) => {
     const site = await startSite(t);
     const file = 'network,ip,vm_id,nic,primary\ndefault,10.6.0.5,a,eth0,true\n';
     const { code, stderr } = await site.run('allocate', '--from', site.write(file));
@@ -24,7 +24,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(await site.held('primary'), ['10.6.0.5 true']);
   });
 
-  it('is not read from a column that means something else', async (t) => {
+  it('import does not take the primary NIC from a column that means something else', async (t) => {
     const site = await startSite(t);
     await site.import('IP Address,Virtual Machine,Interface,Primary\n10.6.0.5/24,a,eth0,True\n');
     assert.match(await site.import('ip,vm_id,primary\n10.6.0.6,b,db1\n'), /primary/);

@@ -4,7 +4,7 @@ import { CONFIGURATIONS, SAVED } from '../../input/samples.ts';
 import { startSite } from './site.ts';
 
 describe('ippool import of NetBox', () => {
-  it('makes containers of prefixes that contain others in their VRF, in any order', async (t) => {
+  it('a NetBox import turns prefixes that contain others in their VRF into containers, in any order', async (t) => {
     const site = await startSite(t);
     const rows = ['10.7.1.0/24,Active,Global,Lab (71)', '10.7.0.0/16,Active,Global,', '10.7.0.0/20,Active,Global,'];
     await site.import(['Prefix,Status,VRF,VLAN', ...rows, '10.7.0.0/17,Reserved,red,'].join('\n'));
@@ -16,7 +16,7 @@ describe('ippool import of NetBox', () => {
     ]);
   });
 
-  it('keeps VRFs apart whose names would become the same', async (t) => {
+  it('a NetBox import keeps VRFs separate whose converted names would collide', async (t) => {
     const site = await startSite(t);
     const text = 'prefix,vrf\n10.7.0.0/24,Café A\n10.7.0.0/24,Cafè A';
     const { code, stderr } = await site.tryImport(text);
@@ -26,7 +26,7 @@ describe('ippool import of NetBox', () => {
     assert.deepEqual(await site.added('vrf'), ['10.7.0.0/24 Caf-A', '10.7.0.0/24 second']);
   });
 
-  it('takes the VM from Parent, and keeps a second address of its NIC without an owner', async (t) => {
+  it("a NetBox import takes the VM from Parent, and keeps a NIC's second address without an owner", async (t) => {
     const site = await startSite(t);
     const header = 'IP Address,VRF,Status,DNS name,Interface,Parent\n';
     await site.import(`${header}10.6.0.8/24,Global,Active,,ens3,fir\n10.6.0.9/24,Global,Active,,ens3,fir`);
@@ -34,7 +34,7 @@ describe('ippool import of NetBox', () => {
     assert.deepEqual(await site.held('vm_id', 'nic'), ['10.6.0.7', '10.6.0.8 fir ens3', '10.6.0.9']);
   });
 
-  it('does not move a duplicate into another VRF', async (t) => {
+  it('a NetBox import does not move a duplicate into another VRF', async (t) => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: '10.6.0.0/24', vrf: 'red' });
     assert.match(await site.import('address,vrf\n10.6.0.9/24,red\n10.6.0.9/24,red'), /Left out line 3: .*earlier row/);
@@ -72,7 +72,7 @@ Lab,10.7.2.1,router,default,10.7.2.0/24,,Used,Yes`);
 
 describe('ippool import of static hosts', () => {
   for (const [format, text] of Object.entries(CONFIGURATIONS)) {
-    it(`reads the configuration of ${format}, however it is saved`, async (t) => {
+    it(`import reads static hosts from a ${format} configuration, however it is saved`, async (t) => {
       const site = await startSite(t);
       const output = await site.import(text);
       const lineOf = (part: string) => text.slice(0, text.indexOf(part)).split('\n').length;
@@ -87,20 +87,20 @@ describe('ippool import of static hosts', () => {
     });
   }
 
-  it('warns if an existing network lacks the gateway of the file', async (t) => {
+  it('import warns if an existing network lacks the gateway that the file specifies', async (t) => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: '10.7.0.0/24' });
     assert.match(await site.import(CONFIGURATIONS.libvirt), /network update 10.7.0.0\/24 --gateway 10.7.0.1\n/);
   });
 
-  it('reads a hosts file', async (t) => {
+  it('import reads a hosts file', async (t) => {
     const site = await startSite(t);
     const output = await site.import('127.0.0.1 localhost\nff02::1 all\n10.6.0.9\tfir www # rack\n192.0.2.9 far');
     assert.match(output, /1 allocation \(3 left out\)/);
     assert.deepEqual(await site.held('hostname', 'aliases'), ['10.6.0.9 fir www']);
   });
 
-  it('says what a file is that it does not read', async (t) => {
+  it('import names the type of a file that it cannot read', async (t) => {
     const site = await startSite(t);
     for (const [text, message] of [
       ['<domain><name>fir</name></domain>', /root <domain>.*virsh net-dumpxml/],
@@ -119,7 +119,7 @@ describe('ippool import of static hosts', () => {
 });
 
 describe('ippool import of its own exports', () => {
-  it('reads JSON in UTF-16, and with sorted members', async (t) => {
+  it("import reads ippool's JSON export in UTF-16, and with sorted keys", async (t) => {
     const source = await startSite(t);
     await source.client.networks.add({ cidr: '10.7.0.0/24', name: 'lab' });
     const { stdout } = await source.run('export');
@@ -135,7 +135,7 @@ describe('ippool import of its own exports', () => {
     }
   });
 
-  it('gives the same allocations from CSV: floating, on a host, and in a deprecated network', async (t) => {
+  it('a CSV export restores floating allocations, their hosts, and those in deprecated networks', async (t) => {
     const [source, site] = [await startSite(t), await startSite(t)];
     const { id: network } = await source.client.networks.add({ cidr: '10.7.0.0/24' });
     await source.client.allocations.create({ network, vm_id: 'fir', nic: 'vip', ip: '10.7.0.9', floating: true });

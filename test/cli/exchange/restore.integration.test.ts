@@ -19,7 +19,7 @@ async function run(...args: string[]) {
 }
 
 describe('ippool import of an export', () => {
-  it('restores a folder, from which journal export and export write the same bytes again', async () => {
+  it('a folder restored from an export produces byte-identical exports again', async () => {
     const { pool } = randomState(4);
     const now = Date.now();
     // What cools or has a lease in that state ended long ago.
@@ -37,26 +37,26 @@ describe('ippool import of an export', () => {
     );
   });
 
-  it('reads it with other line breaks', async () => {
+  it('import reads an export whose line endings were changed', async () => {
     const pretty = JSON.stringify(JSON.parse(read('again.json')), undefined, 2);
     writeFileSync(join(dir, 'pretty.json'), pretty);
     await run('import', 'pretty.json', '--db', 'pretty');
     assert.equal((await run('journal', 'export', 'pretty')).stdout, read('again.json'));
   });
 
-  it('recognizes it without an extension', async () => {
+  it('import recognizes an export without a file extension', async () => {
     writeFileSync(join(dir, 'backup'), `\uFEFF${read('again.json')}`);
     await run('import', 'backup', '--db', 'unnamed');
     assert.equal((await run('journal', 'export', 'unnamed')).stdout, read('again.json'));
   });
 
-  it('creates no folder in a dry run', async () => {
+  it('a dry run of importing an export creates no folder', async () => {
     const { stdout } = await run('import', 'again.json', '--db', 'dry', '--dry-run');
     assert.match(stdout, /^Rows +Take[^]*\nWould import [1-9]\d* networks?, /);
     assert.equal(existsSync(join(dir, 'dry')), false);
   });
 
-  it('refuses half of a file, and changes nothing', async () => {
+  it('import refuses a truncated export, and changes nothing', async () => {
     const half = read('again.json').split('\n').slice(0, 5).join('\n');
     writeFileSync(join(dir, 'half.json'), half);
     const { code, stderr } = await ippool(['import', 'half.json', '--db', 'half'], { cwd: dir });
@@ -65,7 +65,7 @@ describe('ippool import of an export', () => {
   });
 
   for (const name of ['export.json', 'journal-export.json']) {
-    it(`reads what earlier releases wrote: ${name}`, async () => {
+    it(`import reads the export of an earlier release: ${name}`, async () => {
       const file = fileURLToPath(new URL(`earlier/${name}`, import.meta.url));
       const { stdout } = await run('import', file, '--db', name);
       assert.match(stdout, /^Imported 3 networks and 4 allocations/);

@@ -48,7 +48,7 @@ describe('ippool import of a sheet of addresses', () => {
       /Left out line 2: .*not an IP/,
     ],
   ] as const) {
-    it(`reads ${what}`, async (t) => {
+    it(`import reads an address sheet with ${what}`, async (t) => {
       const site = await startSite(t);
       assert.match(await site.import(text), output ?? /Imported/);
       assert.deepEqual(await site.held('end_ip', 'vm_id', 'hostname', 'description', 'expires_at'), held);
@@ -72,7 +72,7 @@ describe('ippool import of a sheet of addresses', () => {
     ],
     ['ip,Expires\n10.6.0.9,2035-04-03 12:00', /--utc-offset/, ['--utc-offset', '+01:00'], '2035-04-03T11:00:00.000Z'],
   ] as const) {
-    it(`refuses a file until ${flags.join(' ')} settles it`, async (t) => {
+    it(`import refuses an ambiguous sheet until ${flags.join(' ')} is given`, async (t) => {
       const site = await startSite(t);
       const { code, stderr } = await site.tryImport(text);
       assert.deepEqual([code, await site.held()], [1, []]);
@@ -82,7 +82,7 @@ describe('ippool import of a sheet of addresses', () => {
     });
   }
 
-  it('refuses a bad row, and imports none of the others', async (t) => {
+  it('import refuses a sheet with a bad row, and imports none of the other rows', async (t) => {
     const site = await startSite(t);
     for (const [text, message, ...flags] of [
       ['ip\n10.6.0.9\n10.6.0.16/28', /line 3: .*is a network, not an address/],
@@ -95,13 +95,13 @@ describe('ippool import of a sheet of addresses', () => {
     }
   });
 
-  it('refuses a --map that has no effect', async (t) => {
+  it('import refuses a --map that has no effect', async (t) => {
     const site = await startSite(t);
     for (const choice of ['rack=hostname', 'ip=colour', 'ip'])
       assert.equal((await site.tryImport('ip\n10.6.0.9', '--map', choice)).code, 2, choice);
   });
 
-  it('takes a row with only an address for free if told so', async (t) => {
+  it('import treats a row with only an address as free on request', async (t) => {
     const site = await startSite(t);
     const text = 'ip,hostname\n10.6.0.7,fir\n10.6.0.8,\n10.6.0.9,free';
     assert.match(await site.import(text, '--dry-run'), /line 3 and 1 more: .*--skip-unnamed[^]*3 allocations/);
@@ -109,7 +109,7 @@ describe('ippool import of a sheet of addresses', () => {
     assert.deepEqual(await site.held(), ['10.6.0.7']);
   });
 
-  it('gives the same result however the file is saved', async (t) => {
+  it('importing a sheet gives the same result however the file is saved', async (t) => {
     const site = await startSite(t);
     const separators = [',', ';', '\t', '|', ' ; '];
     const dates = ['2035-06-30', '30.06.2035', '6/30/2035', '30-Jun-2035', '2035/06/30'];
@@ -124,7 +124,7 @@ describe('ippool import of a sheet of addresses', () => {
 });
 
 describe('ippool import of a sheet of networks', () => {
-  it('allocates nothing for a list of subnets', async (t) => {
+  it('importing a list of subnets allocates nothing', async (t) => {
     const site = await startSite(t);
     await site.import('cidr,name,gateway,vlan\n10.6.0.0/24,old,10.6.0.1,6\n10.7.0.0/24,Lab east,10.7.0.1,7');
     await site.import('Network,Subnet Mask,Description\n10.8.0.0,255.255.254.0,Guests');
@@ -154,7 +154,7 @@ describe('ippool import of a workbook', () => {
     '10.9.0.0_24': [['IP'], ['10.9.0.10']],
   };
 
-  it('reads each sheet, and adds the networks that are missing', async (t) => {
+  it('import reads each sheet of a workbook, and adds the missing networks', async (t) => {
     const site = await startSite(t);
     const output = await site.import(workbookOf(sheets));
     assert.match(output, /Ignored .*sheet "Read me"/);
@@ -171,7 +171,7 @@ describe('ippool import of a workbook', () => {
     assert.match(await site.import(workbookOf(sheets)), /Imported 0 networks and 0 allocations \(4 already there/);
   });
 
-  it('imports no sheet if one has a refused row', async (t) => {
+  it('no sheet of a workbook is imported if any sheet has a refused row', async (t) => {
     const site = await startSite(t);
     const { code, stdout } = await site.tryImport(workbookOf({ ...sheets, Last: [['ip'], ['192.0.2.9']] }), '--json');
     const { refused } = JSON.parse(stdout) as { refused: { sheet: string; line: number }[] };
@@ -179,7 +179,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual([await site.added(), await site.held()], [[], []]);
   });
 
-  it('refuses one that is damaged, or too large to read', async (t) => {
+  it('import refuses a workbook that is damaged or too large to read', async (t) => {
     const site = await startSite(t);
     const far = workbookOf({ Lab: '<row r="1048576"><c r="XFD1048576"><v>1</v></c></row>' });
     assert.match((await site.tryImport(far)).stderr, /^ippool: .* spans more than the limit/);

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { startSite } from './site.ts';
 
 describe('a sheet of VMs', () => {
-  it('gives each VM its hypervisor, and its name as the host name', async (t) => {
+  it("importing a sheet of VMs sets each VM's hypervisor, and uses its name as the host name", async (t) => {
     const site = await startSite(t);
     await site.import('VM Name,IP,Hypervisor\nweb_1,10.6.0.10,hv1\n101,10.6.0.11,hv2\n,10.6.0.12,hv2');
     await site.import('VM,IP,Host\ndb1,10.6.0.13,hv3\ndb2,10.6.0.14,db2.example.com\ndb3,10.6.0.18,old rack');
@@ -22,7 +22,7 @@ describe('a sheet of VMs', () => {
     ]);
   });
 
-  it('leaves a declared VM its host, host name, and other labels', async (t) => {
+  it("import leaves a declared VM's hypervisor, host name, and other labels unchanged", async (t) => {
     const site = await startSite(t);
     await site.client.vms.set('web', {
       host: 'hv2',
@@ -35,7 +35,7 @@ describe('a sheet of VMs', () => {
     assert.deepEqual([host, hostname, labels], ['hv2', 'shop', { 'ippool/nic': '0', owner: 'ops' }]);
   });
 
-  it('turns any column into a label', async (t) => {
+  it('import can turn any column into a label', async (t) => {
     const site = await startSite(t);
     const sheet = 'IP,Owner,Cost center,Labels\n10.6.0.10,"web, a=b\\",7,tier=1\n10.6.0.11,,,';
     for (const field of ['label:', 'label:a b', 'label:ippool/nic'])
@@ -47,7 +47,7 @@ describe('a sheet of VMs', () => {
     assert.deepEqual((await site.client.networks.get('lab')).labels, { team: 'qa' });
   });
 
-  it('says once that networks are missing, and adds only those that the user names', async (t) => {
+  it('import reports missing networks once, and adds only those that the user names', async (t) => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: '10.9.0.0/25' });
     const rows = 'Gateway\n10.7.0.10,10.7.0.254\n10.7.0.11,\n10.8.1.5/23,\n10.9.0.200,\nfd00::5,';

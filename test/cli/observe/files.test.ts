@@ -32,7 +32,7 @@ describe('the files of ippool observe', () => {
     ['dhcpd.leases', [NAMELESS, WEB]],
     ['dhcpd6.leases', [lease('fd00::200')]],
   ] as const) {
-    it(`have the active leases of a real ${name}, also after Windows has saved it`, async () => {
+    it(`observe reads the active leases of a real ${name}, even after Windows has saved the file`, async () => {
       const windows = `\uFEFF${readFileSync(real(name), 'utf8').replaceAll('\n', '\r\n')}`;
       for (const file of [real(name), write('utf-8', windows), write('utf-16', Buffer.from(windows, 'utf16le'))]) {
         assert.deepEqual(await readFiles([file], NOW), { kinds: ['address'], resources });
@@ -59,35 +59,35 @@ describe('the files of ippool observe', () => {
       ['10.0.0.1', '10.0.0.2'],
     ],
   ] as const) {
-    it(`include ${what}`, async () => {
+    it(`observe reads the leases of ${what}`, async () => {
       assert.deepEqual(await idsIn(write('leases', text)), expected);
     });
   }
 
-  it('include those to which the cleanup of Kea has moved the leases, whether they are named or not', async () => {
+  it("observe also reads the files to which Kea's cleanup has moved leases, named or not", async () => {
     const older = write('kea.csv.2', readFileSync(real('kea-leases4.csv')));
     const current = write('kea.csv', `${KEA}10.1.0.151,,,0,1,1,0,0,,0,\n`);
     assert.deepEqual(await idsIn(current), ['10.1.0.150']);
     assert.deepEqual(await idsIn(current, older), ['10.1.0.150']);
   });
 
-  it("do not take the lease label of ippool's own dnsmasq for a hostname", async () => {
+  it("observe does not mistake the lease label of ippool's own dnsmasq for a hostname", async () => {
     const file = write('leases', '0 * 10.0.0.1 ippool_10_0_0_1 *\n0 * 10.0.0.2 ippool_server *\n');
     const { resources } = await readFiles([file], NOW);
     assert.deepEqual(resources, [lease('10.0.0.1'), lease('10.0.0.2', { hostname: 'ippool_server' })]);
   });
 
-  it('have no hostname that the API would refuse', async () => {
+  it('observe drops hostnames that the API would refuse', async () => {
     const file = write('leases', `0 * 10.0.0.1 ${'a'.repeat(256)} *\n0 * 10.0.0.2 a\u001b[0m *`);
     assert.deepEqual((await readFiles([file], NOW)).resources, [lease('10.0.0.1'), lease('10.0.0.2')]);
   });
 
-  it('keep a lease of one server that another one has released', async () => {
+  it("observe keeps one DHCP server's lease that another server has released", async () => {
     const released = write('other', 'lease 10.1.0.150 { binding state free; }');
     assert.deepEqual(await idsIn(real('dhcpd.leases'), released), ['10.1.0.151', '10.1.0.150']);
   });
 
-  it('describe networks, subnets, and addresses if they are exports of phpIPAM', async () => {
+  it('observe reads networks, subnets, and addresses from phpIPAM exports', async () => {
     const subnets = `Section;Subnet;Description;VLAN;VLAN Domain;VRF;Master Subnet
 Office;Sites (folder);Sites;NA;;;/
 Office;10.0.0.0/8;All;NA;;;Sites [folder]
@@ -139,7 +139,7 @@ Office,10.1.0.7,printer,By the stairs,default,10.1.0.0/24,52-54-00-AB-CD-01,,,,,
     ['IP Address,Hostname\n,printer', /bad: line 2 has "" instead of an IP address/],
     ['name,age\nAda,36', /bad is not a lease file/],
   ] as const) {
-    it(`are refused with ${message.source}`, async () => {
+    it(`observe refuses an invalid file with the message ${message.source}`, async () => {
       await assert.rejects(idsIn(write('bad', text)), { code: 'import_refused', message });
     });
   }

@@ -9,7 +9,7 @@ import { makeChain } from '../../support/programs/certificates.ts';
 import { startService } from '../in-process.ts';
 
 describe('setup server with a certificate from an intermediate CA', () => {
-  it('accepts only a --cacert with which the agent can verify the service', async (t) => {
+  it('setup server accepts only a --cacert with which the agent can verify the service', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-endpoint-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const files = makeChain(folder);

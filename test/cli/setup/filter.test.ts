@@ -15,12 +15,12 @@ describe('the port filter that setup chooses where none can work', () => {
     [undefined, /package nftables/],
     ['nft', /Open vSwitch/],
   ] as const)
-    it(`is off, unless it is requested and refused: ${cause.source}`, async () => {
+    it(`setup turns an unusable port filter off, or refuses it if it was requested: ${cause.source}`, async () => {
       for (const flag of [undefined, 'off']) assert.deepEqual(await choose(nft, flag), {});
       for (const flag of ['report', 'enforce']) await assert.rejects(choose(nft, flag), cause);
     });
 
-  it('stays as it is for an existing binding', async () => {
+  it("setup leaves an existing bridge's port filter setting unchanged, even if no filter can work", async () => {
     for (const setting of [{}, { filter: 'enforce' }])
       assert.deepEqual(await choose(undefined, undefined, [{ bridge: 'br0', ...setting }]), setting);
   });

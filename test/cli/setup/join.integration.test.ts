@@ -48,7 +48,7 @@ async function start(t: TestContext, { ca, cert, key }: Certificates, settings =
 }
 
 describe('joining', () => {
-  it('passes on a private CA that the service does not present, and refuses a clone', async (t) => {
+  it('a join passes on a private CA that the service does not present, and refuses a cloned host', async (t) => {
     const files = makeCertificates(folderFor(t));
     const { open, secret, keyPath } = await start(t, files);
     const joining = await open(secret);
@@ -59,7 +59,7 @@ describe('joining', () => {
     await assert.rejects(open(secret, { machine: ['dmi:22222222'] }), /already been used/);
   });
 
-  it('sends nothing to a server that only shows the right CA, and uses a client certificate', async (t) => {
+  it('a join sends nothing to a server that merely presents the right CA, and uses a client certificate', async (t) => {
     const [files, other] = [makeCertificates(folderFor(t)), makeCertificates(folderFor(t))];
     for (const { cert } of [files, other]) appendFileSync(cert, readFileSync(files.ca));
     const { url, open, secret } = await start(t, files, { 'tls-client-ca': files.ca });
@@ -79,7 +79,7 @@ describe('joining', () => {
     assert.equal(handle.mock.callCount(), 0);
   });
 
-  it('lets only one of two machines join, although they ask different nodes of a cluster', async (t) => {
+  it('only one of two machines can join with one secret, even through different cluster nodes', async (t) => {
     const [files, etcd] = [makeCertificates(folderFor(t)), await startEtcd()];
     const node = (id: string) => ({ memory: false, etcd: etcd.endpoints.join(), 'node-id': id });
     const other = await startService({ ...node('a'), 'tls-cert': files.cert, 'tls-key': files.key });
@@ -94,7 +94,7 @@ describe('joining', () => {
     assert.deepEqual(results.map(({ reason }) => reason?.details.reason).sort(), ['used', undefined]);
   });
 
-  it('trusts the root above an intermediate CA, whether it is private or public', async (t) => {
+  it('a joining host trusts the root above an intermediate CA, whether it is private or public', async (t) => {
     const files = makeChain(folderFor(t));
     appendFileSync(files.cert, readFileSync(files.intermediate));
     const { url, open, secret } = await start(t, files);
@@ -110,7 +110,7 @@ describe('joining', () => {
     assert.deepEqual(JSON.parse(stdout), { server: url, servers: [url] });
   });
 
-  it('works below a path of a proxy that has another CA', { skip: missingNginx() }, async (t) => {
+  it('a host can join through a proxy that has a path prefix and another CA', { skip: missingNginx() }, async (t) => {
     const { url, add, open } = await start(t, makeCertificates(folderFor(t)));
     const [{ ca, cert, key }, address] = [makeCertificates(folderFor(t)), `127.0.0.1:${await freePort()}`];
     const site = `server { listen ${address} ssl; ssl_certificate ${cert}; ssl_certificate_key ${key};
@@ -129,7 +129,7 @@ describe('joining', () => {
   });
 
   it(
-    'lists the own names of each node with --tls-auto on PostgreSQL, and names a node with another CA',
+    "a join lists each PostgreSQL node's own names with --tls-auto, and names a node with another CA",
     { skip: missingPostgres() },
     async (t) => {
       const [postgres, shared] = [await Postgres.start(), folderFor(t)];
@@ -165,7 +165,7 @@ describe('joining', () => {
     },
   );
 
-  it('names a node on all addresses by the URLs that no other node has, or else by its ID', async (t) => {
+  it('a node that listens on all addresses is named by its unique URLs, or else by its ID', async (t) => {
     const membership = new FakeMembership([]);
     const nodes = [
       { node: 'a', url: 'https://a.test:8080' },
@@ -184,7 +184,7 @@ describe('joining', () => {
     await assert.rejects(admin.hosts.add('hv2', { networks: ['lan'] }), /node 4 .*--advertise-url/);
   });
 
-  it("lists the addresses in the host's networks first, however many the service has", async (t) => {
+  it("a join secret lists addresses in the host's networks first, however many the service has", async (t) => {
     const others = Array.from({ length: 9 }, (_, index) => `IP:172.${17 + index}.0.1`);
     const names = ['DNS:hv1', 'IP:127.0.0.1', ...others, 'IP:172.16.0.11'].join();
     const { secret } = await start(t, makeCertificates(folderFor(t), { names }));
@@ -192,7 +192,7 @@ describe('joining', () => {
     assert.deepEqual([hosts.length, ...hosts.slice(0, 2)], [8, '172.16.0.11', 'hv1']);
   });
 
-  it('takes no settings from a service of 0.3.0, which has none', { skip: missingProgram(earlier) }, async (t) => {
+  it('a join takes no settings from a 0.3.0 service, which has none', { skip: missingProgram(earlier) }, async (t) => {
     const server = await startServer({
       command: [process.execPath, join(earlier(), 'dist/main.js')],
       args: ['--memory'],
@@ -206,7 +206,7 @@ describe('joining', () => {
     assert.deepEqual(joining.others, []);
   });
 
-  it('explains bad input, and keeps the earlier secret', async (t) => {
+  it('a join explains invalid input, and keeps the earlier secret', async (t) => {
     const { add, open, secret } = await start(t, makeCertificates(folderFor(t)));
     for (const [words, message] of [
       ['hv2', /--network/],

@@ -21,13 +21,13 @@ describe('placeSegment', () => {
     ['a bridge that another host has set up', SHARED, { isRemote: true, networks: [network()] }, 'default', []],
   ] as const;
   for (const [name, segment, site, vrf, created] of cases) {
-    it(`puts ${name} into the VRF ${vrf}`, () => {
+    it(`setup puts ${name} into the VRF ${vrf}`, () => {
       const placed = placeSegment(segment, { ...SITE, ...site });
       assert.deepEqual([placed.vrf, placed.created, placed.networks[0]?.unique_mac], [vrf, created, true]);
     });
   }
 
-  it("never uses another host's local network, even in a VRF that the user chooses", () => {
+  it("setup never uses another host's local network, even in a VRF that the user chooses", () => {
     for (const segment of [NAT, SHARED]) {
       assert.throws(() => placeSegment(segment, { ...SITE, networks: [OF_HV1], vrf: 'default' }), {
         code: 'precondition_failed',
@@ -36,7 +36,7 @@ describe('placeSegment', () => {
     }
   });
 
-  it('leaves out a name that is taken', () => {
+  it("setup omits a network's name if the name is already taken", () => {
     const networks = [network({ cidr: '10.0.0.0/24', name: 'nat' })];
     assert.equal(placeSegment(NAT, { ...SITE, networks }).networks[0]?.name, undefined);
   });

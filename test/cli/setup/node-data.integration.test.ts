@@ -72,7 +72,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     discard(folder);
   });
 
-  it('plans to restore the newer data of a running node, and changes nothing', async () => {
+  it("a recovery plans to restore a running node's newer data, and changes nothing yet", async () => {
     const files = readdirSync(data);
     const { chosen, notes } = await choose();
     assert.equal(chosen.summary.allocations, 2);
@@ -81,7 +81,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     assert.deepEqual(readdirSync(data), files);
   });
 
-  it('is refused while a node runs that only the backup or the succession file names', async () => {
+  it('a recovery is refused while a node runs that only the backup or the succession file names', async () => {
     await stop(1);
     // With another port of its own, the service does not take the loopback addresses for itself.
     const settings = { unit: { isActive: async () => false }, users: { port: 1 } };
@@ -96,7 +96,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     await Promise.all(NODES.map(stop));
   });
 
-  it("restores a named file, and saves the node's data where its note says", async () => {
+  it("a recovery restores a given file, and saves the node's data at the announced path", async () => {
     const source = await choose(await openBackup(backup.file));
     assert.equal(source.chosen.file, backup.file);
     await run(source);
@@ -104,7 +104,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     assert.equal((await openBackup(path)).summary.allocations, 2);
   });
 
-  it('restores the backup if the data is unreadable, unless it is readable after the stop', async () => {
+  it("a recovery uses the backup if the node's data is still unreadable after the node stops", async () => {
     const database = join(data, 'etcd/member/snap/db');
     const sound = readFileSync(database);
     writeFileSync(database, Buffer.alloc(sound.length, 'damage'));
@@ -116,20 +116,20 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     await assert.rejects(run(source), /readable now/);
   });
 
-  it('does not give the data up because etcd is missing, unless a file is named', async () => {
+  it("a recovery does not abandon the node's data because etcd is missing, unless a file is given", async () => {
     const service = { config, binary: join(folder, 'missing') };
     await assert.rejects(chooseSource(backup, ca, service), /etcd cannot be run.*name the backup's file/);
     assert.equal((await chooseSource(await openBackup(backup.file), ca, service)).chosen.file, backup.file);
   });
 
-  it("reuses the saved copy once etcd's folder has moved", async () => {
+  it("a repeated recovery reuses the saved copy once etcd's folder has been moved", async () => {
     await run(await choose());
     renameSync(join(data, 'etcd'), join(data, 'former-node'));
     const { chosen, steps } = await choose();
     assert.deepEqual([chosen.summary.allocations, steps], [2, []]);
   });
 
-  it('compares positions within a cluster, and times with the backup of a single server', async () => {
+  it('a recovery finds the newer data by log position in a cluster, and by time for a single server', async () => {
     const head = { ...backup.head, position: formatPosition(POSITION_GAP) };
     for (const [changes, allocations] of [
       [{ head }, 1],
@@ -140,7 +140,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
       assert.equal((await choose(changes)).chosen.summary.allocations, allocations, JSON.stringify(changes));
   });
 
-  it('restores the backup for another rank, another CA, or a node that has stepped down', async () => {
+  it('a recovery prefers the backup if its rank or CA differs, or if the node has stepped down', async () => {
     const { certificate } = await openAuthority(join(folder, 'other'));
     assert.equal((await choose({ rank: 1 })).chosen.file, backup.file);
     assert.equal((await choose({}, certificate)).chosen.file, backup.file);

@@ -15,22 +15,22 @@ const OF_NODE = { ...OF_HOST, password: 'c' };
 const given = (join: string) => new Input({ join }, []);
 
 describe("a new node's secret on the command line", () => {
-  it('may be the whole command that cluster invite prints', () => {
+  it('a new node accepts the whole command that cluster invite prints as its secret', () => {
     assert.deepEqual(nodeSecretIn(given(`ippool setup server --join ${formatNodeSecret(OF_NODE)}\n`)), OF_NODE);
   });
 
-  it('is refused if it is cut off, or names no valid node', () => {
+  it("a node's join secret is refused if it is truncated or names no valid node", () => {
     const wrong = [{ ...OF_NODE, host: '../x' }, OF_HOST].map(formatNodeSecret);
     for (const text of ['', formatNodeSecret(OF_NODE).slice(0, -9), ...wrong])
       assert.throws(() => nodeSecretIn(given(text)), { code: 'usage', message: /--join needs one complete secret/ });
   });
 
-  it("is told apart from a hypervisor's secret", () => {
+  it("a node's join secret is distinguished from a hypervisor's secret", () => {
     assert.throws(() => nodeSecretIn(given(formatJoinSecret(OF_HOST))), /hypervisor's secret.*cluster invite/);
     assert.throws(() => readJoinSecret(given(formatNodeSecret(OF_NODE))), /node's secret.*host add/);
   });
 
-  it('is not made for a name that no node can have', async () => {
+  it('no join secret is created for an invalid node name', async () => {
     for (const name of ['hv 2', '2', 'hv2;id']) {
       const { code, stderr } = await ippool(['cluster', 'invite', name]);
       assert.equal(code, 2);
@@ -46,20 +46,20 @@ describe("the version of a new node's etcd", () => {
       versions.map((version, index) => ({ node_id: `hv${index + 1}`, version })),
     );
 
-  it('may be that of the oldest member, or the next one', () => {
+  it("a new node's etcd may have the oldest member's version or the next version", () => {
     assert.deepEqual(compare('3.5.16', '3.5.21', null), []);
     assert.deepEqual(compare('3.4.23', '3.5.16', '3.4.30'), []);
     assert.match(compare('3.5.16', '3.5.16', '3.4.23').join(), /node hv2 has 3\.4\.23.*upgrade/);
   });
 
-  it('names the patch release that 3.5 needs beside 3.6', () => {
+  it('the etcd version check names the patch release that 3.5 needs beside 3.6', () => {
     assert.throws(() => compare('3.6.1', '3.5.26', '3.5.16'), /Node hv2 has etcd 3\.5\.16.*3\.5\.26 or later/);
     assert.throws(() => compare('3.5.19', '3.5.26', '3.6.1'), /This machine has etcd 3\.5\.19.*3\.5\.26 or later/);
     assert.match(compare('3.6.1', '3.5.20').join(), /Node hv1 has etcd 3\.5\.20.*3\.5\.26 or later/);
     assert.match(compare('3.6.1', '3.5.26').join(), /That works/);
   });
 
-  it('is refused if it is older, further ahead, or cannot be compared', () => {
+  it("a new node's etcd is refused if its version is older, too new, or cannot be compared", () => {
     assert.throws(
       () => compare('3.4.23', '3.5.16'),
       /has etcd 3\.4\.23, and node hv1 has 3\.5\.16.*Install etcd 3\.5 here/,
@@ -90,13 +90,13 @@ describe('the steps of a join', () => {
   const UNDONE = 'The cluster has the same nodes as before. To try again, repeat the command';
   const fail = (message: string) => () => Promise.reject(new Error(message));
 
-  it('are undone only after a failure', async () => {
+  it('the steps of a join are undone only after a failure', async () => {
     assert.deepEqual(await outcomeOf(() => undefined), ['enabled']);
     assert.deepEqual(await outcomeOf(fail('No start.')), ['undone', `No start. ${UNDONE}`]);
     assert.deepEqual(await outcomeOf(fail('No start'), fail('Still listed')), ['undone', 'No start. Still listed']);
   });
 
-  it('are undone after a signal, whether the current step ends or hangs', async () => {
+  it('the steps of a join are undone after a signal, whether the current step ends or hangs', async () => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
       for (const rest of [() => undefined, fail('Killed'), () => new Promise(() => undefined)])
         assert.deepEqual(await outcomeOf((signals) => signals.emit(signal) && rest()), [

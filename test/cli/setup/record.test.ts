@@ -10,7 +10,7 @@ import { readRecord, recordText } from '../../../src/cli/setup/record.ts';
 
 describe('setup.json', () => {
   for (const name of ['fixture-v0/setup.json', 'fixture-v1/setup.json']) {
-    it(`keeps all of ${name}`, () => {
+    it(`reading setup.json keeps every field of ${name}`, () => {
       const path = fileURLToPath(new URL(name, import.meta.url));
       const stored = JSON.parse(readFileSync(path, 'utf8'));
       assert.equal(stored.segments.length, 3);
@@ -18,12 +18,12 @@ describe('setup.json', () => {
     });
   }
 
-  it('keeps all of fixture-v2/setup.json, which is from a server with one network', () => {
+  it('reading the version 2 setup.json of a server with one network keeps every field', () => {
     const path = fileURLToPath(new URL('fixture-v2/setup.json', import.meta.url));
     assert.deepEqual(JSON.parse(recordText(readRecord(path))), JSON.parse(readFileSync(path, 'utf8')));
   });
 
-  it('keeps all of fixture-v3/setup.json, and needs that version only for keep_dhcp and vlan', () => {
+  it('reading a version 3 setup.json keeps every field, and only keep_dhcp and vlan need version 3', () => {
     const path = fileURLToPath(new URL('fixture-v3/setup.json', import.meta.url));
     const record = readRecord(path);
     assert.deepEqual(JSON.parse(recordText(record)), JSON.parse(readFileSync(path, 'utf8')));
@@ -31,7 +31,7 @@ describe('setup.json', () => {
     assert.deepEqual(versions, [1, 3, 3]);
   });
 
-  it('is refused if it is damaged or newer', (t) => {
+  it('a damaged or newer setup.json is refused', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-record-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const read = (text: string) => () => {

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { networkSetupSteps } from '../../../src/cli/setup/networks.ts';
 import { startLan } from '../../agent/service.ts';
 
-it('a new network is sticky for seven days, and an existing one keeps its setting', async (t) => {
+it("setup makes a new network sticky for seven days, and keeps an existing network's setting", async (t) => {
   const { admin } = await startLan(t);
   const networks = [{ cidr: '10.9.0.0/29' }, { cidr: '10.8.0.0/29' }];
   const segment = { bridge: 'br0', is_local: false, vrf: 'default', created: [], networks };
@@ -12,14 +12,14 @@ it('a new network is sticky for seven days, and an existing one keeps its settin
   assert.deepEqual(await Promise.all(networks.map(stickyOf)), [0, 7 * 86_400]);
 });
 
-it('a network that gives each VM its own subnet is refused before anything changes', async (t) => {
+it('setup refuses a network that gives each VM its own subnet, before anything changes', async (t) => {
   const { admin } = await startLan(t);
   const network = await admin.networks.add({ cidr: '10.8.0.0/24', subnet_length: 30 });
   const segment = { bridge: 'br0', is_local: false, vrf: 'default', created: [], networks: [{ cidr: network.cidr }] };
   assert.throws(() => networkSetupSteps(segment, [network], admin), { code: 'usage', message: /its own subnet/ });
 });
 
-it('a repeated setup does not create a network again that has been resized', async (t) => {
+it('a repeated setup does not recreate a network that has been resized', async (t) => {
   const { admin } = await startLan(t);
   await admin.networks.resize('lan', { cidr: '10.9.0.0/24' });
   const networks = [{ cidr: '10.9.0.0/29' }, { cidr: '10.8.0.0/29' }];

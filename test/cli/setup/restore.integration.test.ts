@@ -37,14 +37,14 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
   });
   after(() => Promise.all([server?.stop(), hv2?.stop()]));
 
-  it('refuses while the old service answers, even with --force', async () => {
+  it('setup server --restore refuses while the old service answers, even with --force', async () => {
     const untouched = await hv2.run(STATE);
     await assertFails(hv2, `${RESTORE} copies --force`, /still answers at https:\/\/10\.1\.0\.11:9000/);
     await assertFails(server, `${RESTORE} copies`, /is running on this machine/);
     assert.equal(await hv2.run(STATE), untouched);
   });
 
-  it('changes nothing for bad or missing copies, or in a dry run', async () => {
+  it('setup server --restore changes nothing for bad or missing backups, or in a dry run', async () => {
     // The server becomes a new machine with another address.
     await server.run(`systemctl disable --now ippool
       rm -r /etc/ippool /etc/default/ippool /etc/systemd/system/{,*/}ippool* /var/lib/{,private/}ippool* .config
@@ -63,7 +63,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     assert.equal(await server.run(STATE), '');
   });
 
-  it('continues after a failure, keeps the port, and declares no host dead', async () => {
+  it('setup server --restore resumes after a failure, keeps the port, and declares no host dead', async () => {
     await server.run('mkdir -p /etc/ippool/.backup.env.tmp');
     await assertFails(server, `${RESTORE} copies`, /backup\.env/);
     const output = await server.run(`rmdir /etc/ippool/.backup.env.tmp; ${RESTORE} copies`);
@@ -73,7 +73,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await assertFails(server, 'ippool allocate --network lan --vm a', /run this on hv2: ippool setup libvirt --server/);
   });
 
-  it("lets another host reconnect with one command, which keeps its token and moves root's login", async () => {
+  it("after a restore, one command reconnects another host, keeps its token, and moves root's login", async () => {
     const token = await hv2.run('cat /etc/ippool/agent.token');
     await hv2.run('ippool setup libvirt --server https://10.1.0.13:9000');
     assert.equal(await hv2.run('cat /etc/ippool/agent.token'), token);
@@ -82,7 +82,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await hv2.run('ippool token list');
   });
 
-  it("uses the agent's token if the service does not know root's login, but not instead of a given token", async () => {
+  it("reconnecting uses the agent's token if root's login is unknown, unless a token is given", async () => {
     const secret = (await server.run('ippool token create later --role admin --quiet')).trim();
     await hv2.run(`echo ${secret} | ippool login https://10.1.0.13:9000 --cacert copies/tls/ca.pem`);
     await server.run('ippool token revoke later');
@@ -91,7 +91,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await assertFails(hv2, `IPPOOL_TOKEN=${secret} ${reconnect}`, /Set IPPOOL_TOKEN to an admin token/);
   });
 
-  it('never restores over the newer data when it is repeated', async () => {
+  it('a repeated setup server --restore never overwrites newer data', async () => {
     for (const folder of ['copies', '/var/lib/ippool-backups']) {
       const { steps, awaited_hosts } = JSON.parse(await server.run(`${RESTORE} ${folder} --json`));
       assert.deepEqual([steps, awaited_hosts], [[], []], folder);
@@ -104,7 +104,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     assert.match(await server.run('ippool list --network lan'), /10\.1\.0\.102/);
   });
 
-  it('refuses to continue if the old service has returned meanwhile', async () => {
+  it('setup server --restore refuses to resume if the old service has returned', async () => {
     await server.run('systemctl stop ippool');
     await hv2.run(`ip address add 10.1.0.11/24 dev br0; ippool restore copies --db old; cp -r copies/tls old`);
     await hv2.machine.start(
@@ -116,7 +116,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await hv2.run('kill $(cat old.pid); ip address delete 10.1.0.11/24 dev br0');
   });
 
-  it('replaces damaged data, and creates a new admin token by force', async () => {
+  it('a forced setup server --restore replaces damaged data, and creates a new admin token', async () => {
     await server.run(`systemctl stop ippool; for file in /var/lib/ippool/journal-*; do echo damage > $file; done
       rm -r copies/admin.token /etc/ippool/admin.token .config`);
     assert.match(
@@ -126,7 +126,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await server.machine.until('ippool list --network lan | grep 10.1.0.102');
   });
 
-  it("is the remedy when ippool restore refuses a node's data folder", { skip: missingEtcd() }, async () => {
+  it("ippool restore refuses a node's folder, and advises setup server", { skip: missingEtcd() }, async () => {
     await server.run(`echo IPPOOL_ETCD_BINARY=${etcdBinary()} >> /etc/default/ippool; ippool setup server --cluster
       systemctl start ippool-backup; ippool network add 10.2.0.0/24 --name mistake; systemctl stop ippool`);
     const { code, stderr } = await server.machine.run(

@@ -28,7 +28,7 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
   });
   after(() => host.stop());
 
-  it('changes nothing for bad input or a dry run', async () => {
+  it('setup server changes nothing for invalid input or in a dry run', async () => {
     const untouched = await state();
     await assertFails(host, `${SETUP} --name https://a`, /--name "https:\/\/a" must be/);
     await assertFails(host, `${SETUP} --port 9000`, /--port differs/);
@@ -38,14 +38,14 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
     assert.equal(await state(), untouched);
   });
 
-  it('stays on loopback if the first token cannot be saved', async () => {
+  it('setup server stays on loopback if the first token cannot be saved', async () => {
     await host.run('mkdir /etc/ippool/.admin.token.tmp');
     await assertFails(host, SETUP, /admin\.token/);
     assert.equal(await listenerOf(host), '127.0.0.1:8080');
     await host.run('rmdir /etc/ippool/.admin.token.tmp; curl -f http://127.0.0.1:8080/api/v1/networks');
   });
 
-  it('keeps starting VMs if the service fails with the new settings', async () => {
+  it('a host keeps starting VMs if the service fails with the new settings of setup server', async () => {
     await host.run('touch /var/lib/ippool/tls');
     await assertFails(host, SETUP, /Cannot write the CA/);
     assert.equal(await listenerOf(host), '127.0.0.1:8080');
@@ -53,7 +53,7 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
     await host.run('rm /var/lib/ippool/tls');
   });
 
-  it('continues with the steps of a dry run, and then has nothing to do', async () => {
+  it('setup server performs the steps that its dry run listed, and is then idempotent', async () => {
     const planned = JSON.parse(await host.run(`${SETUP} --name ippool.example.com --dry-run --json`));
     assert.deepEqual(JSON.parse(await host.run(`${SETUP} --name ippool.example.com --json`)).steps, planned.steps);
     assert.equal(await listenerOf(host), '0.0.0.0:8080');
@@ -63,25 +63,25 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
     assert.match(await host.run('ippool setup libvirt'), /^Nothing to do/);
   });
 
-  it('covers a new address without a restart, and requires a token there', async () => {
+  it('setup server covers a new address without a restart, and requires a token there', async () => {
     await host.run('ip address add 10.50.0.11/32 dev lo');
     await host.machine.until(
       'curl -si --cacert /etc/ippool/server-ca.pem https://10.50.0.11:8080/api/v1/networks | grep "^HTTP/1.1 401"',
     );
   });
 
-  it('survives setup upgrade', async () => {
+  it('the settings of setup server survive setup upgrade', async () => {
     await host.run('ippool setup upgrade');
     await startNewVm(host, 4);
     assert.match(await host.run(SETUP), /^Nothing to do/);
   });
 
-  it('reconnects the agent after the CA is lost', async () => {
+  it('setup server reconnects the agent after the CA is lost', async () => {
     await host.run(`rm -r /var/lib/ippool/tls; ${SETUP}; ippool stats`);
     await startNewVm(host, 5);
   });
 
-  it('is undone only by force while another host is online, and keeps the secrets and backups', async () => {
+  it('undoing setup server needs --force while another host is online, and keeps secrets and backups', async () => {
     await host.run(`jq '.host = "hv2" | .socket = "/run/hv2.sock" | .state_dir = "/var/lib/hv2" | .token_file = "/etc/ippool/admin.token"
       | .bindings = [{dnsmasq: "/var/lib/hv2-dnsmasq"}]' /etc/ippool/agent.json > hv2.json`);
     await host.machine.start('ippool agent --config hv2.json', 'hv2.log');
@@ -108,7 +108,7 @@ describe('ippool setup server before setup libvirt', { skip }, () => {
   });
   after(() => host.stop());
 
-  it('starts no second service on a host that uses another one', async () => {
+  it('setup server starts no second service on a host that already uses a remote service', async () => {
     await host.run(
       `mkdir /etc/ippool; echo '{"server":"https://192.0.2.1:8080","bindings":[{"dnsmasq":"/a"}]}' > /etc/ippool/agent.json`,
     );
@@ -116,7 +116,7 @@ describe('ippool setup server before setup libvirt', { skip }, () => {
     await host.run('rm /etc/ippool/agent.json');
   });
 
-  it('starts on loopback even if the settings would open the service without a token', async () => {
+  it('setup server starts on loopback even if the settings would expose the service without a token', async () => {
     await host.run(
       'printf "IPPOOL_HOST=0.0.0.0\\nIPPOOL_INSECURE_NO_AUTH=true" > /etc/default/ippool; mkdir /etc/ippool/.admin.token.tmp',
     );
@@ -127,18 +127,18 @@ describe('ippool setup server before setup libvirt', { skip }, () => {
     assert.equal(await listenerOf(host, 9000), '0.0.0.0:9000');
   });
 
-  it('lets setup libvirt find the service, even without a login', async () => {
+  it('setup libvirt finds the service after setup server, even without a login', async () => {
     await host.run('rm .config/ippool/login.json; ippool setup libvirt');
     await startNewVm(host, 1);
     assert.deepEqual(JSON.parse(await host.run(`${SETUP} --json`)).steps, ['Log root in to https://127.0.0.1:9000']);
   });
 
-  it('stays when setup libvirt is undone', async () => {
+  it('the service from setup server remains when setup libvirt is undone', async () => {
     await host.run('virsh undefine vm1; ippool setup libvirt --undo');
     assert.match(await host.run(SETUP), /^Nothing to do/);
   });
 
-  it('returns a stopped service to loopback, without starting it', async () => {
+  it('undoing setup server returns a stopped service to loopback, without starting it', async () => {
     await host.run(`systemctl stop ippool; ${SETUP} --undo`);
     assert.equal(await listenerOf(host, 9000), undefined);
     await host.run('systemctl start ippool; ippool stats');
@@ -147,7 +147,7 @@ describe('ippool setup server before setup libvirt', { skip }, () => {
 });
 
 describe('ippool setup server after a restore', { skip }, () => {
-  it('stays closed with a backup from before the first token, until it is repeated', async (t) => {
+  it('after restoring a backup without tokens, the service stays closed until setup server runs again', async (t) => {
     const host = await Hypervisor.make();
     t.after(() => host.stop());
     await host.run(`ippool setup libvirt; ippool backup early.backup; ${SETUP}`);
@@ -166,7 +166,7 @@ describe('ippool setup server after a restore', { skip }, () => {
 describe('ippool setup server on Proxmox', { skip }, () => {
   const PROXMOX = 'ippool setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.110 --gateway 10.1.0.1';
   for (const [order, commands] of Object.entries({ before: [SETUP, PROXMOX], after: [PROXMOX, SETUP] })) {
-    it(`works ${order} setup proxmox, on a node that also has IPv6`, async (t) => {
+    it(`setup server works ${order} setup proxmox, on a node that also has IPv6`, async (t) => {
       const node = await makeNode('pve1');
       t.after(() => node.stop());
       await node.run(

@@ -38,13 +38,13 @@ describe('setup with an interface of Open vSwitch', () => {
     rmSync(dir, { recursive: true });
   });
 
-  it('accepts bridges, and on Proxmox a tagged port of any name', async () => {
+  it('setup accepts Open vSwitch bridges, and on Proxmox a tagged port with any name', async () => {
     for (const name of ['vmbr0', 'fake50']) assert.equal(await onProxmox(name), undefined);
     for (const [name, tag] of Object.entries({ vlan20: 20, vmbr0v30: 30, vmbr0v40: 41 }))
       assert.deepEqual(await onProxmox(name), { bridge: 'vmbr0', tag });
   });
 
-  it('refuses any other port, with the remedy', async () => {
+  it('setup refuses any other Open vSwitch port, and gives the remedy', async () => {
     await assert.rejects(onProxmox('mgmt'), /Give vmbr0 an address/);
     await assert.rejects(refuseSwitchPort(programs, links, 'vmbr0v30'), /ovs-vsctl add-br NAME vmbr0 30/);
   });
