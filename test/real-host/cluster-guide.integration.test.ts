@@ -121,7 +121,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     lan?.close();
   });
 
-  it('follow the guide word for word, while a guest keeps its lease', async () => {
+  it('three hypervisors form a cluster by following the guide, while a guest keeps its lease', async () => {
     assert.match(await hv1.run('ippool status'), /Node loss: +would stop the service \(one server/);
     await followGuide('Before you begin', 'When a node fails');
     assert.match(await hv2.run(RENEW), new RegExp(`event renew ip=${GUEST_IP} `));
@@ -130,7 +130,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
   });
 
   for (const name of ['hv1', 'hv2', 'hv3'])
-    it(`start new VMs at the first attempt while ${name} is off, and take it back`, async () => {
+    it(`a cluster starts new VMs at the first attempt while ${name} is off, and lets it rejoin`, async () => {
       const others = [hv1, hv2, hv3].filter((host) => host.name !== name);
       await lan.cutPower(hosts[name]);
       for (const host of others) await startNewVm(host);
@@ -139,14 +139,14 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
       await isComplete(others[0]);
     });
 
-  it('refuse a recovery on the first node while the others work', async () => {
+  it('a recovery on the first cluster node is refused while the other nodes work', async () => {
     await hv1.run('systemctl start ippool-backup; systemctl stop ippool');
     assert.match(await failure(hv1, recovery), /old service still (?:answers|runs) at https:\/\/10\.1\.0\.1[23]/);
     await hv1.run('systemctl start ippool');
     await isComplete(hv1);
   });
 
-  it('say what to do when only one of them boots after a power cut', async () => {
+  it('ippool says what to do when only one of three cluster nodes boots after a power cut', async () => {
     lateVms = [await startNewVm(hv2), await startNewVm(hv3)];
     addresses.set(addresses.size + 1, (await hv1.run(`${ALLOCATE} script`)).trim());
     const free = Array.from({ length: 100 }, (_, index) => `10.1.0.${199 - index}`).find(
@@ -173,7 +173,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     await hv1.run('virsh undefine vm99');
   });
 
-  it('recover on that host with everything that it had, even after an interruption', async () => {
+  it('the only surviving node recovers the service with all its data, even after an interruption', async () => {
     const state = 'systemctl show -P InvocationID -P ActiveState ippool; ls /var/lib/ippool/';
     const untouched = await hv1.run(state);
     const restores = new RegExp(`Restore node-data\\S+ with ${addresses.size} allocations as of \\S+ \\(\\w+ ago`);
@@ -197,7 +197,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     assert.match(await hv1.run(recovery), /^Nothing to do/);
   });
 
-  it('give no address twice when the others return with a late link, and name a VM that has lost its address', async () => {
+  it('no address is given twice when nodes return with a late link, and a VM that lost one is named', async () => {
     const [kept, renumbered] = lateVms;
     const lost = addresses.get(renumbered)!;
     // The same happens if the surviving node lacks a VM.
@@ -226,12 +226,12 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     await hv1.run(`ippool why vm${renumbered} | ${named}`);
   });
 
-  it('become a cluster again', async () => {
+  it('three hypervisors form a cluster again after a recovery', async () => {
     await followGuide('1. Make the first node', 'When a node fails');
     for (const host of [hv1, hv2, hv3]) await knows(host, 'hv1 hv2 hv3');
   });
 
-  it('boot alone after a power cut, and start their autostart VMs without the service', async () => {
+  it('a cluster node boots alone after a power cut, and starts its autostart VMs without the service', async () => {
     const number = await startNewVm(hv2);
     await hv2.run(`virsh autostart vm${number}`);
     for (const host of [hv1, hv2, hv3]) await lan.cutPower(host);
@@ -248,7 +248,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     await startNewVm(hv2);
   });
 
-  it('replace a dead node with a machine that is no hypervisor', async () => {
+  it('a dead cluster node can be replaced with a machine that is not a hypervisor', async () => {
     await addHost(4);
     await hv1.run(`nft '${BLOCK_HV4}'`);
     await followGuide('Replace a dead node', 'Upgrade');
@@ -257,9 +257,9 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     for (const host of [hv1, hv2]) await knows(host, 'hv1 hv2 hv4');
   });
 
-  it('upgrade a node', () => followGuide('Upgrade', 'What differs'));
+  it('a node of a three-hypervisor cluster can be upgraded', () => followGuide('Upgrade', 'What differs'));
 
-  it('remove the first node, whose URL the other hosts were given', async () => {
+  it('the first cluster node can be removed, although the other hosts were given its URL', async () => {
     await followGuide('Remove a node', 'Replace a dead node');
     assert.match(await hv1.run('ippool status'), /a cluster of two nodes fails if either does/);
     for (const host of [hv1, hv2]) await startNewVm(host);
@@ -268,14 +268,14 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     assert.equal(await complaints(hv2), '');
   });
 
-  it('return to a single server with all addresses', async () => {
+  it('a cluster returns to a single server with all addresses', async () => {
     for (const host of [hosts.hv4, hv2]) await host.run('ippool setup server --undo');
     for (const host of [hv1, hv2]) await startNewVm(host);
     const listed = await hv1.run(`ippool list --network 10.1.0.0/24 --json | jq -r '.[] | select(.vm_id) | .ip'`);
     assert.deepEqual(listed.trim().split('\n').sort(), [...addresses.values()].sort());
   });
 
-  it('use the server that an operator names, whatever the agent has learned', async () => {
+  it('an agent uses the server that an operator names, and forgets the nodes that it has learned', async () => {
     const setup = 'ippool setup libvirt --server https://10.1.0.12:8080';
     await hv1.run(`${setup}; systemctl stop ippool-agent`);
     const stale = { version: 1, given: ['https://10.1.0.12:8080'], nodes: [{ urls: ['https://10.1.0.13:8080'] }] };

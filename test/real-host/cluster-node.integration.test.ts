@@ -40,7 +40,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
   });
   after(() => Promise.all([hv1?.stop(), hv2?.stop()]));
 
-  it('changes nothing without etcd, with a wrong address or a busy port, or in a dry run', async () => {
+  it('cluster setup changes nothing without etcd, with a wrong address or busy port, or in a dry run', async () => {
     const files = await hv1.run(FILES);
     assert.match(flat(await failure(hv1, 'ippool setup server --cluster')), /apt install etcd-server/);
     // Debian's package starts an etcd of its own.
@@ -59,13 +59,13 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     assert.equal(await hv1.run(FILES), files);
   });
 
-  it('stays a single server if the node does not start', async () => {
+  it('a server stays a single server if its cluster node does not start', async () => {
     await hv1.run(HIDE_ETCD);
     assert.match(flat(await failure(hv1, 'ippool setup server --cluster')), /etcd cannot be run.*repeat the command/);
     await hv1.run(`${ALLOCATE} meanwhile; ${SHOW_ETCD}`);
   });
 
-  it('keeps the data, the history, and the tokens, and hosts see no restore', async () => {
+  it('converting a server to a cluster node keeps data, history, and tokens, and hosts see no restore', async () => {
     const [address, history] = [await lease(hv1, 1, 'br0'), await allocations(hv1)];
     assert.match(history, /meanwhile[^]*gone/);
     // With a stopped agent, a restore would block the network.
@@ -91,7 +91,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     );
   });
 
-  it('lets only members into etcd, and adds a new address to the certificate without a restart', async () => {
+  it('a node admits only members to etcd, and adds a new address to its certificate without a restart', async () => {
     const members = 'curl --http1.1 --fail --cacert /etc/ippool/server-ca.pem';
     await failure(hv1, `${members} https://10.1.0.11:7380/members`);
     await failure(hv1, `${members} https://127.0.0.1:8380/version`);
@@ -100,11 +100,11 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     await hv1.run('ip address delete 10.9.0.1/32 dev br0');
   });
 
-  it('is ready when systemctl has restarted it, as long as it needs no other node', async () => {
+  it('a node that needs no other node is ready when systemctl restart returns', async () => {
     await hv1.run(`systemctl restart ippool; ${READY}`);
   });
 
-  it("keeps no copy of the CA's key after a failed join, which can be repeated", async () => {
+  it("a failed join keeps no copy of the CA's key, and can be repeated", async () => {
     const join = `ippool setup server --join ${await hv1.run('ippool cluster invite hv2 --quiet')}`.trim();
     await hv2.run(`cp /srv/etcd/usr/bin/etcd /usr/bin; ${HIDE_ETCD}`);
     assert.match(flat(await failure(hv2, join)), /etcd cannot be run.*same nodes as before/);
@@ -112,13 +112,13 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     await hv2.run(`${SHOW_ETCD}; ${join}`);
   });
 
-  it('is ready again when the upgrade of its package ends', async () => {
+  it('a cluster node is ready again when the upgrade of its package ends', async () => {
     const output = await hv2.run(`dpkg --no-triggers --install /srv/ippool.deb; ${READY}`);
     assert.match(output, /Wait until this node is ready[^]*one at a time/);
     assert.match(flat(await failure(hv2, 'dpkg --remove ippool')), /is a node.*setup server --undo/);
   });
 
-  it('lets its machine boot without a quorum and without its address, and returns by itself', async () => {
+  it("a node's machine boots without a quorum or its address, and the node rejoins by itself", async () => {
     await hv1.reboot();
     await hv1.run('systemctl is-active ippool | grep -x active; systemctl is-active ippool-agent | grep -x active');
     assert.match(await failure(hv1, READY), /503/);
@@ -130,7 +130,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     for (const host of [hv1, hv2]) await host.until(READY);
   });
 
-  it('leaves its cluster, and hands its agent and its login to the other node', async () => {
+  it('a node leaves its cluster, and points its agent and its login to the other node', async () => {
     await hv1.until('ippool cluster status | grep "hv2: https"');
     await hv1.run('ippool setup server --undo');
     assert.doesNotMatch(await hv1.run('ippool cluster status'), /Node hv1/);
@@ -141,7 +141,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     assert.match(flat(await failure(hv1, 'ippool setup server')), /second service/);
   });
 
-  it('becomes a single server with its data if it is the last node', async () => {
+  it('the last node of a cluster becomes a single server with its data', async () => {
     const history = await allocations(hv2);
     await hv2.run('ippool setup server --undo');
     assert.equal(await allocations(hv2), history);

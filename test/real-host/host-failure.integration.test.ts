@@ -51,7 +51,7 @@ describe('the hypervisor that survives the host of the service', { skip: missing
   });
   after(() => Promise.all([hv1?.stop(), hv2?.stop()]).finally(() => lan?.close()));
 
-  it('is led to the recovery by every command', async () => {
+  it("after the service's host fails, every command on the surviving host points to the recovery", async () => {
     assert.match(await failure(hv2, scriptBelow('1. Restore the copies')), /still answers/);
     await lan.cutPower(hv1);
 
@@ -63,7 +63,7 @@ describe('the hypervisor that survives the host of the service', { skip: missing
     assert.match(await failure(hv2, 'ippool setup server'), /second service[^]*setup server --restore/);
   });
 
-  it("recovers the service with one command, and starts the failed host's VM with its address", async () => {
+  it("one command recovers the service, and the failed host's VM starts elsewhere with its address", async () => {
     const output = await hv2.run(scriptBelow('1. Restore the copies'));
     for (const heading of ['2. Reconnect the other hosts', '3. Declare the failed host dead'])
       assert.ok(output.includes(`  ${scriptBelow(heading)}\n`), output);
@@ -75,7 +75,7 @@ describe('the hypervisor that survives the host of the service', { skip: missing
     assert.match(await hv2.run(scriptBelow('1. Restore the copies')), /^Nothing to do/);
   });
 
-  it('gives no address twice when the failed host boots again', async () => {
+  it('a recovered service gives no address twice when the failed host boots again', async () => {
     await Promise.all([hv1.boot(), hv1.until('test -e /run/wants-cable').then(() => lan.plugIn(hv1))]);
 
     // The old service would give out 10.1.0.102, which vm3 has.
@@ -85,7 +85,7 @@ describe('the hypervisor that survives the host of the service', { skip: missing
     assert.match(await failure(hv1, 'virsh start --paused web1'), /belong to host hv2/);
   });
 
-  it('recovers a cluster without a quorum on its surviving node', async () => {
+  it('a cluster without a quorum is recovered on its surviving node', async () => {
     await hv2.run('ippool setup server --cluster');
     await hv1.run(await hv2.run('ippool cluster invite hv1'));
     const recovery = scriptBelow('A cluster without a quorum');

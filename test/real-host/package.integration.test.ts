@@ -47,7 +47,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
   });
   after(() => host.stop());
 
-  it('leads to a Debian guest that answers over IPv4 and IPv6, with the commands of the guide', async () => {
+  it("on a fresh Debian 13, the guide's commands produce a guest that responds over IPv4 and IPv6", async () => {
     await failure(host, 'command -v node');
     const commands = commandsIn(unwrappedText('docs/start/first-vm.md'), 'shell');
     assert.deepEqual(commands[3], ['ping -c 1 10.20.0.2']);
@@ -61,7 +61,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.equal(await complaints(host), '');
   });
 
-  it('keeps that guest on the network when another guest takes its address, and names both', async () => {
+  it('a guest stays reachable when another guest takes its address, and ippool names both', async () => {
     const kernel = '/var/lib/libvirt/images';
     await host.run(`cp /srv/small/{vmlinuz,initrd.cpio} ${kernel}`);
     await host.write(
@@ -85,7 +85,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     await host.run('virsh destroy web1');
   });
 
-  it('turns the filter off without a trace, and enforces it again only when no guest would be cut off', async () => {
+  it('the port filter turns off cleanly, and is enforced again only if no guest would be cut off', async () => {
     const SETUP = 'ippool setup libvirt --filter';
     await host.run(`${SETUP} off`);
     assert.doesNotMatch(
@@ -104,12 +104,12 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     await host.run('ippool exemption delete clone; virsh destroy clone; virsh undefine clone');
   });
 
-  it('runs the units of the package, which systemd finds correct', async () => {
+  it("the package's systemd units run, and pass systemd's verification", async () => {
     assert.equal(await host.run(`find /etc/systemd/system -type f -name 'ippool*'`), '');
     assert.equal(await host.run('systemd-analyze verify /usr/lib/systemd/system/ippool* 2>&1'), '');
   });
 
-  it('adopts a network, whose VM keeps its address', async () => {
+  it('the installed package adopts a libvirt network, whose VM keeps its address', async () => {
     await define(host, 1, 'network', 'default');
     await host.run('virsh net-start default; virsh net-autostart default; virsh start --paused vm1');
     const ip = await lease(host, 1, 'virbr0');
@@ -118,7 +118,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.equal(await lease(host, 1, 'virbr0'), ip);
   });
 
-  it('serves a bridge', async () => {
+  it('the installed package serves guests on a bridge', async () => {
     await host.run(LATE_BRIDGE);
     await host.until('ip route | grep "default via 10.1.0.1"');
     assert.match(await host.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199'), /firewall.* 67/);
@@ -128,7 +128,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.equal(await lease(host, 2, 'br0'), '10.1.0.100');
   });
 
-  it('starts autostart VMs after a reboot without a warning, although the bridge gets its address late', async () => {
+  it('autostart VMs start after a reboot without a warning, although the bridge gets its address late', async () => {
     await define(host, 3, 'network', 'ippool');
     await host.run('virsh autostart vm2; virsh autostart vm3');
     await host.reboot();
@@ -140,14 +140,14 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     await host.until('ippool status --check --ignore address_conflict');
   });
 
-  it('completes the checksums of the replies on each kind of bridge', async () => {
+  it('the installed package fills in the checksums of replies on each kind of bridge', async () => {
     await lease(host, 1, 'virbr0');
     const rules = await host.run('iptables-legacy --table mangle --list POSTROUTING --verbose --numeric');
     for (const bridge of ['ippool0', 'virbr0', 'br0'])
       assert.match(rules, new RegExp(`^ *[1-9].* CHECKSUM .* ${bridge} `, 'm'));
   });
 
-  it('cannot be removed until the setup is undone, and then leaves only the data', async () => {
+  it('the package cannot be removed until the setup is undone, and then leaves only the data', async () => {
     assert.match(await failure(host, 'apt remove --yes ippool'), /ippool setup libvirt --undo/);
     await host.run('ippool status; virsh destroy vm2; virsh destroy vm3; ippool setup libvirt --undo');
     assert.equal(await unitsInUse(host), '');
@@ -180,19 +180,19 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
   });
   after(() => host.stop());
 
-  it('changes nothing without room for a copy of the data', async () => {
+  it('an upgrade from npm to the package changes nothing without space for a copy of the data', async () => {
     await host.run('mount -t tmpfs -o size=4k none /var/backups; echo > /var/backups/full');
     assert.match(await failure(host, 'apt install --yes /srv/ippool.deb'), /no room for a copy of \/var\/lib\/ippool/);
     assert.match(await host.run('umount /var/backups; ippool status'), /0\.1\.0/);
   });
 
-  it('does not convert the data if the copy fails', async () => {
+  it('an upgrade from npm to the package does not convert the data if the copy fails', async () => {
     await host.run('touch /var/backups/ippool');
     assert.match(await failure(host, 'dpkg --configure ippool'), /Stop ippool\.service[^]*EEXIST/);
     assert.match(await host.run('rm /var/backups/ippool; head -n 1 /var/lib/ippool/journal-*'), /"v":5/);
   });
 
-  it('then restarts the service and the agent, but neither dnsmasq nor libvirt', async () => {
+  it('an upgrade from npm to the package restarts service and agent, but not dnsmasq or libvirt', async () => {
     const daemons = await host.run(DAEMONS);
     assert.match(await host.run('dpkg --configure ippool'), /npm uninstall/);
     for (const unit of ['ippool', 'ippool-agent'])
@@ -201,18 +201,18 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     assert.equal(await lease(host, 1, 'ippool0'), '10.20.0.2');
   });
 
-  it('has made a copy of the data that the old release can read', async () => {
+  it('an upgrade from npm to the package leaves a copy of the data that the old release can read', async () => {
     assert.match(await host.run('/usr/local/bin/ippool list --db /var/backups/ippool/before-*'), /10\.20\.0\.2 /);
   });
 
-  it('leaves no unit or hook that needs the old installation', async () => {
+  it('an upgrade from npm to the package leaves no unit or hook that needs the old installation', async () => {
     await host.run('rm -r /usr/local/bin/* /usr/local/lib/node_modules; test ! -e /etc/systemd/system/ippool.service');
     assert.equal(await host.run('find /etc/systemd/system /etc/libvirt/hooks -xtype l'), '');
     await failure(host, `grep -r ^ExecStart=/usr/local /etc/systemd/system`);
     await host.run('cmp /etc/libvirt/hooks/qemu.d/ippool /usr/lib/ippool/config/libvirt/hook.sh');
   });
 
-  it('lets doctor name the network that needs a restart for IPv6', async () => {
+  it('after an upgrade, doctor names the network that needs a restart for IPv6', async () => {
     assert.match(
       await complaints(host),
       /^libvirt: .* ask DHCP for their IPv6 addresses → run: ippool setup libvirt\ndnsmasq: .* host names → run: ippool setup libvirt$/,
@@ -221,7 +221,7 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     assert.equal(await complaints(host), '');
   });
 
-  it('follows the production checklist, and starts a VM over TLS with a token', async () => {
+  it('an upgraded host follows the production checklist, and starts a VM over TLS with a token', async () => {
     const lines = commandsIn(unwrappedText('docs/operate/production.md'), 'sh').flat();
     assert.match(lines.pop() ?? '', /^ippool doctor/);
     await host.run(['echo 127.0.0.1 ippool.example.com >> /etc/hosts', ...lines].join('\n'));
@@ -231,20 +231,20 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     assert.equal(await complaints(host), '');
   });
 
-  it('refuses the next upgrade before it is unpacked, if there is no room for a copy', async () => {
+  it('a package upgrade is refused before unpacking if there is no space for a copy of the data', async () => {
     await host.run('mount -t tmpfs -o size=4k none /var/backups; echo > /var/backups/full');
     assert.match(await failure(host, 'dpkg --install /srv/ippool.deb'), /no room[^]*pre-installation/);
     await host.run('umount /var/backups');
   });
 
-  it('is upgraded again without a token, and starts nothing that was stopped', async () => {
+  it('a second package upgrade needs no token, and starts nothing that was stopped', async () => {
     const invocation = await host.run('systemctl stop ippool-agent; systemctl show -P InvocationID ippool');
     await host.run('dpkg --install /srv/ippool.deb; systemctl is-active ippool');
     assert.notEqual(await host.run('systemctl show -P InvocationID ippool'), invocation);
     await failure(host, 'systemctl is-active ippool-agent');
   });
 
-  it('stops the configured service when it is removed', async () => {
+  it('removing the package stops the configured service', async () => {
     await host.run(`virsh destroy vm1; virsh destroy vm2; ippool setup libvirt --undo; systemctl is-active ippool`);
     assert.match(await failure(host, 'apt remove --yes ippool'), /hooks need the package[^]*hooks\/lxc/);
     await host.run('rm /etc/libvirt/hooks/lxc; apt remove --yes ippool; ls /var/lib/ippool/journal-*');

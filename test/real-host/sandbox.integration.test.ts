@@ -21,7 +21,7 @@ describe("the agent's sandbox under real systemd", { skip: missingRealHost() }, 
     ['before', `${START}; ${MOUNT}`],
     ['after', `${MOUNT}; ${START}`],
   ]) {
-    it(`can write to /etc/pve if it starts ${order} pve-cluster, and after each restart of that`, async (t) => {
+    it(`the sandboxed agent can write to /etc/pve if it starts ${order} pve-cluster, and after that restarts`, async (t) => {
       t.after(() => host.run('systemctl stop ippool-agent; umount /etc/pve'));
       for (const step of [boot, `umount /etc/pve; ${MOUNT}`, `umount --lazy /etc/pve; ${MOUNT}`])
         assert.equal(await host.run(`${step}; ${IN_SANDBOX} touch /etc/pve/nodes/file; ls /etc/pve/nodes`), 'file\n');

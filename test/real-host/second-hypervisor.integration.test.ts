@@ -43,7 +43,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
   });
   after(() => Promise.all([hv1?.stop(), hv2?.stop()]));
 
-  it('follow the guide word for word, each command in a new shell', async () => {
+  it('two hypervisors are set up by following the guide exactly, each command in a new shell', async () => {
     let [host, secret] = [hv1, 'SECRET'];
     for (const [command = '', ...expected] of commandsIn(unwrappedText('docs/start/second-hypervisor.md'), 'shell')) {
       if (command.startsWith('#')) {
@@ -76,7 +76,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     }
   }
 
-  it("give twenty new VMs ippool's addresses, and leave the router its guest and its laptop", async () => {
+  it("twenty new VMs get ippool's addresses, while the router still serves its guest and a laptop", async () => {
     for (const number of NEW_VMS) {
       await define(hostOf(number), number, 'bridge', 'br0');
       await hostOf(number).run(`virsh start --paused vm${number}`);
@@ -85,7 +85,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     await assertUndisturbed();
   });
 
-  it('do the same under --filter enforce, also for a guest that boots', async () => {
+  it('two hypervisors serve their VMs under --filter enforce, including a guest that boots', async () => {
     for (const host of [hv1, hv2]) await host.run('ippool setup libvirt --filter enforce');
     await assertServed();
     await startGuest(hv2, 'web1', mac(30));
@@ -95,7 +95,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     for (const number of NEW_VMS) await hostOf(number).run(`virsh 'destroy vm${number}; undefine vm${number}'`);
   });
 
-  it("take over the existing guest's lease when the router stops serving DHCP", async () => {
+  it("ippool takes over an existing guest's lease when the router stops serving DHCP", async () => {
     await lan.stopDhcp();
     for (const host of [hv1, hv2]) await host.run('ippool setup libvirt --no-keep-dhcp --filter report');
     const reply = await hv1.run(inGuest('udhcpc -q -n -f -T 20 -i eth0 -s /bin/true 2>&1'));
@@ -104,13 +104,13 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     await hv1.run('virsh destroy db1');
   });
 
-  it("use the agent's settings only to read, and say so", async () => {
+  it("commands on a second hypervisor use the agent's settings only to read, and say so", async () => {
     assert.match(await hv2.run('ippool status 2>&1'), /\/etc\/ippool\/agent\.json[^]*ippool is ready/);
     assert.doesNotMatch(await hv1.run('ippool status 2>&1'), /agent\.json/);
     assert.match(await failure(hv2, `${AS_NOBODY} ippool why db1`), /Cannot read \/etc\/ippool\/agent\.token/);
   });
 
-  it('advise a login for other commands, which needs only a token', async () => {
+  it('other commands on a second hypervisor advise a login, which needs only a token', async () => {
     const advice = await failure(hv2, 'ippool release --vm db1');
     const [login] = /ippool login \S+$/m.exec(advice) ?? assert.fail(advice);
     const token = await hv1.run('ippool token create reader --role viewer --quiet');
@@ -118,7 +118,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     assert.ok(output.includes(GUEST_IP), output);
   });
 
-  it('restart nothing in an upgrade if policy-rc.d forbids it', async () => {
+  it('a package upgrade restarts nothing if policy-rc.d forbids it', async () => {
     const invocations = 'systemctl show -P InvocationID ippool ippool-agent';
     const former = await hv1.run(invocations);
     await hv1.write('policy', '#!/bin/sh\nexit 101\n');
@@ -127,7 +127,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     assert.equal(await hv1.run(invocations), former);
   });
 
-  it('copy old data once if the service starts between unpacking and configuring', async () => {
+  it('a package upgrade copies old data once if the service starts between unpacking and configuring', async () => {
     const old = '/usr/lib/ippool/node /srv/old/bin/ippool';
     await hv2.run(`${old} network add 10.9.0.0/24 --db /var/lib/ippool; dpkg --no-triggers --unpack /srv/ippool.deb`);
     // As before each of the restarts of a service that keeps failing.
@@ -138,13 +138,13 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     assert.doesNotMatch(await hv2.run('systemctl cat ippool'), /ExecStartPre/);
   });
 
-  it('refuse to remove the service while the other host uses it', async () => {
+  it('removing the service is refused while another host uses it', async () => {
     await hv1.run('virsh undefine db1; ippool setup libvirt --undo');
     assert.match(await failure(hv1, 'dpkg --purge ippool'), /hv2[^]*systemctl stop ippool/);
     await hv1.run('systemctl is-active ippool');
   });
 
-  it('get their units back after a reinstallation', async () => {
+  it("reinstalling the package restores a hypervisor's systemd units", async () => {
     await hv1.run('systemctl stop ippool; dpkg --no-triggers --remove ippool');
     assert.equal(await unitsInUse(hv1), '');
     await hv1.run(INSTALL);
@@ -152,14 +152,14 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
       await hv1.run(`systemctl is-enabled ${unit}; systemctl is-active ${unit}`);
   });
 
-  it('are set up again after a purge, with the TLS settings that were kept', async () => {
+  it('a hypervisor can be set up again after a purge, with the TLS settings that were kept', async () => {
     await hv1.run(`systemctl stop ippool; dpkg --no-triggers --purge ippool; ${INSTALL}`);
     assert.equal(await unitsInUse(hv1), '');
     await hv1.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199; ippool setup server');
     await hv1.run('systemctl is-enabled ippool; systemctl is-enabled ippool-backup.timer');
   });
 
-  it('renew the certificate and start new VMs with the clock two years ahead', async () => {
+  it('the certificate is renewed and new VMs start with the clock two years ahead', async () => {
     for (const host of [hv1, hv2]) await host.run(FAKE_CLOCK);
     const expiry = Number(await hv2.run(EXPIRY));
     for (const host of [hv1, hv2]) await host.run('echo +731d > /etc/faketimerc');
@@ -173,7 +173,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     }
   });
 
-  it('use a certificate that was configured by hand before the setup', async () => {
+  it('setup uses a certificate that was configured by hand beforehand', async () => {
     await hv2.run(String.raw`virsh destroy vm2; ippool setup libvirt --undo; echo +0 > /etc/faketimerc; cd /etc/ippool
       openssl req -x509 -newkey ed25519 -nodes -subj /CN=hv2 -addext subjectAltName=DNS:hv2 -keyout own.key -out own.pem
       chmod a+r own.key; printf 'IPPOOL_HOST=127.0.1.1\nIPPOOL_TLS_CERT=%s\nIPPOOL_TLS_KEY=%s\n' $PWD/own.{pem,key} > /etc/default/ippool

@@ -36,7 +36,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     ['only root can read ippool', `ln -sf /srv/node /usr/bin; chmod 750 ${FOLDER}`, /only root can read.*chmod/],
   ] as const;
   for (const [title, command, message] of UNRUNNABLE) {
-    it(`refuses before its first change if ${title}`, async () => {
+    it(`setup refuses before its first change if ${title}`, async () => {
       await host.run(command);
       assert.match(await failure(host, `${NVM}; ${SETUP}`), message);
       assert.equal(await unitsInUse(host), '');
@@ -44,7 +44,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     });
   }
 
-  it('leaves nothing that loops if the service fails to start, and says why', async () => {
+  it('setup leaves no restart loop if the service fails to start, and says why it failed', async () => {
     await host.run('echo IPPOOL_HOST=192.0.2.1 IPPOOL_INSECURE_NO_AUTH=true | xargs -n 1 > /etc/default/ippool');
     assert.match(await failure(host, SETUP), /Cannot start ippool\.service.*192\.0\.2\.1/);
     assert.equal(await unitsInUse(host), '/etc/systemd/system/ippool.service\n');
@@ -52,7 +52,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.equal(await unitsInUse(host), '');
   });
 
-  it('names the web server that has port 8080, and takes another port', async () => {
+  it('setup names the web server that uses port 8080, and accepts another port', async () => {
     await host.run('systemd-run --unit web busybox httpd -f -p 127.0.0.1:8080 -h /mnt');
     await host.until('curl --silent 127.0.0.1:8080');
     await host.run('systemd-run --unit tunnel busybox nc -ll -p 8099 -e true');
@@ -68,7 +68,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.equal(await unitsInUse(host), '');
   });
 
-  it('warns of a trial server, and a running VM keeps its name when a permanent one takes over', async () => {
+  it('setup warns of a trial server, and a running VM keeps its name when a permanent server takes over', async () => {
     await host.run('systemd-run --unit trial --slice user ippool serve --memory');
     await host.until('ippool status');
     assert.match(await host.run(SETUP), /started by hand/);
@@ -82,7 +82,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     await host.until(CONNECTED);
   });
 
-  it('logs warnings with their priority', async () => {
+  it("warnings reach systemd's journal with their priority", async () => {
     const lines = (await host.run(`journalctl --output cat --priority warning --unit ippool-agent`)).trim().split('\n');
     assert.deepEqual(new Set(lines.map((line) => JSON.parse(line).level)), new Set([40]));
   });
@@ -103,7 +103,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     ],
   ] as const;
   for (const [fault, complaint, repair] of FAULTS) {
-    it(`names the cause and the remedy after: ${fault}`, async () => {
+    it(`doctor names the cause and the remedy after: ${fault}`, async () => {
       await host.run(fault);
       assert.match(await complaints(host, NVM), complaint);
       await host.run(repair);
@@ -112,12 +112,12 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     });
   }
 
-  it('shows what a guest is offered, and leaves no link behind', async () => {
+  it('doctor shows the address that DHCP offers a guest, and leaves no test interface behind', async () => {
     assert.match((await host.attempt('ippool doctor')).stdout, /^ok +DHCP +ippool0: .* is offered 10\.20\.0\.2$/m);
     assert.equal(await host.run('ip link show type veth'), '');
   });
 
-  it('lets libvirt stay stopped, and follows it again afterwards', async () => {
+  it('the agent lets libvirt stay stopped, and reconnects when libvirt starts again', async () => {
     await host.run('systemctl stop libvirtd');
     await host.until('journalctl --unit ippool-agent | grep "libvirt has been stopped"');
     await failure(host, 'systemctl is-active libvirtd');
@@ -125,7 +125,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     await host.until(CONNECTED);
   });
 
-  it("adds its rules to dnsmasq's AppArmor profile, unless the parser refuses the result", async () => {
+  it("setup adds its rules to dnsmasq's AppArmor profile, unless the parser refuses the result", async () => {
     const local = '/etc/apparmor.d/local/usr.sbin.dnsmasq';
     await host.run(`echo nonsense > ${local}`);
     assert.match(await failure(host, SETUP), /apparmor_parser .* failed/);
@@ -141,7 +141,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
       assert.ok(profile.includes(rule), rule);
   });
 
-  it('labels its hooks for SELinux, and first prints the changes that the policy needs', async () => {
+  it('setup labels its hooks for SELinux, and first prints the changes that the policy needs', async () => {
     // The real restorecon does nothing on a kernel without SELinux.
     await host.run(`printf '#!/bin/sh\\nls -d "$@" > /run/labeled' > /usr/sbin/restorecon; chmod +x /usr/sbin/restorecon
       rm /etc/libvirt/hooks/network.d/ippool`);
@@ -155,7 +155,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     );
   });
 
-  it('gives a pinned address to its VM, and to no other', async () => {
+  it('a pinned address goes to its VM, and to no other VM', async () => {
     await host.run(`virsh net-start default; virsh net-autostart default; ${SETUP} --adopt default`);
     await addStaticHost(3, '192.168.122.2');
     for (const number of [2, 3]) await define(host, number, 'network', 'default');
@@ -164,7 +164,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.equal(await complaints(host), '');
   });
 
-  it('gives a network its range back beside a static host, and takes its AppArmor rules away', async () => {
+  it("undoing setup restores a network's DHCP range beside a static host, and removes AppArmor rules", async () => {
     await addStaticHost(4, '192.168.122.44');
     await host.run(`virsh destroy vm1; ${SETUP} --undo`);
     assert.equal(await lease(host, 4, 'virbr0'), '192.168.122.44');
