@@ -17,7 +17,7 @@ describe('dist/', () => {
     components: { name: string; version: string }[];
   };
 
-  it('contains only `dependencies` in their locked versions, and the libraries of the console', () => {
+  it("dist/ contains only `dependencies` in their locked versions, and the console's libraries", () => {
     const { packages } = JSON.parse(read('package-lock.json')) as {
       packages: Record<string, { version: string; dev?: boolean }>;
     };
@@ -31,14 +31,14 @@ describe('dist/', () => {
     );
   });
 
-  it('has the license of each package', () => {
+  it('dist/ includes the license of each bundled package', () => {
     const licenses = read('dist/LICENSES.txt');
     for (const { name, version } of components) assert.ok(licenses.includes(`${name} ${version} (`), name);
     assert.match(licenses, /^koa 3.*\n\n.*MIT License/m);
   });
 
   // esbuild gives such a file only a default export, so any other name would work in the sources and be undefined here.
-  it('puts CommonJS behind an import() only where the sources use its default export', () => {
+  it('dist/ loads CommonJS through import() only where the sources use its default export', () => {
     const wrapped = readdirSync(join(ROOT, 'dist')).filter(
       (file) => file.endsWith('.js') && /export default\s+require_/.test(read(`dist/${file}`)),
     );
@@ -50,7 +50,7 @@ describe('dist/', () => {
   });
 
   // One use of `Type` as a value, as in `const { Optional } = Type`, makes every start load the whole package.
-  it('has only the parts of TypeBox that the schemas use', () => {
+  it('dist/ has only the parts of TypeBox that the schemas use', () => {
     const files = readdirSync(join(ROOT, 'dist')).filter((file) => file.endsWith('.js'));
     assert.deepEqual(
       files.filter((file) => read(`dist/${file}`).includes('typebox_exports')),
@@ -58,7 +58,7 @@ describe('dist/', () => {
     );
   });
 
-  it('has no file that needs node_modules to load', (t) => {
+  it('dist/ has no file that needs node_modules to load', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-dist-'));
     t.after(() => rmSync(folder, { recursive: true }));
     copyProgram(folder);
@@ -72,7 +72,7 @@ describe('dist/', () => {
 });
 
 describe('the compiled server', () => {
-  it('loads no other command, and no package of a feature that is off', async () => {
+  it('the compiled server loads no other command, and no package of a disabled feature', async () => {
     const { packages, sources, builtins } = await loadedByPlainStart();
     assert.deepEqual(
       builtins.filter((name) => /^node:tls$|undici/.test(name)),
@@ -91,7 +91,7 @@ describe('the compiled server', () => {
     assert.ok(!sources.includes('compose/offline.ts'), 'the tools that verify and repair a data folder are loaded');
   });
 
-  it('runs no package that only some requests need', async () => {
+  it('the compiled server does not preload packages that only some requests need', async () => {
     const { started } = await loadedByPlainStart();
     assert.deepEqual(
       started.filter((name) => ['koa', 'mime-types', 'qs'].includes(name)),
@@ -99,7 +99,7 @@ describe('the compiled server', () => {
     );
   });
 
-  it('loads no Redis client for the rate limits that the image has by default', async () => {
+  it("the compiled server loads no Redis client for the image's default rate limits", async () => {
     const { packages } = await loadedByPlainStart('--limits', 'shared');
     assert.ok(packages.includes('rate-limiter-flexible'));
     assert.ok(!packages.includes('ioredis'));
@@ -107,7 +107,7 @@ describe('the compiled server', () => {
 });
 
 describe('a compiled command', () => {
-  it('loads few files', async (t) => {
+  it('a compiled command loads few files', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const args = [MAIN, 'list', '--server', server.url];
@@ -117,7 +117,7 @@ describe('a compiled command', () => {
 });
 
 describe('the compiled client', () => {
-  it('has names in its stack traces, and the lines of the sources with --enable-source-maps', () => {
+  it("the compiled client's stack traces have names, and source lines with --enable-source-maps", () => {
     const script = `import { Client } from 'ippool/client';
       await new Client({ server: 'unix:/dev/null' }).health().catch(({ stack }) => console.log(stack));`;
     const stackWith = (...flags: string[]): string =>
@@ -129,7 +129,7 @@ describe('the compiled client', () => {
     assert.match(stackWith('--enable-source-maps'), /Unreachable[^]* at .*\/src\/client\/transport\.ts:\d+/);
   });
 
-  it('loads no package and no code of the server', async () => {
+  it('the compiled client loads no package and no server code', async () => {
     const args = ['--input-type=module', '--eval', "import 'ippool/client'"];
     const { packages, sources } = await loadedBy((env) => execFileSync(process.execPath, args, { cwd: ROOT, env }));
     assert.deepEqual(packages, []);

@@ -33,7 +33,7 @@ function installed(): { inode: number; written: number } {
 }
 
 describe('npm start', () => {
-  it('installs, compiles, and serves in a fresh checkout', async () => {
+  it('npm start installs, compiles, and serves in a fresh checkout', async () => {
     const run = npmStart();
     assert.deepEqual(await allocate(run), { status: 201, ip: '172.16.0.2' });
     assert.match(run.stderr(), INSTALL);
@@ -52,7 +52,7 @@ describe('npm start', () => {
     await stop(run);
   });
 
-  it('neither installs nor compiles a second time, and still has the allocation', async () => {
+  it('npm start neither installs nor compiles a second time, and the allocation is still there', async () => {
     const before = installed();
     const run = npmStart();
     assert.deepEqual(await allocate(run), { status: 200, ip: '172.16.0.2' });
@@ -64,7 +64,7 @@ describe('npm start', () => {
 });
 
 describe('ippool in a checkout', () => {
-  it('is what `npx .` runs', async () => {
+  it('`npx .` runs ippool in a checkout', async () => {
     // npx leaves a link to the checkout in its cache: in one beside it, which has the downloads of the usual one.
     const usual = checkout.spawn('npm', ['config', 'get', 'cache']);
     await usual.exited;
@@ -75,7 +75,7 @@ describe('ippool in a checkout', () => {
     await stop(run);
   });
 
-  it('is installed globally by `npm install -g .`', async () => {
+  it('`npm install -g .` installs ippool globally from a checkout', async () => {
     const prefix = join(checkout.beside, 'prefix');
     const install = checkout.spawn('npm', ['install', '-g', '--prefix', prefix, '.']);
     assert.equal((await install.exited).code, 0, install.stderr());
@@ -91,7 +91,7 @@ describe('ippool in a checkout', () => {
 });
 
 describe('npm start, again', () => {
-  it('compiles when a source has changed', async () => {
+  it('npm start compiles again when a source file has changed', async () => {
     appendFileSync(join(checkout.dir, 'src/main.ts'), '\n');
     const run = npmStart();
     assert.equal((await allocate(run)).status, 200);
@@ -100,7 +100,7 @@ describe('npm start, again', () => {
     await stop(run);
   });
 
-  it('installs when a package has another version than in the lock file', async () => {
+  it("npm start reinstalls when a package's version differs from the lock file", async () => {
     const path = join(checkout.dir, 'node_modules', '.package-lock.json');
     const { packages } = JSON.parse(readFileSync(path, 'utf8')) as { packages: object };
     writeFileSync(path, JSON.stringify({ packages: { ...packages, 'node_modules/koa': { version: '2.0.0' } } }));
@@ -110,7 +110,7 @@ describe('npm start, again', () => {
     await run.end('SIGKILL');
   });
 
-  it('can run twice at the same time after a kill: one sets up, both serve', async () => {
+  it('npm start can run twice at the same time after a kill: one sets up, both serve', async () => {
     for (const made of ['node_modules', 'dist']) {
       rmSync(join(checkout.dir, made), { recursive: true, force: true });
     }
@@ -130,7 +130,7 @@ describe('npm start, again', () => {
 describe('npm ci --omit=dev', () => {
   const hasTools = () => existsSync(join(checkout.dir, 'node_modules', 'esbuild'));
 
-  it('installs no devDependency, and npm start serves from the dist/ that is there', async () => {
+  it('after npm ci --omit=dev, npm start serves from the existing dist/ without devDependencies', async () => {
     // Also fails if a dependency asks for a newer Node.js.
     await checkout.succeed('npm', ['ci', '--omit=dev', '--engine-strict']);
     const run = npmStart();
@@ -139,14 +139,14 @@ describe('npm ci --omit=dev', () => {
     assert.equal(hasTools(), false);
   });
 
-  it('makes npm start refuse a dist/ that is older than the sources', async () => {
+  it('after npm ci --omit=dev, npm start refuses a dist/ that is older than the sources', async () => {
     appendFileSync(join(checkout.dir, 'src/main.ts'), '\n');
     const run = npmStart();
     assert.equal((await run.exited).code, 1);
     assert.match(run.stderr(), /dist\/ is out of date.*Run `npm ci --include=dev`/);
   });
 
-  it('succeeds without a dist/, and npm start says how to build one', async () => {
+  it('npm ci --omit=dev succeeds without a dist/, and npm start says how to build it', async () => {
     rmSync(join(checkout.dir, 'dist'), { recursive: true });
     await checkout.succeed('npm', ['ci', '--omit=dev']);
     const run = npmStart();

@@ -21,28 +21,28 @@ describe('a git URL, installed as a dependency', () => {
   });
   after(() => checkout.remove());
 
-  it('serves, allocates, and has the console', async () => {
+  it('ippool installed from a git URL serves, allocates, and includes the console', async () => {
     const run = checkout.spawnBeside(join(project, 'node_modules/.bin/ippool'), ['--port', '0']);
     assert.deepEqual(await allocate(run), { status: 201, ip: '172.16.0.2' });
     await assertConsoleLoads(run);
     await stop(run);
   });
 
-  it('shows koa to `npm ls`', async () => {
+  it('`npm ls` shows koa after an installation from a git URL', async () => {
     assert.match(await checkout.succeed('npm', ['ls', 'koa'], project), /ippool@[^]* koa@3\./);
   });
 
-  it('has exactly the locked dependencies', () => {
+  it('ippool installed from a git URL has exactly the locked dependencies', () => {
     assertLockedDependencies(join(project, 'node_modules/ippool'));
   });
 
-  it('exports ippool/client', async () => {
+  it('ippool installed from a git URL exports ippool/client', async () => {
     const script = `import { Client } from 'ippool/client'; console.log(Client.name);`;
     const printed = await checkout.succeed(process.execPath, ['--input-type=module', '--eval', script], project);
     assert.equal(printed, 'Client\n');
   });
 
-  it('has type declarations for ippool/client', () => {
+  it('ippool installed from a git URL has type declarations for ippool/client', () => {
     const uses = [
       `import { Client } from 'ippool/client';`,
       `export const client = new Client({ server: 'http://127.0.0.1:8080' });`,

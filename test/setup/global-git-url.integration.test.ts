@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { cloneCheckout } from './checkout.ts';
 
 describe('a git URL, installed globally', () => {
-  it('fails, names the way that works, and leaves no dead link', async (t) => {
+  it('a global installation from a git URL fails, names a working method, and leaves no dead link', async (t) => {
     const checkout = cloneCheckout();
     t.after(() => checkout.remove());
     const prefix = join(checkout.beside, 'prefix');

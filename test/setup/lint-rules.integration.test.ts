@@ -48,13 +48,13 @@ describe('the ESLint rules of src/', () => {
     ['no-module-write', 'const STATE = make(); function f() { STATE.names.push(1) }'],
   ];
   for (const [rule, code = '', exempt] of rows) {
-    it(`${rule} reports ${code}`, async () => {
+    it(`the ESLint rule ${rule} reports ${code}`, async () => {
       assert.deepEqual(await broken('service/allocations/a.ts', code), [rule]);
       if (exempt) assert.deepEqual(await broken(exempt, code), []);
     });
   }
 
-  it('accept read-only constants, and state inside functions', async () => {
+  it('the ESLint rules accept read-only constants, and state inside functions', async () => {
     const code = `const A = [1] as const, B: readonly number[] = [], C: ReadonlyMap<1, 1> = new Map(), D = /a/i;
       function f(A) { let b = []; A.push(new Date(0), B[0], C.get(1)); }`;
     assert.deepEqual(await broken('service/allocations/a.ts', code), []);
@@ -62,7 +62,7 @@ describe('the ESLint rules of src/', () => {
 });
 
 describe('the rules of dependency-cruiser', () => {
-  it('each report an import that breaks them', (t) => {
+  it('each dependency-cruiser rule reports an import that violates it', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-imports-'));
     t.after(() => rmSync(folder, { recursive: true }));
     symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));

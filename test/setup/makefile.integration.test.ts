@@ -13,7 +13,7 @@ describe('the Makefile', { skip: missingTools({ make: 'make' }) }, () => {
   const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { scripts: object };
 
   for (const target of TARGETS) {
-    it(`make ${target} calls what exists`, () => {
+    it(`make ${target} calls only scripts and files that exist`, () => {
       const recipe = execFileSync('make', ['--dry-run', target], { cwd: ROOT, encoding: 'utf8' });
       const named = [...recipe.matchAll(/\bnpm (?:run )?([\w:]+)/g)].map(([, script = '']) => script);
       const files = [...recipe.matchAll(/(?:src|scripts|test|examples)\/[\w./-]+/g)].map(([file]) => file);

@@ -13,7 +13,7 @@ for (const major of ['12', '18']) {
 
   describe(`Node ${major}`, { skip: missingProgram(bin) }, () => {
     for (const line of ['src/bin.cjs --version', 'npm start --silent -- --version']) {
-      it(`gets one sentence from ${line}`, async () => {
+      it(`on an old Node.js, ${line} prints one sentence about the required version`, async () => {
         const env = { PATH: `${bin()}:/usr/bin:/bin`, npm_config_update_notifier: 'false' };
         const run = spawnRun('sh', ['-c', line], { cwd: SOURCE, env });
         assert.equal((await run.exited).code, 2, run.stderr());
@@ -30,7 +30,7 @@ const node21 = () => join(cached('nodejs-org-21'), 'package/bin/node');
 describe('Node 21, which lacks functions of 20.19', { skip: missingProgram(node21) }, () => {
   const ippool = (...args: string[]) => spawnRun(node21(), ['src/bin.cjs', ...args], { cwd: SOURCE, env: {} });
 
-  it('runs a command against a server', async (t) => {
+  it('on Node 21, a command still works against a server', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const run = ippool('network', 'list', '--server', server.url);
@@ -38,7 +38,7 @@ describe('Node 21, which lacks functions of 20.19', { skip: missingProgram(node2
     assert.match(run.stdout(), /172\.16\.0\.0/);
   });
 
-  it('gets one sentence instead of a server', async () => {
+  it('on Node 21, the server does not start, and prints one sentence about the required version', async () => {
     const run = ippool('serve', '--memory', '--port', 'none');
     assert.equal((await run.exited).code, 2, run.stderr());
     assert.match(run.stderr(), /^ippool: Node\.js 21[.\d]+ cannot run the service .* install Node\.js 22\.2 or later/);

@@ -25,7 +25,7 @@ async function ippool({ url }: Server, ...args: string[]): Promise<string> {
 }
 
 describe('the packages that dist/ loads on demand', () => {
-  it('log text, read a workbook and YAML, and write CSV and metrics', async (t) => {
+  it('packages loaded on demand log text, read a workbook and YAML, and write CSV and metrics', async (t) => {
     const server = await serve(t);
     await ippool(server, 'import', 'test/input/fixtures/site/06-rvtools.xlsx');
     assert.match(await ippool(server, 'list', '--output', 'csv'), /10\.0\.1\.50,.*alder/);
@@ -33,7 +33,7 @@ describe('the packages that dist/ loads on demand', () => {
     assert.match(await (await fetch(`${server.url}/metrics`)).text(), /^# TYPE ippool_/m);
   });
 
-  it('count requests in Redis', { skip: missingRedis() }, async (t) => {
+  it('the Redis client is loaded on demand, and counts requests in Redis', { skip: missingRedis() }, async (t) => {
     const redis = await RedisServer.start();
     const reader = new Redis(redis.url);
     t.after(async () => {

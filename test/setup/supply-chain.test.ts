@@ -6,7 +6,7 @@ const ROOT = new URL('../../', import.meta.url);
 const read = (path: string) => readFileSync(new URL(path, ROOT), 'utf8');
 
 describe('an installation', () => {
-  it('of ippool needs the install script of no package', () => {
+  it("installing ippool needs no package's install script", () => {
     const { packages } = JSON.parse(read('package-lock.json')) as {
       packages: Record<string, { dev?: boolean; devOptional?: boolean; hasInstallScript?: boolean }>;
     };
@@ -22,12 +22,12 @@ describe('an installation', () => {
   });
 
   // npm also accepts `true` instead of the list, but dependency-cruiser does not.
-  it('of the npm tarball brings every dependency along', () => {
+  it('the npm tarball bundles every dependency', () => {
     const { dependencies, bundleDependencies } = JSON.parse(read('package.json'));
     assert.deepEqual(bundleDependencies, Object.keys(dependencies));
   });
 
-  it('of a clone, or in the image, runs none', () => {
+  it('installing in a clone or in the image runs no install scripts', () => {
     assert.match(read('scripts/setup.mjs'), /const flags = [^;]*'--ignore-scripts'/);
     assert.match(read('Dockerfile'), /npm ci .*--ignore-scripts/);
   });

@@ -32,7 +32,7 @@ describe('the tarball of `npm pack`, installed globally', () => {
   });
   after(() => checkout.remove());
 
-  it('serves, allocates, and has the console', async () => {
+  it('the installed npm tarball serves, allocates, and includes the console', async () => {
     const run = checkout.spawnBeside(join(prefix, 'bin/ippool'), ['--port', '0']);
     assert.deepEqual(await allocate(run), { status: 201, ip: '172.16.0.2' });
     await assertConsoleLoads(run);
@@ -40,12 +40,12 @@ describe('the tarball of `npm pack`, installed globally', () => {
     assert.equal(run.stderr(), '', 'an installed package needs no setup');
   });
 
-  it('has the packages that commands load on demand', async () => {
+  it('the installed npm tarball has the packages that commands load on demand', async () => {
     const words = ['list', '--db', 'ippool-data', '--output', 'csv'];
     assert.match(await checkout.succeed(join(prefix, 'bin/ippool'), words, checkout.beside), /172\.16\.0\.2.*vm-1/);
   });
 
-  it('is a library with types', async () => {
+  it('the installed npm tarball works as a library with types', async () => {
     // Node and the compiler find the package in lib/node_modules.
     const project = join(prefix, 'lib');
     const program = `import { open } from 'ippool';
@@ -68,11 +68,11 @@ describe('the tarball of `npm pack`, installed globally', () => {
     );
   });
 
-  it('has every page and section that its messages and alerts name', () => {
+  it('the npm tarball has every page and section that its messages and alerts refer to', () => {
     assert.deepEqual(brokenReferences(join(prefix, 'lib/node_modules/ippool'), ['dist', 'config']), []);
   });
 
-  it('has the runbooks where the alerts expect them after an install in /usr/local', () => {
+  it('the npm tarball installed in /usr/local has the runbooks where the alerts expect them', () => {
     const alerts = readFileSync(join(prefix, 'lib/node_modules/ippool/config/monitoring/alerts.yaml'), 'utf8');
     const links = Array.from(alerts.matchAll(/runbook_url: (\S+)/g), ([, link = '']) => link);
     assert.notDeepEqual(links, []);
@@ -82,12 +82,12 @@ describe('the tarball of `npm pack`, installed globally', () => {
     );
   });
 
-  it('shows koa to `npm ls`', async () => {
+  it('`npm ls` shows koa after an installation from the npm tarball', async () => {
     const listed = await checkout.succeed('npm', ['ls', '--global', '--prefix', prefix, 'koa'], checkout.beside);
     assert.match(listed, /ippool@[^]* koa@3\./);
   });
 
-  it('has exactly the locked dependencies, without tools and optional peers', () => {
+  it('the npm tarball has exactly the locked dependencies, without tools and optional peers', () => {
     assertLockedDependencies(join(prefix, 'lib/node_modules/ippool'));
   });
 });
