@@ -8,7 +8,7 @@ import { accessPage } from './pages/access.ts';
 import { consoleSite } from './site.ts';
 
 describe('Add hypervisor', () => {
-  it('explains a refusal, and shows a line with a valid secret', async (t) => {
+  it('the Add hypervisor dialog explains a refusal, and shows a command with a valid secret', async (t) => {
     const { browser } = await consoleSite();
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());

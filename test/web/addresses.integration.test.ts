@@ -9,7 +9,7 @@ import { consoleSite, MARKUP } from './site.ts';
 const UUID = '3c9e4d52-71aa-4b08-b6f3-0d15e8a7c294';
 
 describe("the list of a network's addresses", () => {
-  it('has who uses each address and the free ranges, from which one allocates', async () => {
+  it("a network's address list shows each owner and the free ranges, and allocates from them", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({
       cidr: '10.180.0.0/28',
@@ -45,7 +45,7 @@ describe("the list of a network's addresses", () => {
     assert.deepEqual(problems, []);
   });
 
-  it('calls a former gateway retired, and the current one excluded', async () => {
+  it('the address list labels a former gateway "retired", and the current gateway "excluded"', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.180.77.0/28', gateway: 'first' });
     await client.allocations.create({ network, vm_id: 'older' });
@@ -55,7 +55,7 @@ describe("the list of a network's addresses", () => {
     assert.match(await row('10.180.77.9').innerText(), /Gateway\s+Excluded/);
   });
 
-  it('is edited in place by keyboard, and keeps a refused value in its field', async () => {
+  it('the address list can be edited in place by keyboard, and keeps a refused value in its field', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.180.1.0/28' });
     const { id } = await client.allocations.create({ network, ip: '10.180.1.5', vm_id: 'edited', hostname: 'old' });
@@ -77,7 +77,7 @@ describe("the list of a network's addresses", () => {
     assert.deepEqual([hostname, mac], ['new-name', null]);
   });
 
-  it('neither edits nor releases an address that has moved to another VM since it was shown', async () => {
+  it('the console neither edits nor releases an address that has since moved to another VM', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.180.2.0/28' });
     const floating = { network, ip: '10.180.2.5', nic: 'vip', floating: true };
@@ -101,7 +101,7 @@ describe("the list of a network's addresses", () => {
     assert.deepEqual([vm_id, hostname], ['lb-3', '']);
   });
 
-  it('is searched, sorted, and paged by the service, in a /64', async (t) => {
+  it('the service searches, sorts, and pages the address list of a /64 for the console', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const client = new Client({ server: server.url });

@@ -12,7 +12,7 @@ describe('the allocations in the console', () => {
     await site.client.networks.add({ cidr: '10.7.0.0/24', name: 'hosts', cooldown_seconds: 3600 });
   });
 
-  it('are made for several VMs at once, after a dry run, and appear in another browser', async () => {
+  it('the console allocates for several VMs after a dry run, and another browser sees the result', async () => {
     const other = await site.open('#/allocations?within=10.7.0.0%2F24');
     await other.page.getByText('Nothing matches these filters').waitFor();
     const { page, problems } = await site.open('#/allocations?within=10.7.0.0%2F24');
@@ -27,7 +27,7 @@ describe('the allocations in the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('are edited, given to another VM, renewed, and released, which their timeline shows', async () => {
+  it('the console edits, reassigns, renews, and releases an allocation, and shows its timeline', async () => {
     const { id } = await site.client.allocations.create({ network: 'hosts', ip: '10.7.0.9', vm_id: 'old', ttl: 600 });
     const { page, problems } = await site.open('#/allocations?text=10.7.0.9');
     await allocationsPage(page).openAllocation('10.7.0.9');
@@ -52,7 +52,7 @@ describe('the allocations in the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('are tagged, renewed, and released together after a dry run of the service', async () => {
+  it('the console tags, renews, and releases several allocations together after a dry run', async () => {
     const pools = [{ name: 'short', range: '10.76.0.10-10.76.0.19', max_ttl: 600, cooldown_seconds: 90 }];
     const { id: network } = await site.client.networks.add({ cidr: '10.76.0.0/24', cooldown_seconds: 0, pools });
     await site.client.allocations.create({ network, vm_id: 'free', ip: '10.76.0.5', ttl: 3600 });
@@ -82,7 +82,7 @@ describe('the allocations in the console', () => {
     await shows('Nothing matches these filters');
   });
 
-  it('are filtered by the region of their network, with and without a search', async () => {
+  it("the console filters allocations by their network's region, with and without a search", async () => {
     for (const [index, region] of ['north', 'south'].entries()) {
       const { id: network } = await site.client.networks.add({ cidr: `10.75.${index}.0/24`, region });
       await site.client.allocations.create({ network, vm_id: `placed-${region}` });
@@ -94,7 +94,7 @@ describe('the allocations in the console', () => {
     }
   });
 
-  it('are found as one types, and released together, with the keyboard alone', async () => {
+  it('allocations can be searched while typing, and released together, with the keyboard alone', async () => {
     const requests = ['find-1', 'find-2', 'other-1'].map((vm_id) => ({ network: 'hosts', vm_id }));
     await site.client.allocations.bulk({ requests });
     const { page, problems } = await site.open('#/allocations?within=10.7.0.0%2F24');

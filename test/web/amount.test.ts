@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { amount } from '../../src/web/amount.ts';
 
 describe('an amount', () => {
-  it('is written as Intl does it', () => {
+  it('the console formats an amount as Intl does', () => {
     for (const number of [0, 7, 0.125, 12.3456, 999, 1000, 1234.5, -1234, 65_536, 999_999]) {
       assert.equal(amount(number), number.toLocaleString('en'));
     }
@@ -12,7 +12,7 @@ describe('an amount', () => {
     }
   });
 
-  it('is a number of prefixes if it is very large', () => {
+  it('the console shows a very large amount as a number of prefixes, such as 256 × /64', () => {
     assert.equal(amount('18446744073709551616'), '1 × /64');
     assert.equal(amount(2 ** 72), '256 × /64');
     assert.equal(amount(3 * 2 ** 80), '3 × /48');

@@ -5,7 +5,7 @@ import { apiPage } from './pages/api.ts';
 import { consoleSite } from './site.ts';
 
 describe('the page of the API', () => {
-  it('finds an operation, and shows its fields and an example as a command', async () => {
+  it('the API page finds an operation, and shows its fields and an example command', async () => {
     const { open } = await consoleSite();
     const { page, problems } = await open('#/api');
     const { shows, search, expand } = apiPage(page);

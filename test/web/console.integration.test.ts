@@ -7,7 +7,7 @@ import { networksPage } from './pages/networks.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
 describe('the console', () => {
-  it('adds, edits, and reserves, and shows markup in each field as text', async () => {
+  it('the console adds, edits, and reserves, and shows markup in each field as text', async () => {
     const { open } = await consoleSite();
     const { page, problems } = await open('#/networks?add=1');
     const { form, act, link, shows, visit, countImages, reservation } = networkPage(page);
@@ -31,7 +31,7 @@ describe('the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('shows what others change, and an error in the words of the API', async () => {
+  it("the console shows other users' changes, and errors in the API's wording", async () => {
     const { client, open } = await consoleSite();
     const { page } = await open('#/networks');
     const { form, press, shows } = networksPage(page);
@@ -41,7 +41,7 @@ describe('the console', () => {
     assert.match(await form.refusal('Add', { CIDR: '10.10.0.0/25' }), /overlaps.*request \w+/s);
   });
 
-  it('loads the other pages only when one of them is shown', async () => {
+  it('the console loads its other pages only when one of them is opened', async () => {
     const { browser, server } = await consoleSite();
     const { page } = await openPage(browser, 'about:blank');
     const urls: string[] = [];
@@ -56,7 +56,7 @@ describe('the console', () => {
     assert.equal(countLoads(), 1);
   });
 
-  it('offers to load again if the script of a page is gone', async () => {
+  it("the console offers a reload if a page's script no longer exists", async () => {
     const { open } = await consoleSite();
     const { page } = await open('#/');
     const { press, shows, visit } = networksPage(page);
@@ -68,7 +68,7 @@ describe('the console', () => {
     await shows('Add a network');
   });
 
-  it('is a page for clients that ask for HTML, and a list of links for others or with --no-console', async () => {
+  it('the root URL serves the console to HTML clients, and links to others or with --no-console', async () => {
     const { server } = await consoleSite();
     assert.equal((await (await fetch(server.url)).json()).name, 'ippool');
     const html = { headers: { Accept: 'text/html' } };

@@ -23,12 +23,12 @@ describe('ippool demo', () => {
     rmSync(cwd, { recursive: true });
   });
 
-  it('ignores the settings of a real site, and writes nothing', async () => {
+  it('ippool demo ignores the settings of a real site, and writes nothing', async () => {
     await assert.rejects(new Client({ server: demo.url }).networks.get('default'), { code: 'network_not_found' });
     assert.deepEqual([readdirSync(cwd), demo.stderr()], [[], '']);
   });
 
-  it('has the problems that it hints at', async () => {
+  it('the demo site has the problems that its hints point to', async () => {
     const expected = {
       'why reports': /First broken link: Host/,
       'why db2': /broken .*VM db6 on hv3/,
@@ -44,7 +44,7 @@ describe('ippool demo', () => {
     assert.equal((await ippool(['why', 'web1', '--server', demo.url])).code, 0);
   });
 
-  it('says that it is a demo, on the terminal and in the console', async (t) => {
+  it('ippool demo says that it is a demo, in the terminal and in the console', async (t) => {
     assert.match(demo.stdout(), /^This is a demo/);
     const browser = await startChromium();
     t.after(() => browser.close());
@@ -54,7 +54,7 @@ describe('ippool demo', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('shows on the overview what status says', async (t) => {
+  it("the demo's overview page shows the same as ippool status", async (t) => {
     const conflict = /Address conflict: .* VM db6 on hv3 .* VM db2 on hv2/;
     const browser = await startChromium();
     t.after(() => browser.close());
@@ -78,7 +78,7 @@ describe('ippool demo', () => {
     assert.match(stdout, /at least 80% full: 1/);
   });
 
-  it('names the flag if its port is taken', async () => {
+  it('ippool demo names the port flag if its port is in use', async () => {
     await assert.rejects(startDemo({ port: Number(new URL(demo.url).port) }), /exited with 69: .*--port/);
   });
 });

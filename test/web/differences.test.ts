@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { settingDifferencesOf } from '../../src/web/network/differences.ts';
 
 describe('the differences of two settings', () => {
-  it('has what an update has changed, removed, or added, and not what it leaves out because it stays', () => {
+  it('a settings diff lists changed, removed, and added fields, but not fields that an update omits', () => {
     const before = {
       network: 'n',
       cidr: '10.0.0.0/24',

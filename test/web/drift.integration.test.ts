@@ -21,7 +21,7 @@ async function start(provider: string, subnets: readonly Resource[]) {
 }
 
 describe('the page of drift', () => {
-  it('imports after a dry run, shows both sides of a later change, and corrects the plan', async () => {
+  it('the drift page imports after a dry run, shows both sides of a change, and corrects the plan', async () => {
     const { client, page, problems, report, card, pressIn, form } = await start('one', [
       subnet('grows', '192.168.30.0/24'),
     ]);
@@ -44,7 +44,7 @@ describe('the page of drift', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('ignores several for a reason until a date, counts them, and shows one again', async () => {
+  it('the drift page ignores several drifts until a date, counts them, and un-ignores one', async () => {
     const cidrs = ['192.168.40.0/24', '192.168.41.0/24'] as const;
     const { client, page, problems, card, pressIn, select, selection, severity, form } = await start(
       'quiet',
@@ -71,7 +71,7 @@ describe('the page of drift', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('remedies the selected ones, or all that the filters select and no others', async () => {
+  it('the drift page remedies the selected drifts, or exactly those that the filters match', async () => {
     const subnets = [50, 51, 52, 53].map((n) => subnet(`bulk-${n}`, `192.168.${n}.0/24`));
     const { client, report, press, select, selection, severity, form } = await start('bulk', subnets);
     await push(client, 'apart', [subnet('apart', '192.168.59.0/24')]);
@@ -96,7 +96,7 @@ describe('the page of drift', () => {
     );
   });
 
-  it('stays open and says why if a remedy is refused after its dry run', async () => {
+  it('the drift dialog stays open and says why if a remedy is refused after its dry run', async () => {
     const { client, report, pressIn, form } = await start('late', [subnet('goes', '192.168.70.0/24')]);
     await client.drift.remedy({ remedy: 'import', dry_run: false }, { provider: 'late' });
     await report([]);

@@ -12,7 +12,7 @@ const CUT_OFF = `[...document.querySelectorAll('main *:not(.hidden)')]
   .map((each) => each.textContent)`;
 
 describe('what the console shows first', () => {
-  it('is that a network is full, in every list, and its VLAN, site, and description in the tree', async (t) => {
+  it('every list highlights a full network, and the tree shows its VLAN, site, and description', async (t) => {
     const { client, open } = await consoleSite();
     const details = { vlan: 182, site: 'fra2', description: 'the last rack' };
     const { id: network } = await client.networks.add({ cidr: '10.182.0.0/29', name: 'brim-full', ...details });
@@ -45,7 +45,7 @@ describe('what the console shows first', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('has only panels with data, and a chart with both axes', async (t) => {
+  it('the console shows only panels that have data, and charts with both axes', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const client = new Client({ server: server.url });
@@ -65,7 +65,7 @@ describe('what the console shows first', () => {
     await heading('By network').waitFor();
   });
 
-  it('has no word of a table broken in two, and keeps the names of networks on a narrow screen', async () => {
+  it('tables break no word in two, and keep network names visible on a narrow screen', async () => {
     const { page } = await (await sampleSite()).open('#/networks?view=table');
     const { row, visit } = tablePage(page);
     const linesIn = (name: string) =>
@@ -83,7 +83,7 @@ describe('what the console shows first', () => {
     await page.locator('.tree').getByRole('cell', { name: '10.20.1.0/24 database', exact: true }).waitFor();
   });
 
-  it('is not cut off', async () => {
+  it('nothing is cut off on the overview, report, and audit pages, on wide or narrow screens', async () => {
     const { page } = await (await sampleSite()).open('#/');
     for (const [hash, loaded] of [
       ['#/', '.latest li'],

@@ -26,7 +26,7 @@ async function paste(page: Page, env: Readonly<Record<string, string>> = {}) {
 }
 
 describe('a new installation', () => {
-  it('shows a call that works, and then its address', async (t) => {
+  it("a new installation's console shows a working API call, and then the allocated address", async (t) => {
     const { page, problems } = await openNewSite(t, '#/');
     const { heading, link, shows } = vmPage(page);
     await shows('Waiting for the first address');
@@ -45,7 +45,7 @@ describe('a new installation', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('asks for a network only if there is none, and names it by its ID if another VRF has the same CIDR', async (t) => {
+  it('the first steps ask for a network only if none exists, and use its ID if its CIDR is ambiguous', async (t) => {
     const { client, page } = await openNewSite(t, '#/');
     await client.networks.remove('default');
     await vmPage(page).shows('There is no network yet');
@@ -57,7 +57,7 @@ describe('a new installation', () => {
     assert.equal((await paste(page)).network, '10.6.0.0/24');
   });
 
-  it("keeps a network's ID as text in the call", async (t) => {
+  it("the console's sample call keeps a network ID with shell characters as plain text", async (t) => {
     const { client, page } = await openNewSite(t, '#/api');
     const { id } = await client.networks.add({ cidr: '10.6.0.0/24', vrf: 'blue' });
     const odd = `it's "$HOME" \`echo x\` \\`;
@@ -71,7 +71,7 @@ describe('a new installation', () => {
     assert.deepEqual(JSON.parse(stdout), { vm_id: 'vm-1', network: odd });
   });
 
-  it('takes the token and the CA from variables, and shows no secret', async (t) => {
+  it("the console's sample call takes the token and the CA from variables, and shows no secret", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-welcome-'));
     const secret = 'a-secret-of-the-first-admin-0123456789';
     writeFileSync(join(folder, 'token'), secret, { mode: 0o600 });
@@ -97,7 +97,7 @@ describe('a new installation', () => {
     assert.doesNotMatch((await page.locator('main > .command code').textContent())!, /cacert/);
   });
 
-  it('leads through a network, a hypervisor, and a VM that gets a working gateway', async (t) => {
+  it('the first steps lead through adding a network, a hypervisor, and a VM with a working gateway', async (t) => {
     const { client, page, problems } = await openNewSite(t, '#/');
     const { act, form, link, nic, shows } = vmPage(page);
     await act('Add a network', 'Add', { CIDR: '10.5.0.0/24' });

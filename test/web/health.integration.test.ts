@@ -4,7 +4,7 @@ import { healthPage } from './pages/health.ts';
 import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
 describe('the page of health', () => {
-  it('checks again on request, shows markup as text, and links to what it finds', async () => {
+  it('the health page checks again on request, shows markup as text, and links to its findings', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.72.0.0/28' });
     const { page, problems } = await open('#/health?text=10.72.0.2');
@@ -21,7 +21,7 @@ describe('the page of health', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('filters findings by what their networks have, and by address', async () => {
+  it('the health page filters findings by network attributes, and by address', async () => {
     const { client, open } = await consoleSite();
     for (const [cidr, platform] of [
       ['10.143.0.0/24', 'checked'],
@@ -38,7 +38,7 @@ describe('the page of health', () => {
     }
   });
 
-  it('groups findings by rule, and opens the notes on request', async () => {
+  it('the health page groups findings by rule, and opens the notes on request', async () => {
     const { page, problems } = await (await sampleSite()).open('#/health');
     const { group } = healthPage(page);
     await group('Networks that are nearly full').getByText('2 findings').waitFor();
@@ -51,7 +51,7 @@ describe('the page of health', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('dismisses a recommendation with a reason', async () => {
+  it('the health page dismisses a recommendation with a reason', async () => {
     const { client, open } = await sampleSite();
     const { page, problems } = await open('#/health/recommendations?kind=resize');
     const { row, dismiss } = healthPage(page);

@@ -9,7 +9,7 @@ import { startServer } from '../support/server.ts';
 import { consoleSite } from './site.ts';
 
 describe('an open page', () => {
-  it('says when its connection is lost, and then shows what it has missed', async (t) => {
+  it('an open page says when its connection is lost, and then shows the changes that it missed', async (t) => {
     const { browser, server, client } = await consoleSite();
     const sockets: Socket[] = [];
     let isCut = false;
@@ -32,7 +32,7 @@ describe('an open page', () => {
     assert.equal(await page.locator('.state').innerText(), 'live');
   });
 
-  it('connects again after the service has refused the stream', async () => {
+  it('an open page reconnects after the service has refused the event stream', async () => {
     const { client, open } = await consoleSite();
     const { page } = await open('#/networks?text=refused');
     await page.route('**/activity', (route) => route.fulfill({ status: 503 }));
@@ -44,7 +44,7 @@ describe('an open page', () => {
     await page.getByRole('link', { name: '10.74.1.0/24' }).waitFor();
   });
 
-  it('counts all changes of a minute, and lists the last ones', async (t) => {
+  it('an open page counts all changes of the last minute, and lists the latest', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const client = new Client({ server: server.url });
@@ -62,7 +62,7 @@ describe('an open page', () => {
     await report.getByTitle(/minutes ago: 70\d$/).waitFor({ state: 'attached' });
   });
 
-  it('loads again after a request that got no response', async () => {
+  it('an open page reloads its data after a request that got no response', async () => {
     const { page } = await (await consoleSite()).open('#/api');
     await page.route(/\/api\/v1\/networks\?/, (route) => route.abort(), { times: 1 });
     await page.getByRole('link', { name: 'Networks', exact: true }).click();

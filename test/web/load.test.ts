@@ -39,7 +39,7 @@ function start(t: TestContext, read: () => Promise<unknown> = () => Promise.reso
 }
 
 describe('a load', () => {
-  it('runs at once after a single change, ever less often while changes go on, and once when they end', async (t) => {
+  it('a page refreshes at once after one change, less often while changes go on, and once at the end', async (t) => {
     const { times, pass, change } = start(t);
     await change(1, 26_000);
     await pass(4000);
@@ -47,21 +47,21 @@ describe('a load', () => {
     assert.deepEqual(times, [100, 1000, 2000, 4000, 8000, 16_000, 24_000, 26_700, 30_100]);
   });
 
-  it('takes the longest pause from the start if there are very many changes', async (t) => {
+  it('a page uses its longest refresh delay from the start if there are very many changes', async (t) => {
     const { times, pass, change } = start(t);
     await change(401, 10_000);
     await pass(10_000);
     assert.deepEqual(times, [8000, 10_700]);
   });
 
-  it('leaves a service with thousands of changes a second alone for 20 s, but no longer', async (t) => {
+  it('a page waits 20 s between refreshes, but no longer, at thousands of changes a second', async (t) => {
     const { times, pass, change } = start(t);
     await change(5000, 25_000);
     await pass(10_000);
     assert.deepEqual(times, [20_000, 25_700]);
   });
 
-  it('does not let a reader wait for their own change, whether the response or the message comes first', async (t) => {
+  it("a page shows the user's own change without delay, whether the response or the event comes first", async (t) => {
     const { load, times, pass, change } = start(t);
     await change(1000, 1000);
     load.hurry();
@@ -71,7 +71,7 @@ describe('a load', () => {
     assert.deepEqual(times, [1000, 1300]);
   });
 
-  it('sends one request at a time, rests after a slow one, and shows nothing once it is stopped', async (t) => {
+  it('a page refresh sends one request at a time, pauses after a slow one, and ends when stopped', async (t) => {
     const { load, times, shown, pass } = start(t, () => new Promise((resolve) => setTimeout(resolve, 200, 'slow')));
     load.run();
     load.run();
@@ -81,7 +81,7 @@ describe('a load', () => {
     assert.deepEqual([times, shown], [[0, 1200], [{ value: 'slow' }]]);
   });
 
-  it('is repeated if there is no response, and not if there is an error', async (t) => {
+  it('a page refresh is retried after no response, but not after an error response', async (t) => {
     const errors = [new Unreachable('server', 'it is down'), new Error('refused')];
     const { load, times, pass } = start(t, () => Promise.reject(errors.shift() ?? assert.fail()));
     load.run();

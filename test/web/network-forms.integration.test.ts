@@ -6,7 +6,7 @@ import { tablePage } from './pages/table.ts';
 import { consoleSite } from './site.ts';
 
 describe('the forms for networks', () => {
-  it('keep what somebody else has changed while they were open', async () => {
+  it('network forms keep the changes that another user made while they were open', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.172.0.0/24', name: 'edited' });
     const { page } = await open(`#/networks/${id}?tab=settings`);
@@ -20,7 +20,7 @@ describe('the forms for networks', () => {
     assert.deepEqual({ description, tags }, { description: 'mine', tags: ['theirs'] });
   });
 
-  it('set and clear the VLAN, labels, and DNS servers', async () => {
+  it('network forms set and clear the VLAN, labels, and DNS servers', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.141.0.0/24', labels: { note: 'a, b', old: '1' } });
     const { page } = await open(`#/networks/${id}?tab=settings`);
@@ -41,7 +41,7 @@ describe('the forms for networks', () => {
     assert.deepEqual(await edit({ VLAN: '', Labels: '', 'DNS servers': '' }), [undefined, undefined, undefined]);
   });
 
-  it('change, add, and remove pools, and keep their other settings', async () => {
+  it("network forms change, add, and remove pools, and keep the pools' other settings", async () => {
     const { client, open } = await consoleSite();
     const pools = [
       { name: 'dhcp', range: '10.141.1.10-10.141.1.19', ttl: 600 },
@@ -65,7 +65,7 @@ describe('the forms for networks', () => {
     ]);
   });
 
-  it('do not take a blocked network for one that drains', async () => {
+  it('the network page does not mistake a blocked network for a draining one', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.172.1.0/24', status: 'blocked' });
     const { page } = await open(`#/networks/${id}`);
@@ -75,7 +75,7 @@ describe('the forms for networks', () => {
     await page.getByRole('button', { name: 'Drain' }).waitFor();
   });
 
-  it('name the one of several that fails, and go on from there', async () => {
+  it('deleting several networks in the console names the one that fails, and resumes from there', async () => {
     const { client, open } = await consoleSite();
     for (const cidr of ['10.173.0.0/24', '10.173.1.0/24']) await client.networks.add({ cidr });
     const { id } = await client.allocations.create({ network: '10.173.1.0/24', vm_id: 'stays' });
@@ -91,7 +91,7 @@ describe('the forms for networks', () => {
 });
 
 describe('the lists of networks', () => {
-  it('are saved from the tree, and filtered by metadata in the utilization report', async () => {
+  it('network lists can be saved from the tree, and filtered by metadata in the utilization report', async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.174.0.0/24', platform: 'exported' });
     await client.networks.add({ cidr: '10.174.1.0/24' });

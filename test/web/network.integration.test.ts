@@ -5,7 +5,7 @@ import { networkPage } from './pages/network.ts';
 import { consoleSite } from './site.ts';
 
 describe('the page of a network', () => {
-  it('reserves, excludes, and allocates the addresses that one selects in the map', async () => {
+  it('the network page reserves, excludes, and allocates the addresses selected in the map', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.11.0.0/26', name: 'mapped' });
     const { page, problems } = await open(`#/networks/${id}?tab=map`);
@@ -39,7 +39,7 @@ describe('the page of a network', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('keeps the map in its place when the pointer is at a long name', async () => {
+  it('the network page keeps the map in place when the pointer hovers over a long name', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.11.1.0/26', name: 'wordy' });
     const [vm_id, hostname] = ['vm-wordy'.repeat(12), 'host-wordy'.repeat(6)];
@@ -53,7 +53,7 @@ describe('the page of a network', () => {
     assert.equal((await map.boundingBox())?.y, before?.y);
   });
 
-  it('allocates the subnet that one selects in a network with a subnet for each VM', async () => {
+  it('the network page allocates the selected subnet in a network with a subnet for each VM', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.158.0.0/24', subnet_length: 30 });
     const { page, problems } = await open(`#/networks/${id}?tab=map`);
@@ -68,7 +68,7 @@ describe('the page of a network', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('looks closer at a large network with the wheel and by keyboard, down to one address', async () => {
+  it('the map of a large network zooms by mouse wheel and keyboard, down to one address', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '11.0.0.0/8', name: 'large' });
     await client.allocations.create({ network: id, vm_id: 'vm-far', ip: '11.0.0.1', labels: { team: 'web' } });
@@ -97,7 +97,7 @@ describe('the page of a network', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('lists the first 100 reservations, and all on request', async () => {
+  it('the network page lists the first 100 reservations, and all on request', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.12.1.0/24' });
     const ranges = Array.from({ length: 101 }, (_, index) => `10.12.1.${index + 2}`);
@@ -108,7 +108,7 @@ describe('the page of a network', () => {
     await page.locator('.reservations li').nth(100).waitFor();
   });
 
-  it('shows the use over time, and what each change of the settings has changed', async () => {
+  it('the network page shows utilization over time, and the details of each settings change', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.12.0.0/28', name: 'before' });
     const { page, problems } = await open(`#/networks/${id}?tab=usage`);

@@ -9,7 +9,7 @@ import { lastTuesday, REUSED } from './sample.ts';
 import { consoleSite, SAMPLE_TIME, sampleSite } from './site.ts';
 
 describe('a newcomer who does not begin on the overview', () => {
-  it('is led to the forecast from the lists that only say what is full, and by the search', async () => {
+  it('a new user reaches the forecast from the lists of full networks, and through the search', async () => {
     const { page, problems } = await (await sampleSite()).open('#/networks');
     const { link, visit, filling } = overviewPage(page);
     for (const hash of ['#/networks', '#/reports/utilization']) {
@@ -22,7 +22,7 @@ describe('a newcomer who does not begin on the overview', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('chooses last Tuesday by its name', async () => {
+  it("a new user can pick last Tuesday by the weekday's name", async () => {
     const { page } = await (await sampleSite()).open('#/api');
     const { press, visit, owners, heading } = allocationsPage(page);
     await page.clock.setFixedTime(SAMPLE_TIME); // midnight may have passed since
@@ -35,20 +35,20 @@ describe('a newcomer who does not begin on the overview', () => {
     await assertAccessible(page);
   });
 
-  it('reads that nobody has an address now, and on which day its last owner released it', async () => {
+  it('a new user sees that an address is free now, and on which day its last owner released it', async () => {
     const { page } = await (await sampleSite()).open('#/allocations?text=10.20.8.36');
     const { shows, timeline } = allocationsPage(page);
     await shows('Nobody has 10.20.8.36 now');
     assert.match(await timeline().locator('time').last().innerText(), /^\p{L}/u, 'it begins with the weekday');
   });
 
-  it('tells the same address in two VRFs apart', async () => {
+  it('a new user can distinguish the same address in two VRFs', async () => {
     const { page } = await (await sampleSite()).open('#/allocations?text=10.20.0.5');
     const { row } = allocationsPage(page);
     await row('lab-4').getByText('blue').waitFor();
   });
 
-  it('sees what is free before reserving, and may shorten the end of a range', async () => {
+  it('a new user sees free addresses before reserving, and can abbreviate the end of a range', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.171.0.0/24' });
     await client.allocations.create({ network: id, ip: '10.171.0.99', vm_id: 'in-the-way' });
@@ -60,14 +60,14 @@ describe('a newcomer who does not begin on the overview', () => {
     await reservation('10.171.0.100-10.171.0.120').waitFor();
   });
 
-  it('may begin a reservation with the network, and sees what is free there', async () => {
+  it('a new user can start a reservation by choosing the network, and sees its free addresses', async () => {
     const { page } = await (await sampleSite()).open('#/networks?reserve=1');
     const { form, shows } = networkPage(page);
     await form.dialog.getByRole('combobox').selectOption('net_management');
     await shows(/Free: 10\.30\.0\./);
   });
 
-  it('types into the first field that still needs a value', async () => {
+  it('a dialog focuses the first field that still needs a value', async () => {
     const { page } = await (await sampleSite()).open('#/networks/net_management?tab=map');
     const { choose } = networkPage(page);
     await choose('Reserve');

@@ -12,7 +12,7 @@ import { reportsPage } from './pages/reports.ts';
 import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
 describe('the overview', () => {
-  it('says what needs attention, and is about what one click selects', async () => {
+  it('the overview says what needs attention, and can be narrowed down with one click', async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.60.0.0/16', kind: 'container', name: 'overview' });
     await client.networks.add({ cidr: '10.60.0.0/29', name: 'tiny', account: 'onprem:first' });
@@ -33,7 +33,7 @@ describe('the overview', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('leads to a hypervisor that is out of step', async (t) => {
+  it('the overview links to a hypervisor that is out of sync', async (t) => {
     const { client, page } = await openNewSite(t, '');
     await client.hosts.report('hv-ill', { bindings: [], problems: ['dnsmasq is not running'] });
     await page.reload();
@@ -42,7 +42,7 @@ describe('the overview', () => {
     assert.match(page.url(), /#\/hypervisors$/);
   });
 
-  it('counts an out-of-step hypervisor in red, and not all hypervisors', async (t) => {
+  it('the overview counts only the out-of-sync hypervisor in red, not all hypervisors', async (t) => {
     const { client, page } = await openNewSite(t, '#/api');
     await client.hosts.report('hv-well', { bindings: [] });
     await client.hosts.report('hv-ill', { bindings: [], problems: ['dnsmasq is not running'] });
@@ -53,7 +53,7 @@ describe('the overview', () => {
     assert.notEqual(await tile.getByText('1 not in step').evaluate(colorOf), await tile.evaluate(colorOf));
   });
 
-  it('folds all but five problems, and shows the command where no page can help', async (t) => {
+  it('the overview folds all but five problems, and shows a command where no page can help', async (t) => {
     const { client, page, problems } = await openNewSite(t, '#/api');
     const guest_problems = Array.from({ length: 7 }, (_, index) => `Guest ${index} has ${MARKUP}`);
     await client.hosts.report('hv-1', { bindings: [] });
@@ -68,7 +68,7 @@ describe('the overview', () => {
     assert.deepEqual([await countImages(), problems], [0, []]);
   });
 
-  it('finds the VMs on misspelled hypervisors without a call for each', async (t) => {
+  it('the overview finds the VMs on misspelled hypervisors without an API call for each', async (t) => {
     const { client, page } = await openNewSite(t, '#/access/roles');
     const { id: served } = await client.networks.add({ cidr: '10.7.0.0/24', unique_mac: true });
     await client.hosts.report('hv1', { bindings: [{ networks: [served] }] });
@@ -91,7 +91,7 @@ describe('the overview', () => {
     );
   });
 
-  it('leads to leak suspects through the palette, and says why there are none', async (t) => {
+  it('the command palette opens the suspected leaks, and the page says why there are none', async (t) => {
     const { page } = await openNewSite(t, '#/');
     const { shows, toggleFilters } = allocationsPage(page);
     await palette(page).search('leak');
@@ -104,7 +104,7 @@ describe('the overview', () => {
     await first.waitFor({ state: 'hidden' });
   });
 
-  it('warns of a replaced service that still answers', async (t) => {
+  it('the overview warns of a replaced service that still responds', async (t) => {
     const { client, page } = await openNewSite(t, '#/access/roles');
     const replaced_services = [{ url: 'https://hv1:8080', has_stepped_down: false }];
     const json = { ...(await client.summary({ vms: true })), replaced_services };
@@ -114,7 +114,7 @@ describe('the overview', () => {
     await problem('https://hv1:8080 still answers').getByText('Run ippool doctor').waitFor();
   });
 
-  it('leads to critical drift', async () => {
+  it('the overview links to critical drift', async () => {
     const { client, open } = await sampleSite();
     await client.drift.summary({}); // the service compares only some seconds after a sync
     const { page } = await open('#/?account=aws:123456789012');
@@ -122,7 +122,7 @@ describe('the overview', () => {
     await driftPage(page).card('10.20.0.244').waitFor();
   });
 
-  it('leads to the leases that expire today, and to the leak suspects', async () => {
+  it('the overview links to the leases that expire today, and to suspected leaks', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.140.0.0/24', account: 'onprem:leaky' });
     for (const [vm_id, ttl] of [
@@ -149,7 +149,7 @@ describe('the overview', () => {
     }
   });
 
-  it('shows the members of a fake cluster, their lag, and the one that is down', async () => {
+  it('the overview shows the members of a fake cluster, their lag, and the member that is down', async () => {
     const { client, open } = await sampleSite();
     const summary = { ...(await client.summary({ vms: true })), cluster_mode: true };
     const { page, problems } = await open('#/access/roles');
@@ -176,7 +176,7 @@ describe('the overview', () => {
 });
 
 describe('the palette', () => {
-  it('opens networks, pages, and actions by keyboard alone', async () => {
+  it('the command palette opens networks, pages, and actions by keyboard alone', async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.61.0.0/24', name: 'by-keyboard' });
     const { page, problems } = await open('');

@@ -14,7 +14,7 @@ import { sync } from './sample-discovery.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
 describe('a proposal', () => {
-  it('is made from drift, and carried out when two other people have approved it', async (t) => {
+  it('a proposal made from drift in the console is carried out after two other users approve it', async (t) => {
     const roles = { alice: ['operator', 'approver'], bob: ['approver'], carol: ['approver'] };
     const { url, admin } = await startWithPeople(t, roles);
     await addCloud(admin);
@@ -70,7 +70,7 @@ describe('a proposal', () => {
     await assertAccessible(alice);
   });
 
-  it('shows markup as text, is rejected or withdrawn, and is listed and exported', async (t) => {
+  it('the console rejects, withdraws, lists, and exports proposals, and shows their markup as text', async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'one');
     const { visit, act, becomes, comments, shows, actions, countImages, rows, row, csv } = proposalsPage(page);
     for (const [action, status] of [
@@ -99,7 +99,7 @@ describe('a proposal', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('says that it waits for a freeze, and why it has failed, and is retried', async (t) => {
+  it('the console shows that a proposal waits for a freeze or why it failed, and retries it', async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'none');
     const providers = discoveryPage(page);
     await providers.visit('#/discovery');

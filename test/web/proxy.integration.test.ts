@@ -32,7 +32,7 @@ async function start(t: TestContext) {
 }
 
 describe('below a path of nginx', { skip: missingNginx() }, () => {
-  it('the links of the API lead to their targets', async (t) => {
+  it("the API's links work behind nginx with a path prefix", async (t) => {
     const { url, client } = await start(t);
     const follow = async (link: string | null | undefined, from: Response) => {
       const response = await fetch(new URL(link!, from.url));
@@ -53,7 +53,7 @@ describe('below a path of nginx', { skip: missingNginx() }, () => {
     assert.equal((await follow(`${servers[0].url}/api/v1/networks`, root)).length, 2);
   });
 
-  it('the console signs in with a token, follows changes, loads its other scripts, and signs out', async (t) => {
+  it('behind an nginx path prefix, the console signs in, follows changes, loads pages, and signs out', async (t) => {
     const { url, client } = await start(t);
     const { secret } = await client.tokens.create({ name: 'admin', role: 'admin' });
     const { page, problems } = await openPage((await consoleSite()).browser, `${url}#/networks`);
@@ -77,7 +77,7 @@ describe('below a path of nginx', { skip: missingNginx() }, () => {
     assert.equal(page.url(), `${url}/`);
   });
 
-  it('a person signs in at the identity provider, and returns to the same page', async (t) => {
+  it('behind nginx, a user signs in at the identity provider and returns to the same page', async (t) => {
     const [port = 0] = await freePorts(1);
     const site = await startWithPeople(t, { alice: ['operator'] }, `http://127.0.0.1:${port}/ippool`);
     const url = await startProxy(t, port, site.url);

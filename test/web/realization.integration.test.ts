@@ -10,7 +10,7 @@ import { proposalsPage } from './pages/proposals.ts';
 import { sync } from './sample-discovery.ts';
 
 describe('a realized network', () => {
-  it('is added after a dry run, gets its subnet, and is deleted after it', async (t) => {
+  it('the console adds a network with a cloud subnet after a dry run, and deletes the subnet first', async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'none');
     const { visit, form, askForSubnet, link } = networksPage(page);
     await visit('#/networks?add=1');
@@ -36,7 +36,7 @@ describe('a realized network', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('says why it has no subnet, tries again, and lets go', async (t) => {
+  it('the console says why a network has no cloud subnet, retries, and can unlink the subnet', async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'one');
     const { id } = await client.networks.add({ cidr: '10.1.3.0/24' });
     const { visit, press, act, form, realization, shows } = networkPage(page);
@@ -57,7 +57,7 @@ describe('a realized network', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('is carved, comes from a plan that asks for it, or from drift, as a deletion does', async (t) => {
+  it('the console proposes cloud subnet changes from a carve, a plan, or drift, including deletions', async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'one');
     const { visit, press, form, askForSubnet } = networksPage(page);
     await visit('#/networks');

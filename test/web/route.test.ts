@@ -3,11 +3,11 @@ import { describe, it } from 'node:test';
 import { linkTo, routeOf } from '../../src/web/route.ts';
 
 describe('routeOf', () => {
-  it('returns the ID of a link as it was', () => {
+  it("the console's router returns the ID in a link unchanged", () => {
     for (const id of ['a/b', '100%', 'a?b#c', '{a+b}']) assert.equal(routeOf(linkTo('vms', id, { a: '?' })).id, id);
   });
 
-  it('takes a typed CIDR as a whole, and ignores a slash at the end', () => {
+  it("the console's router keeps a typed CIDR whole, and ignores a trailing slash", () => {
     assert.deepEqual(
       ['#/networks/10.1.0.0/24', '#/vms/web/', '#/vms/'].map((hash) => routeOf(hash).id),
       ['10.1.0.0/24', 'web', undefined],

@@ -29,7 +29,7 @@ function page(request: Partial<RowsRequest>) {
 }
 
 describe('the rows of a table', () => {
-  it('pass each filter of networks only if they have its value', () => {
+  it("a table row passes each network filter only if it has the filter's value", () => {
     const { labels: _, ...texts } = web;
     const values: Readonly<Record<string, string>> = {
       ...texts,
@@ -45,12 +45,12 @@ describe('the rows of a table', () => {
     assert.deepEqual(page({ filters: { label: 'team' } }).names, ['web', lab.name]);
   });
 
-  it('are sorted as addresses are, and come in pages', () => {
+  it('table rows are sorted in address order, and split into pages', () => {
     assert.deepEqual(page({ sort: '-cidr', limit: 2 }), { names: [lab.name, 'plain'], next: '2' });
     assert.deepEqual(page({ sort: '-cidr', limit: 2, cursor: '2' }), { names: ['web'], next: undefined });
   });
 
-  it('are in a CSV file as they are, and run nothing in a spreadsheet', () => {
+  it('table rows are exported to CSV unchanged, and run no formula in a spreadsheet', () => {
     assert.equal(csvHead(COLUMNS) + csvOf([lab], COLUMNS), `cidr,name\r\n10.20.0.0/16,"'=lab, ""old"""\r\n`);
   });
 });

@@ -5,14 +5,14 @@ import { auditSentenceOf } from '../../src/web/audit/sentence.ts';
 const sentence = (action: string, details = {}) => auditSentenceOf({ action, resource: '10.0.0.2', details });
 
 describe("the console's sentence for a change", () => {
-  it('tells a sticky address from one that is cooling', () => {
+  it("the console's description of a change distinguishes a sticky address from one in cool-down", () => {
     const sticky = { vm_id: 'vm-2', sticky_until: '2026-01-31T12:00:00.000Z' };
     assert.equal(sentence('ip_remembered', sticky), 'Restored the sticky address 10.0.0.2 for vm-2');
     const cooling = { ...sticky, cooling_until: sticky.sticky_until };
     assert.equal(sentence('ip_remembered', cooling), 'Restored the cool-down of 10.0.0.2 for vm-2');
   });
 
-  it('says what an update has changed', () => {
+  it("the console's description of an update says what has changed", () => {
     for (const [details, expected] of [
       [{ host: 'hv2', before: { host: 'hv1', epoch: 1 } }, ': host from hv1 to hv2'],
       [{ tags: ['a', 'b'], before: { tags: null, hostname: 'web' } }, ': tags set to a, b; host name removed'],

@@ -28,7 +28,7 @@ describe('a session with a token', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('keeps the token where no script can read it, changes nothing without the CSRF token, and ends', async () => {
+  it('a console session keeps the token from scripts, needs the CSRF token for changes, and can end', async () => {
     const { page } = await openPage((await consoleSite()).browser, local);
     const { press, shows, token, signIn } = loginPage(page);
     await signIn(`${SECRET}wrong`);
@@ -45,7 +45,7 @@ describe('a session with a token', () => {
     assert.equal(await page.evaluate(change), 401);
   });
 
-  it('begins with a page that its role may see, and ends by itself when the token is revoked', async () => {
+  it('a console session starts on a page that its role may see, and ends when the token is revoked', async () => {
     const admin = new Client({ server: local, token: SECRET });
     const { secret } = await admin.tokens.create({ name: 'guest', role: 'auditor' });
     const { page } = await openPage((await consoleSite()).browser, local);
@@ -56,7 +56,7 @@ describe('a session with a token', () => {
     await token.waitFor();
   });
 
-  it('offers a viewer no action that its role does not permit', async () => {
+  it('the console offers a viewer no action that the role does not permit', async () => {
     const admin = new Client({ server: local, token: SECRET });
     const { secret } = await admin.tokens.create({ name: 'reader', role: 'viewer' });
     await admin.networks.add({ cidr: '10.0.0.0/8', kind: 'container' });
@@ -89,7 +89,7 @@ describe('a session with a token', () => {
     assert.equal(await page.getByLabel('Color by').inputValue(), 'use');
   });
 
-  it('shows a viewer what others change', async () => {
+  it('the console shows a viewer the changes that other users make', async () => {
     const admin = new Client({ server: local, token: SECRET });
     const { secret } = await admin.tokens.create({ name: 'watcher', role: 'viewer' });
     const { id } = await admin.networks.add({ cidr: '192.0.2.0/28' });
@@ -102,7 +102,7 @@ describe('a session with a token', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('does not begin on a page that came over plain HTTP from another machine', async () => {
+  it('the console does not sign in on a page loaded over plain HTTP from another machine', async () => {
     const addresses = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
     const address = addresses.find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
     assert.ok(address !== undefined);
@@ -114,7 +114,7 @@ describe('a session with a token', () => {
 });
 
 describe('a session with the provider of the site', () => {
-  it('begins at the provider, has the role from there, and ends there too', async (t) => {
+  it('a single sign-on session starts at the identity provider, gets its role there, and ends there', async (t) => {
     const { url, issuer } = await startWithPeople(t, { alice: ['operator'] });
     const { page } = await openPage((await consoleSite()).browser, url);
     const { press, token, signInAs } = loginPage(page);

@@ -19,7 +19,7 @@ describe('the tables of the console', () => {
     await client.allocations.bulk({ requests });
   });
 
-  it('go on when the audit log is scrolled, with 200 rows at most, and keep the row and the focus in view', async () => {
+  it('the audit table loads more on scrolling, keeps at most 200 rows, and keeps the focus in view', async () => {
     const { page, problems } = await site.open(`#/audit?resource=${network}`);
     const { press, rows, row } = auditPage(page);
     const entry = (vm: number) => row(new RegExp(`to vm-${vm}(?!\\d)`));
@@ -42,7 +42,7 @@ describe('the tables of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('filter the audit log by what networks have', async () => {
+  it('the console filters the audit log by network attributes', async () => {
     await site.client.networks.add({ cidr: '10.142.0.0/24', platform: 'audited' });
     await site.client.allocations.create({ network: '10.142.0.0/24', vm_id: 'audited' });
     for (const [query, count] of [
@@ -56,7 +56,7 @@ describe('the tables of the console', () => {
     }
   });
 
-  it('export all matches of a search, and list them on request', async () => {
+  it('console tables export all matches of a search, and list them on request', async () => {
     const { page, problems } = await site.open('#/allocations?text=vm-&within=10.96.0.0/22');
     const { press, csv } = allocationsPage(page);
     const lines = (await csv()).trim().split('\r\n');
@@ -67,7 +67,7 @@ describe('the tables of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('keep their filters in the URL, and save what matches as a file', async () => {
+  it('console tables keep their filters in the URL, and save the matching rows as a file', async () => {
     const { page, problems } = await site.open('#/audit?resource=10.96.0.7');
     const { rows, row, toggleFilters, activeFilter, csv } = auditPage(page);
     await row('Allocated').first().waitFor();
@@ -86,7 +86,7 @@ describe('the tables of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('show a change as before and after, and what else its request did', async () => {
+  it('the audit table shows a change as before and after, with the other changes of its request', async () => {
     const { client } = site;
     await client.networks.update(network, { description: 'earlier', tags: ['a'] });
     await client.networks.update(network, { description: 'later' });
@@ -103,7 +103,7 @@ describe('the tables of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('show markup in every field as text, as all pages do', async () => {
+  it('console tables and pages show markup in every field as text', async () => {
     const other = new Client({ server: site.server.url, actor: MARKUP });
     const metadata = { role: MARKUP, purpose: MARKUP, environment: MARKUP, labels: { team: MARKUP } };
     const shared = { description: MARKUP, ...metadata };

@@ -11,7 +11,7 @@ import { lastTuesday, REUSED } from './sample.ts';
 import { SAMPLE_TIME, sampleSite } from './site.ts';
 
 describe('a newcomer on the overview', () => {
-  it('sees which network fills up first without a click or scrolling, and its forecast with one click', async () => {
+  it('the overview shows which network fills up first without scrolling, and its forecast in one click', async () => {
     const { page, problems } = await (await sampleSite()).open('');
     const { link, shows, filling, fullest } = overviewPage(page);
     const first = filling.first();
@@ -31,7 +31,7 @@ describe('a newcomer on the overview', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('finds who had an address last Tuesday', async () => {
+  it('a new user finds out from the overview who had an address last Tuesday', async () => {
     const { page, problems } = await (await sampleSite()).open('');
     const { owners } = allocationsPage(page);
     await palette(page).search(REUSED.ip);
@@ -43,14 +43,14 @@ describe('a newcomer on the overview', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('gets a timeline for each VRF that has the address', async () => {
+  it('the console shows a timeline for each VRF that has the searched address', async () => {
     const { page } = await (await sampleSite()).open('#/allocations?text=10.20.0.5');
     const { timeline } = allocationsPage(page);
     await timeline('in VRF blue').getByText('lab-4').waitFor();
     await timeline().getByText('web-4').waitFor();
   });
 
-  it('reserves a range without knowing its network', async () => {
+  it('a new user reserves a range from the overview without knowing its network', async () => {
     const { page, problems } = await (await sampleSite()).open('');
     const { form, link, reservation, shows } = networkPage(page);
     await link('Reserve a range').click();
@@ -60,7 +60,7 @@ describe('a newcomer on the overview', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('is asked for the network if several VRFs have the range', async () => {
+  it('the console asks for the network of a reservation if several VRFs have the range', async () => {
     const { client, open } = await sampleSite();
     const { page } = await open('#/networks?reserve=1');
     const { form } = networksPage(page);

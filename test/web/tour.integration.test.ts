@@ -8,7 +8,7 @@ import { tourOf } from './tour.ts';
 const WITHOUT_CALLS = '#/access/roles';
 
 describe('every page of the console', () => {
-  it('is accessible, fits in 360 pixels, makes three calls at most (four for a VM and the overview), and loads less than 150 KB together with all others', async () => {
+  it('every console page is accessible, fits in 360 pixels, and stays within its call and size limits', async () => {
     const { client, server, open } = await sampleSite();
     const { page, problems } = await open(WITHOUT_CALLS);
     const [tooWide, tooMany] = [[], []] as [string[], string[]];

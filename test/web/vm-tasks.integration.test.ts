@@ -19,7 +19,7 @@ async function siteWith(octet: number) {
 }
 
 describe('one dialog of the console', () => {
-  it('adds a VM that its agent serves, but never overwrites one', async () => {
+  it('the VM dialog adds a VM that its agent then serves, but never overwrites an existing VM', async () => {
     const { client, open, network, nics } = await siteWith(0);
     await client.hosts.report('hv-adding', { bindings: [{ networks: [network] }] });
     await client.vms.set('taken', { nics });
@@ -41,7 +41,7 @@ describe('one dialog of the console', () => {
     assert.equal(await countImages(), 0);
   });
 
-  it('shows the warning about a VM that no agent will serve', async () => {
+  it('the VM dialog shows the warning about a VM that no agent will serve', async () => {
     const { client, open, network } = await siteWith(1);
     await client.hosts.report('hv-spelled', { bindings: [{ networks: [network] }] });
     const { page } = await open('#/vms?add=1');
@@ -51,7 +51,7 @@ describe('one dialog of the console', () => {
     await page.getByRole('alert').filter({ hasText: 'hv-misspelled' }).waitFor();
   });
 
-  it('changes an address, and keeps everything that it does not show', async () => {
+  it('the VM dialog changes an address, and keeps every field that it does not show', async () => {
     const { client, open, network, nics } = await siteWith(2);
     const second = { name: 'eth1', networks: [network], mac: 'auto' };
     await client.vms.set(
@@ -102,7 +102,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('adds and removes NICs, but not one that was added while it was open', async () => {
+  it('the VM dialog adds and removes NICs, but not a NIC that was added while it was open', async () => {
     const { client, open, network, nics } = await siteWith(3);
     await client.vms.set('raced', { nics });
     const { page } = await open('#/vms/raced');
@@ -125,7 +125,7 @@ describe('one dialog of the console', () => {
     );
   });
 
-  it('sets the primary NIC, aliases, and a PTR name, which a later edit keeps', async () => {
+  it('the VM dialog sets the primary NIC, aliases, and a PTR name, which a later edit keeps', async () => {
     const { client, open, network, nics } = await siteWith(6);
     await client.networks.update(network, { domain: 'example.net', gateway: '10.182.6.254' });
     await client.vms.set('relay', {
@@ -146,7 +146,7 @@ describe('one dialog of the console', () => {
     );
   });
 
-  it('chooses the gateway of a NIC in two networks, and undoes the choice', async () => {
+  it('the VM dialog chooses the gateway of a NIC in two networks, and can undo the choice', async () => {
     const { client, open } = await consoleSite();
     const networks = ['10.182.200.0/24', '10.182.201.0/24'];
     for (const cidr of networks) await client.networks.add({ cidr, gateway: 'first' });
@@ -167,7 +167,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(await marks(), [true, true]);
   });
 
-  it('edits the VM of a hook, which still finds its address afterwards', async () => {
+  it("a hook still finds its VM's address after the VM is edited in the console", async () => {
     const { client, open, network } = await siteWith(4);
     for (const vm_id of ['hooked', 'neighbor']) await client.allocations.create({ network, vm_id });
     const before = await client.vms.get('hooked');
@@ -183,7 +183,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual([ip, hostname, host, mac], ['10.182.4.9', ...Object.values(fields)]);
   });
 
-  it('moves one or all VMs of a dead hypervisor, of which the overview warns until then', async (t) => {
+  it('the console moves one or all VMs off a dead hypervisor, and the overview warns until then', async (t) => {
     const { client, page, problems } = await openNewSite(t, '#/vms');
     await client.networks.add({ cidr: '10.1.0.0/24', name: 'lan', unique_mac: true });
     for (const host of ['hv1', 'hv2']) await client.hosts.report(host, { bindings: [{ networks: ['lan'] }] });
@@ -219,7 +219,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('replaces only the address that it announces', async () => {
+  it('the VM dialog replaces only the address that it has announced', async () => {
     const { client, open, network } = await siteWith(7);
     const { network: other } = await siteWith(8);
     await client.vms.set('paired', { nics: [{ name: 'eth0', networks: [network, other] }] });
@@ -237,7 +237,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(ipsOf(await client.vms.get('paired')).sort(), ['10.182.7.9', '10.182.8.1']);
   });
 
-  it('refuses an edit in which a new NIC would inherit from a removed one', async () => {
+  it('the VM dialog refuses an edit in which a new NIC would inherit from a removed one', async () => {
     const { client, open, network, nics } = await siteWith(9);
     await client.vms.set('heir', { nics: [...nics, { name: 'eth1', networks: [network] }] });
     const before = await client.vms.get('heir');
@@ -257,7 +257,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(await client.vms.get('heir'), before);
   });
 
-  it('sends only what was changed, so that a missing VM stays missing until it is moved', async () => {
+  it('the VM dialog sends only changed fields, so a missing VM stays missing until it is moved', async () => {
     const { client, open, network, nics } = await siteWith(10);
     await client.vms.set('leaked', { host: 'hv-a', nics });
     await client.reconcile({ network, live: ['another'], force: true });
@@ -282,7 +282,7 @@ describe('one dialog of the console', () => {
     assert.equal(await isMissing(), undefined);
   });
 
-  it('forces a move only past what the user has confirmed', async () => {
+  it('the console forces a VM move only past the warnings that the user has confirmed', async () => {
     const { client, open, network, nics } = await siteWith(11);
     for (const host of ['hv-source', 'hv-sink'])
       await client.hosts.report(host, { bindings: [{ networks: [network] }] });
@@ -311,7 +311,7 @@ describe('one dialog of the console', () => {
     for (const id of ['resting', 'moving']) assert.equal((await client.vms.get(id)).host, 'bare');
   });
 
-  it('restores a VM by its host name, or says who has its address', async () => {
+  it('the console restores a VM by its host name, or says who now has its address', async () => {
     const { client, open, network, nics } = await siteWith(5);
     await client.vms.set('vm-4711', { hostname: 'undone', description: 'Team wiki', nics });
     await client.vms.delete('vm-4711');

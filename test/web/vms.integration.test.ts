@@ -8,7 +8,7 @@ import { MAIL } from './sample-vms.ts';
 import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
 describe('the pages of VMs', () => {
-  it('list them by name, with their hypervisor and their addresses', async () => {
+  it('the VM list shows VMs by name, with their hypervisor and their addresses', async () => {
     const { page, problems } = await (await sampleSite()).open('#/vms?network=servers');
     const { row, rows, link, heading } = tablePage(page);
     assert.match(await row(MAIL.name).innerText(), /^mail\s.*\shv-1\s+10\.70\.0\.\d+\s+10\.70\.1\.\d+/);
@@ -21,7 +21,7 @@ describe('the pages of VMs', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('list their age, as the allocations do, and keep their state on a narrow screen', async () => {
+  it("the VM list shows each VM's age, and keeps its state visible on a narrow screen", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: 'fd12:3456:789a:bcde:1234:5678:9abc:0/112' });
     const { allocated_at } = await client.allocations.create({ network, vm_id: 'aged-vm' });
@@ -40,7 +40,7 @@ describe('the pages of VMs', () => {
     await assertAccessible(page);
   });
 
-  it('show what a VM has, which the palette finds by its name', async () => {
+  it("the command palette finds a VM by name, and the VM's page shows its details", async () => {
     const { client, open } = await sampleSite();
     const { page, problems } = await open('#/vms?network=servers');
     const { heading, nic, dnsNames, history, config, chooseFormat, press, shows } = vmPage(page);
@@ -63,7 +63,7 @@ describe('the pages of VMs', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('show markup as text, say what a format leaves out, and keep the history of a VM that is gone', async () => {
+  it("a VM's page shows markup as text, says what a format omits, and keeps a deleted VM's history", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.181.0.0/28' });
     await client.allocations.create({ network, vm_id: 'marked-vm', nic: 'eth0', hostname: MARKUP });
@@ -80,7 +80,7 @@ describe('the pages of VMs', () => {
     await assertAccessible(page);
   });
 
-  it('tell apart the VMs that have one ID in several VRFs', async () => {
+  it('the VM pages distinguish VMs that have the same ID in several VRFs', async () => {
     const { client, open } = await consoleSite();
     for (const [index, vrf] of ['twin-a', 'twin-b'].entries()) {
       const { id: network } = await client.networks.add({ cidr: '10.181.2.0/28', vrf });
@@ -101,7 +101,7 @@ describe('the pages of VMs', () => {
 });
 
 describe('the page of hypervisors', () => {
-  it('shows each agent and whether it is in step, and lets an operator give up on a silent one', async () => {
+  it('the hypervisors page shows whether each agent is in sync, and can declare a silent host dead', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.181.1.0/28', unique_mac: true });
     const bindings = [{ networks: [id] }];
@@ -136,7 +136,7 @@ describe('the page of hypervisors', () => {
     await row('hosted').waitFor();
   });
 
-  it('lists a host without an agent, which the API leaves out', async () => {
+  it('the hypervisors page lists a host without an agent, which the API omits', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.181.3.0/28' });
     for (const vm_id of ['hooked-1', 'hooked-2']) await client.allocations.create({ network, vm_id, host: 'hv-hook' });
@@ -150,7 +150,7 @@ describe('the page of hypervisors', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('shows the version of an agent, what keeps its holds, and its missing VMs', async () => {
+  it("the hypervisors page shows an agent's version, the reasons for its holds, and its missing VMs", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.181.2.0/28', unique_mac: true, strategy: 'lowest' });
     const agent = client.hosts.as({ version: '2.3.4', machine: [] });
