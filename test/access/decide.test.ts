@@ -36,13 +36,13 @@ describe('access.decideAddToken', () => {
     ['a secret in use', { digest: 'root' }, 'token_exists', 'secret'],
   ];
   for (const [what, spec, code, field] of wrong) {
-    it(`refuses ${what}`, () => {
+    it(`creating a token refuses ${what}`, () => {
       const { add } = start({});
       assert.throws(() => add({ name: 'new', ...spec }), { code, details: { field } });
     });
   }
 
-  it('accepts read and write as names of roles', () => {
+  it('creating a token accepts read and write as role names', () => {
     const { tokens } = start({}, { name: 'a', role: 'read' }, { name: 'b', role: 'write' });
     assert.deepEqual(
       [...tokens].map(({ role }) => role),
@@ -50,14 +50,14 @@ describe('access.decideAddToken', () => {
     );
   });
 
-  it('requires a lasting admin as the first token', () => {
+  it('the first token must be an admin token that does not expire', () => {
     const { add } = start();
     assert.throws(() => add({ role: 'viewer' }), { code: 'last_admin', details: { field: 'role' } });
     assert.throws(() => add({ expires_at: 2000 }), { code: 'last_admin', details: { field: 'expires_at' } });
     assert.equal(add(), 1);
   });
 
-  it('changes nothing when it is repeated with the same secret', () => {
+  it('creating a token again with the same secret changes nothing', () => {
     const { add } = start({}, { name: 'a', role: 'viewer', networks: ['net-1'] });
     assert.equal(add({ name: 'a', role: 'viewer', networks: ['net-1'] }), 0);
     assert.throws(() => add({ name: 'a', role: 'viewer' }), { code: 'token_exists' });
@@ -66,7 +66,7 @@ describe('access.decideAddToken', () => {
 });
 
 describe('access.decideRevokeToken', () => {
-  it('keeps the last admin that does not expire', () => {
+  it('revoking the last non-expiring admin token is refused', () => {
     const { revoke } = start({}, { name: 'guest', expires_at: 2000 }, { name: 'second' });
     revoke('root');
     assert.throws(() => revoke('second'), { code: 'last_admin' });
@@ -74,7 +74,7 @@ describe('access.decideRevokeToken', () => {
     assert.throws(() => revoke('second'), { code: 'last_admin' });
   });
 
-  it('revokes the last token of all for whoever may open the service', () => {
+  it('the very last token can be revoked by a caller who may turn authentication off', () => {
     const { tokens, revoke } = start({}, { name: 'viewer', role: 'viewer' });
     assert.throws(() => revoke('root', true), { code: 'last_admin' });
     revoke('viewer', true);
@@ -84,7 +84,7 @@ describe('access.decideRevokeToken', () => {
 });
 
 describe('access.decideRotateToken', () => {
-  it('accepts the old secret for the grace period', () => {
+  it("a rotated token's old secret is accepted for the grace period", () => {
     const { tokens } = start({});
     const [event] = decideRotateToken(tokens, 'root', 'new', 500, ORIGIN);
     assert.deepEqual(event?.previous, { digest: 'root', until: 1500 });
@@ -94,7 +94,7 @@ describe('access.decideRotateToken', () => {
 });
 
 describe('access.resolveToken', () => {
-  it('finds a token by id or name, and no other', () => {
+  it('resolveToken finds a token by its ID or name, and no other token', () => {
     const { tokens } = start({});
     assert.equal(resolveToken(tokens, 'root'), resolveToken(tokens, 'id-root'));
     assert.throws(() => resolveToken(tokens, 'nobody'), { code: 'token_not_found' });
@@ -102,7 +102,7 @@ describe('access.resolveToken', () => {
 });
 
 describe('rotating a token that expires', () => {
-  it('is refused from the moment of its expiry', () => {
+  it('rotating a token is refused from the moment that the token expires', () => {
     const { tokens } = start({}, { name: 'hook', role: 'allocator', expires_at: 2000 });
     const rotate = (at: number) => decideRotateToken(tokens, 'hook', 'new', 0, { ...ORIGIN, at });
     assert.equal(rotate(1999).length, 1);

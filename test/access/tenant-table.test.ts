@@ -5,7 +5,7 @@ import { TenantTable } from '../../src/access/tenant-table.ts';
 
 const ORIGIN = { at: 1, actor: 'ci', request_id: 'r' };
 
-it('finds the tenant whose quota a network counts against', () => {
+it('the tenant table finds the tenant whose quota a network counts against', () => {
   const tenants = new TenantTable();
   const set = (name: string, has: Partial<TenantSet>) =>
     tenants.apply({ type: 'tenant_set', name, vrfs: [], networks: [], ...has, ...ORIGIN });

@@ -31,7 +31,7 @@ function tableOf(...events: readonly AccessEvent[]) {
 }
 
 describe('access.TokenTable', () => {
-  it('finds a token by the digest of its secret until it expires', () => {
+  it('the token table finds a token by the digest of its secret until it expires', () => {
     const tokens = tableOf(added('a'), added('b', { expires_at: 5000 }));
     assert.equal(tokens.find('a-digest', 9e15)?.name, 'a-name');
     assert.equal(tokens.find('b-digest', 4999)?.id, 'b');
@@ -39,7 +39,7 @@ describe('access.TokenTable', () => {
     assert.equal(tokens.find('a-name', 0), undefined);
   });
 
-  it('finds a rotated token by its previous secret for the grace period only', () => {
+  it('the token table finds a rotated token by its previous secret for the grace period only', () => {
     const tokens = tableOf(added('a'), rotated('a', 'new', { digest: 'a-digest', until: 2000 }));
     assert.equal(tokens.find('new', 9e15)?.id, 'a');
     assert.equal(tokens.find('a-digest', 1999)?.id, 'a');
@@ -49,7 +49,7 @@ describe('access.TokenTable', () => {
     assert.equal(tokens.find('a-digest', 0), undefined);
   });
 
-  it('knows the sessions that have ended, until they would have expired anyway', () => {
+  it('the token table remembers ended sessions until they would have expired anyway', () => {
     const ended = (session: string, at: number, until: number): AccessEvent => {
       return { type: 'signed_out', name: 'oidc:anna', session, until, ...origin, at };
     };
@@ -60,12 +60,12 @@ describe('access.TokenTable', () => {
     );
   });
 
-  it('forgets a revoked token with all of its secrets', () => {
+  it('the token table forgets a revoked token with all of its secrets', () => {
     const tokens = tableOf(added('a'), rotated('a', 'new', { digest: 'a-digest', until: 2000 }), revoked('a'));
     assert.deepEqual([tokens.find('new', 0), tokens.find('a-digest', 0), tokens.isEmpty], [undefined, undefined, true]);
   });
 
-  it('has a violation for an event of an unknown token, a known id, or a secret in use', () => {
+  it('the token table rejects an event with an unknown token, a duplicate ID, or a secret in use', () => {
     const tokens = tableOf(added('a'), rotated('a', 'new', { digest: 'a-digest', until: 2000 }));
     const wrong = [revoked('b'), rotated('b', 'x'), added('a', { digest: 'x' }), added('b', { digest: 'a-digest' })];
     for (const event of wrong) assert.notEqual(tokens.violation(event), undefined, JSON.stringify(event));
@@ -73,7 +73,7 @@ describe('access.TokenTable', () => {
 });
 
 describe('access.AccessFamily', () => {
-  it('has a snapshot that leads to the same state', () => {
+  it('a snapshot of the access state restores the same state', () => {
     const events = [added('a', { role: 'admin' }), added('b', { networks: ['net-1'], expires_at: 5000 }), added('c')];
     const tokens = tableOf(...events, rotated('a', 'new', { digest: 'a-digest', until: 2000 }), revoked('c'));
     const copy = tableOf(...tokens.snapshot());
@@ -86,7 +86,7 @@ describe('access.AccessFamily', () => {
     assert.equal(copy.find('new', 0)?.id, 'a');
   });
 
-  it('restores no token whose records are damaged', () => {
+  it('the access state restores no token whose records are damaged', () => {
     const reducers = new Reducers([new AccessReducer()]);
     for (const event of [rotated('a', 'new'), revoked('b')]) assert.deepEqual(reducers.overrule(event), []);
   });
