@@ -1,6 +1,6 @@
 // Enforces the tables of scripts/lint/layers.js. Imports of types and dynamic imports count, too.
 import { posix } from 'node:path';
-import { BASICS, CORE, FEATURES, LAYERS, NEIGHBORS, ROOMS, WIRING } from './scripts/lint/layers.js';
+import { BASE, CORE, FEATURES, LAYERS, NEIGHBORS, ROOMS, WIRING } from './scripts/lint/layers.js';
 
 const PACKAGES = 'node_modules/';
 const below = (path) => `^${posix.join('src', path).replaceAll('.', '[.]')}`;
@@ -11,10 +11,7 @@ const forbid = (name, comment, from, to) => ({ name, comment, severity: 'error',
 
 const layerRules = Object.entries(LAYERS).map(([part, { imports, packages = [], node = false }]) => {
   const from = { path: below(part) };
-  const allowed = [
-    ...[part, ...BASICS, ...imports, ...(NEIGHBORS[part] ?? [])].map(below),
-    ...packages.map(packageNamed),
-  ];
+  const allowed = [...[part, BASE, ...imports, ...(NEIGHBORS[part] ?? [])].map(below), ...packages.map(packageNamed)];
   const to = { pathNot: allowed, ...(node && { dependencyTypesNot: ['core'] }) };
   return forbid(
     `layer-${part.replace(/[/.].*/, '')}`,

@@ -59,7 +59,7 @@ export default defineConfig(
   except('no-unfiltered-lookup', 'pool/**', 'service/core/visibility.ts'),
   except('no-unfiltered-vrf', 'pool/**', 'service/core/own-blocks.ts'),
   // All long work of a process shares one event loop, and therefore one queue.
-  except('no-module-state', 'time-slicer.ts'),
-  except('no-module-write', 'time-slicer.ts'),
+  except('no-module-state', 'timing/time-slicer.ts'),
+  except('no-module-write', 'timing/time-slicer.ts'),
   { files: ['src/{net,collections,pool,api,service}/**/*.ts'], rules: { 'ippool/no-start-error': 'error' } },
 );

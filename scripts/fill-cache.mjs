@@ -1,5 +1,5 @@
 // @ts-check
-// `node scripts/fill-cache.mjs DIST` writes the compile cache that src/cli/compile-cache.ts uses.
+// `node scripts/fill-cache.mjs DIST` writes the compile cache that src/cli/process/compile-cache.ts uses.
 //
 // V8 compiles a function at its first call, but Node.js caches a file before it has run. So this script first runs a server and a command,
 // and then loads their files again. V8 recognizes the files, and the cache gets the functions that they have called.

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { fileURLToPath } from 'node:url';
-import { useCompileCache } from './cli/compile-cache.ts';
-import { resolveOwnImports } from './cli/own-imports.ts';
+import { useCompileCache } from './cli/process/compile-cache.ts';
+import { resolveOwnImports } from './cli/process/own-imports.ts';
 
 /** A process that still runs this long after its command has finished has a leftover connection; milliseconds. */
 const LEFTOVER_MS = 1000;
@@ -14,11 +14,11 @@ useCompileCache(fileURLToPath(new URL('.cache', import.meta.url)));
 resolveOwnImports(new URL('.', import.meta.url).href);
 
 // Import these modules dynamically, because static imports would be compiled before the compile cache is enabled.
-if (process.pid === 1) (await import('./cli/stop.ts')).endAtUnhandledSignals();
+if (process.pid === 1) (await import('./cli/process/stop.ts')).endAtUnhandledSignals();
 const { run } = await import('./cli/cli.ts');
 
 // Use `then` instead of a top-level `await`. With `await`, a command whose promise never settles would exit with a warning and code 13.
 void run(process.argv.slice(2)).then((code) => {
   process.exitCode = code;
-  setTimeout(() => void import('./cli/stop.ts').then((stop) => stop.endAfterOutput()), LEFTOVER_MS).unref();
+  setTimeout(() => void import('./cli/process/stop.ts').then((stop) => stop.endAfterOutput()), LEFTOVER_MS).unref();
 });

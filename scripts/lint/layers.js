@@ -7,35 +7,30 @@
  */
 export const LAYERS = {
   // layer 0
+  'base/': { imports: [] },
   'net/': { imports: [] },
   'errors.ts': { imports: [] },
   'claim.ts': { imports: [] },
   'marks.ts': { imports: [] },
-  'plural.ts': { imports: [] },
-  'remedy.ts': { imports: [] },
-  'retry.ts': { imports: [] },
-  'shell-quote.ts': { imports: [] },
-  'time-limits.ts': { imports: [] },
-  'time-units.ts': { imports: [] },
   'collections/': { imports: [], packages: ['flatqueue'] },
   // layer 1
-  'time-slicer.ts': { imports: ['collections/', 'errors.ts'] },
+  'timing/': { imports: ['collections/', 'errors.ts'] },
   'pool/': {
-    imports: ['net/', 'collections/', 'errors.ts', 'shell-quote.ts', 'marks.ts', 'claim.ts'],
+    imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'claim.ts'],
     packages: ['flatqueue'],
   },
   'access/': { imports: ['errors.ts', 'claim.ts'] },
   'system/': { imports: ['net/address.ts', 'collections/set-map.ts', 'collections/span.ts', 'errors.ts', 'claim.ts'] },
-  'guest/': { imports: ['net/', 'errors.ts', 'shell-quote.ts'] },
+  'guest/': { imports: ['net/', 'errors.ts'] },
   'drift/': { imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'claim.ts'] },
   'input/': {
     imports: ['net/', 'errors.ts'],
     packages: ['csv-parse', 'read-excel-file', 'fflate', '@rgrove/parse-xml'],
   },
   // the machine and its settings
-  'process/': { imports: ['../package.json', 'shell-quote.ts'], packages: ['pino', 'pino-pretty'], node: true },
+  'process/': { imports: ['../package.json'], packages: ['pino', 'pino-pretty'], node: true },
   'config/': {
-    imports: ['errors.ts', 'net/', 'pool/', 'access/', 'input/', 'process/version.ts', 'time-limits.ts'],
+    imports: ['errors.ts', 'net/', 'pool/', 'access/', 'input/', 'process/version.ts', 'timing/'],
     packages: ['croner'],
     node: true,
   },
@@ -43,7 +38,6 @@ export const LAYERS = {
   'api/': {
     imports: [
       'net/',
-      'shell-quote.ts',
       'collections/steps.ts',
       'collections/keyed-hash.ts',
       'access/permissions.ts',
@@ -59,28 +53,18 @@ export const LAYERS = {
       'pool/',
       'system/',
       'errors.ts',
-      'shell-quote.ts',
       'claim.ts',
-      'retry.ts',
-      'time-limits.ts',
-      'time-slicer.ts',
+      'timing/',
       'process/flock.ts',
       'process/folder.ts',
     ],
     packages: ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'pg'],
     node: true,
   },
-  'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'marks.ts', 'claim.ts', 'shell-quote.ts'] },
+  'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'marks.ts', 'claim.ts'] },
+  'health-checks/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'marks.ts'] },
   'provider/': {
-    imports: [
-      'net/',
-      'errors.ts',
-      'retry.ts',
-      'time-slicer.ts',
-      'drift/resource.ts',
-      'drift/action.ts',
-      'input/decode.ts',
-    ],
+    imports: ['net/', 'errors.ts', 'timing/', 'drift/resource.ts', 'drift/action.ts', 'input/decode.ts'],
     packages: [
       'async-mutex',
       '@rgrove/parse-xml',
@@ -92,7 +76,7 @@ export const LAYERS = {
     ],
     node: true,
   },
-  'dnsmasq/': { imports: ['net/', 'guest/', 'errors.ts', 'retry.ts', 'process/folder.ts'], node: true },
+  'dnsmasq/': { imports: ['net/', 'guest/', 'errors.ts', 'timing/', 'process/folder.ts'], node: true },
   'auto-tls/': {
     imports: ['errors.ts', 'config/', 'process/folder.ts', 'process/sealed-key.ts'],
     packages: ['@peculiar/x509', 'reflect-metadata'],
@@ -103,31 +87,25 @@ export const LAYERS = {
     imports: [
       ...['net/', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'errors.ts'],
       ...['store/backup/write.ts', 'store/store.ts', 'store/delivered.ts', 'store/reducers.ts', 'store/history.ts'],
-      ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'claim.ts', 'retry.ts', 'time-slicer.ts'],
-      ...['api/fields.ts', 'api/limits.ts', 'api/machine.ts', 'api/name-blocks.ts', 'api/edit-distance.ts', 'guest/'],
-      'api/hidden-vm.ts',
-      'api/lost-quorum.ts',
-      'api/vm-id.ts',
-      'api/reconnect-words.ts',
-      'api/warning-limits.ts',
+      ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'claim.ts', 'timing/'],
+      ...['api/validation/fields.ts', 'api/values/', 'guest/', 'health-checks/'],
+      'api/wording/lost-quorum.ts',
+      'api/wording/reconnect-words.ts',
       'store/formats.ts',
-      'shell-quote.ts',
-      'time-limits.ts',
       'marks.ts',
     ],
     packages: ['async-mutex'],
   },
-  'oidc/': { imports: ['access/', 'errors.ts', 'retry.ts'], packages: ['jose', 'openid-client'], node: true },
+  'oidc/': { imports: ['access/', 'errors.ts', 'timing/'], packages: ['jose', 'openid-client'], node: true },
   // layer 4
   'http/': {
     imports: [
-      ...['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'process/flock.ts'],
+      ...['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'timing/', 'process/flock.ts'],
       ...['pool/allocation/allocation-id.ts', 'pool/allocation/located-allocation.ts', 'pool/decide/mac.ts', 'guest/'],
       'pool/owner/uuid.ts',
       'pool/network/ranges.ts',
       'pool/reservation/reservation-kind.ts',
       'process/certificates.ts',
-      'time-slicer.ts',
       'marks.ts',
     ],
     packages: [
@@ -143,14 +121,14 @@ export const LAYERS = {
     node: true,
   },
   'webhooks/': {
-    imports: ['net/', 'api/', 'service/', 'errors.ts', 'retry.ts'],
+    imports: ['net/', 'api/', 'service/', 'errors.ts', 'timing/'],
     packages: ['async-mutex'],
     node: true,
   },
   'local-dhcp/': {
     imports: [
       ...['net/', 'access/tenant-table.ts', 'pool/', 'plan/', 'guest/', 'dnsmasq/', 'service/'],
-      ...['api/warning-limits.ts', 'config/dnsmasq-settings.ts', 'store/delivered.ts', 'store/reducers.ts'],
+      ...['api/values/warning-limits.ts', 'config/dnsmasq-settings.ts', 'store/delivered.ts', 'store/reducers.ts'],
     ],
     node: true,
   },
@@ -165,8 +143,7 @@ export const LAYERS = {
       'store/delivered.ts',
       'store/reducers.ts',
       'errors.ts',
-      'retry.ts',
-      'time-slicer.ts',
+      'timing/',
     ],
     packages: ['dns-packet'],
     node: true,
@@ -179,7 +156,7 @@ export const LAYERS = {
       'service/',
       'errors.ts',
       'marks.ts',
-      'time-slicer.ts',
+      'timing/',
       'collections/steps.ts',
       'pool/allocation/allocation-id.ts',
       'guest/',
@@ -192,30 +169,29 @@ export const LAYERS = {
   },
   // Only nodes-file.ts, which browsers never load, writes a file.
   'client/': {
-    imports: ['api/', 'net/host-name.ts', 'retry.ts', 'shell-quote.ts', 'process/replace-file.ts'],
+    imports: ['api/', 'net/host-name.ts', 'timing/retry.ts', 'process/replace-file.ts'],
     node: true,
   },
   'agent/': {
     imports: [
-      ...['net/', 'errors.ts', 'retry.ts', 'api/', 'client/', 'dnsmasq/', 'guest/', 'process/', 'pool/owner/uuid.ts'],
+      ...['net/', 'errors.ts', 'timing/', 'api/', 'client/', 'dnsmasq/', 'guest/', 'process/', 'pool/owner/uuid.ts'],
       ...['provider/libvirt/definition.ts', 'provider/libvirt/ticket.ts', 'provider/libvirt/virsh.ts'],
       ...['pool/owner/nic-name.ts', 'collections/set-map.ts', 'provider/canonical.ts'],
       'provider/proxmox/properties.ts',
       'config/input-file.ts',
       'collections/keyed-hash.ts',
-      'shell-quote.ts',
     ],
     packages: ['typebox', 'async-mutex', 'pino'],
     node: true,
   },
   'etcd-member/': {
-    imports: ['errors.ts', 'retry.ts', 'time-limits.ts', 'api/lost-quorum.ts', 'config/', 'store/'],
+    imports: ['errors.ts', 'timing/', 'api/wording/lost-quorum.ts', 'config/', 'store/'],
     node: true,
   },
   'succession/': {
     imports: [
       'errors.ts',
-      'retry.ts',
+      'timing/',
       'api/',
       'config/',
       'system/',
@@ -226,13 +202,13 @@ export const LAYERS = {
     packages: ['async-mutex'],
     node: true,
   },
-  'migration/': { imports: ['errors.ts', 'retry.ts', 'pool/', 'store/'], node: true },
+  'migration/': { imports: ['errors.ts', 'timing/', 'pool/', 'store/'], node: true },
   // layer 5, and the wiring
   'importer/': {
-    imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'shell-quote.ts', 'input/', 'api/', 'client/'],
+    imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'input/', 'api/', 'client/'],
   },
   'web/': {
-    imports: ['net/', 'access/', 'input/', 'api/', 'client/', 'importer/', 'shell-quote.ts'],
+    imports: ['net/', 'access/', 'input/', 'api/', 'client/', 'importer/'],
     packages: ['preact', 'uplot'],
   },
   'compose/': {
@@ -240,7 +216,7 @@ export const LAYERS = {
       ...['net/', 'errors.ts', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'api/'],
       ...['process/', 'config/', 'store/', 'service/', 'oidc/', 'http/', 'webhooks/', 'integration/', 'client/'],
       'web/',
-      ...['etcd-member/', 'migration/', 'dnsmasq/', 'local-dhcp/', 'site-dns/', 'agent/', 'auto-tls/', 'retry.ts'],
+      ...['etcd-member/', 'migration/', 'dnsmasq/', 'local-dhcp/', 'site-dns/', 'agent/', 'auto-tls/', 'timing/'],
       'succession/',
     ],
     packages: ['pino', 'ioredis', '@opentelemetry', 'light-my-request'],
@@ -251,8 +227,7 @@ export const LAYERS = {
       ...['net/', 'client/', 'api/', 'etcd-member/', 'migration/', 'compose/', 'config/', 'process/', 'errors.ts'],
       ...[
         'agent/',
-        'retry.ts',
-        'shell-quote.ts',
+        'timing/',
         'drift/resource.ts',
         'provider/canonical.ts',
         'provider/present.ts',
@@ -291,12 +266,12 @@ export const LAYERS = {
     ],
     node: true,
   },
-  'library/': { imports: ['errors.ts', 'api/suggestion.ts', 'client/', 'config/', 'compose/'] },
+  'library/': { imports: ['errors.ts', 'api/unknown-names/suggestion.ts', 'client/', 'config/', 'compose/'] },
   'main.ts': { imports: ['cli/'], node: true },
 };
 
-/** The files that every part may import. They import nothing themselves. */
-export const BASICS = ['plural.ts', 'remedy.ts', 'time-units.ts'];
+/** The folder that every part may import. */
+export const BASE = 'base/';
 
 /** The files that a part may import from a neighbor in its own layer. */
 export const NEIGHBORS = {
@@ -308,7 +283,7 @@ export const NEIGHBORS = {
 
 /** The core knows no feature. Features reach it through service/policies.ts. */
 export const CORE = ['pool/', 'service/core/'];
-export const FEATURES = ['drift/', 'plan/', 'provider/', 'guest/', 'system/hosts/'];
+export const FEATURES = ['drift/', 'plan/', 'health-checks/', 'provider/', 'guest/', 'system/hosts/'];
 
 /** The files that connect the rooms of src/service/, and may import all of them. */
 export const WIRING = ['service/use-cases.ts', 'service/policies.ts'];
@@ -329,6 +304,7 @@ export const ROOMS = {
   networks: ['core', 'access', 'transfer'],
   reports: ['core', 'vms', 'networks'],
   search: ['core', 'allocations', 'networks'],
-  cloud: ['core', 'access', 'holds', 'allocations', 'networks'],
+  sightings: ['core', 'holds'],
+  cloud: ['core', 'access', 'holds', 'allocations', 'networks', 'sightings'],
   planning: ['core', 'holds', 'allocations', 'networks', 'cloud'],
 };

@@ -1,5 +1,5 @@
 import { PoolError } from '../errors.ts';
-import { HOUR_MS } from '../time-units.ts';
+import { HOUR_MS } from '../base/time-units.ts';
 import { decideAddToken, type TokenSpec } from './decide.ts';
 import type { AccessOrigin, TokenEvent, TokenRevoked } from './events.ts';
 import { quotaOf } from './quota.ts';

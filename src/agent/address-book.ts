@@ -1,5 +1,5 @@
 import { Mutex } from 'async-mutex';
-import type { NamedAddress } from '../api/name-blocks.ts';
+import type { NamedAddress } from '../api/values/name-blocks.ts';
 import type { HostFeedMessage, RegisteredHost } from '../api/schemas/hosts.ts';
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { defaultRouteOf } from '../guest/dhcp.ts';

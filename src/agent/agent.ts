@@ -12,7 +12,7 @@ import type { Client } from '../client/client.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { packageVersion } from '../process/version.ts';
-import { sleep } from '../retry.ts';
+import { sleep } from '../timing/retry.ts';
 import { AddressBook } from './address-book.ts';
 import { Claims } from './claims.ts';
 import { PortFilter } from './filter/filter.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { HostVm } from '../api/schemas/hosts.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { shellWord } from '../shell-quote.ts';
+import { shellWord } from '../base/shell-quote.ts';
 import type { Binding } from './settings.ts';
 
 export const RECOVERY_ADVICE =

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
-import { type LostQuorum, lostQuorumIn } from '../api/lost-quorum.ts';
+import { type LostQuorum, lostQuorumIn } from '../api/wording/lost-quorum.ts';
 import { bodyWithLostQuorum, fetchFailureOf } from '../client/errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from '../client/fetch.ts';
 import { SIGN_OF_LIFE_MS } from '../client/node-choice.ts';
 import { apiErrorOf } from '../client/response.ts';
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
-import { sleep } from '../retry.ts';
+import { sleep } from '../timing/retry.ts';
 import { CONFLICT } from './refusals.ts';
 
 /** How long one node may take to respond: twice as long as a node waits for its store. Milliseconds. */

@@ -4,7 +4,7 @@ import { KeyedHash } from '../collections/keyed-hash.ts';
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { foldVm } from '../pool/owner/uuid.ts';
-import { backoffMs, sleep } from '../retry.ts';
+import { backoffMs, sleep } from '../timing/retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { withPossibleLease } from './memory.ts';
 import type { Ownership } from './ownership.ts';

@@ -6,7 +6,7 @@ import { Mutex } from 'async-mutex';
 import { furtherLossesText, lossText } from '../guest/lost-address-words.ts';
 import type { DhcpEntry } from '../api/schemas/hosts.ts';
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
-import { DAY_MS } from '../time-units.ts';
+import { DAY_MS } from '../base/time-units.ts';
 import { competes } from './entries.ts';
 import { addressesInUse, isProtected } from './memory.ts';
 import { includes, isGuarded, isLive, type VmRecord } from './record.ts';

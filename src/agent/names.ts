@@ -1,4 +1,4 @@
-import { type NameBlock, NameBlocks, type NamedAddress } from '../api/name-blocks.ts';
+import { type NameBlock, NameBlocks, type NamedAddress } from '../api/values/name-blocks.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, contains, parseCidr } from '../net/cidr.ts';
 import { addressKeyOf, type VrfAddress } from './record.ts';

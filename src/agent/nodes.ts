@@ -1,14 +1,14 @@
 // Keeps the agent's list of nodes in step with the cluster.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { isLoopbackUrl } from '../api/join-secret.ts';
+import { isLoopbackUrl } from '../api/joining/join-secret.ts';
 import type { ServiceNodes } from '../api/schemas/cluster.ts';
 import type { Fetch } from '../client/fetch.ts';
 import { canLearnFrom, type KnownNode, mergeNodes, preferredUrls, withKnownNames } from '../client/known-nodes.ts';
 import { readNodes, saveNodes } from '../client/nodes-file.ts';
 import { probeUrls } from '../client/node-choice.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
-import { sleep } from '../retry.ts';
+import { sleep } from '../timing/retry.ts';
 import { Failover, type FailoverOptions } from './failover.ts';
 import { type AgentSettings, serversOf } from './settings.ts';
 import { STATE_FILES } from './state-folder.ts';

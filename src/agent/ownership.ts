@@ -1,5 +1,5 @@
 import { Mutex } from 'async-mutex';
-import { isSameMachine } from '../api/machine.ts';
+import { isSameMachine } from '../api/values/machine.ts';
 import type { AgentFolder, CacheOwner } from './state-folder.ts';
 
 /**

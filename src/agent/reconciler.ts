@@ -5,7 +5,7 @@ import type { HostsClient } from '../client/hosts.ts';
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { foldVm } from '../pool/owner/uuid.ts';
-import { shellWord } from '../shell-quote.ts';
+import { shellWord } from '../base/shell-quote.ts';
 import type { AddressBook } from './address-book.ts';
 import { lostOf, withEntries } from './entries.ts';
 import { isProtected, needlessHolds, unprotectedOf, withPossibleLease } from './memory.ts';

@@ -8,7 +8,7 @@ import type { NameFault } from '../dnsmasq/name-claims.ts';
 import { overlaps, parseCidr } from '../net/cidr.ts';
 import { isInRanges } from '../net/range.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { waitWhile, within } from '../retry.ts';
+import { waitWhile, within } from '../timing/retry.ts';
 import { competes } from './entries.ts';
 import { addressKeyOf, type VrfAddress } from './record.ts';
 import type { Binding } from './settings.ts';

@@ -4,7 +4,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { HOST_RULE } from '../api/schema.ts';
 import { Vrf } from '../api/schemas/networks.ts';
-import { checker } from '../api/validate.ts';
+import { checker } from '../api/validation/validate.ts';
 import { isMissingFile, readSettingsJson } from '../config/input-file.ts';
 import { PoolError } from '../errors.ts';
 import { FILTER_MODES } from './filter/modes.ts';

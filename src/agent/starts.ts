@@ -1,5 +1,5 @@
 import { Semaphore } from 'async-mutex';
-import { lostQuorumIn } from '../api/lost-quorum.ts';
+import { lostQuorumIn } from '../api/wording/lost-quorum.ts';
 import type { DhcpEntry, HostVm, HostVmRequest } from '../api/schemas/hosts.ts';
 import { ApiError, Unreachable, type Vm } from '../client/client.ts';
 import { currentEpochOf, type HostsClient } from '../client/hosts.ts';
@@ -7,7 +7,7 @@ import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import { newNicName } from '../pool/owner/nic-name.ts';
-import { backoffMs, retry, type RetryPolicy, within } from '../retry.ts';
+import { backoffMs, retry, type RetryPolicy, within } from '../timing/retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { addedOf, cachedEntriesOf, withEntries } from './entries.ts';
 import type { FeedFollower } from './follower.ts';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { NamedAddress } from '../api/name-blocks.ts';
+import type { NamedAddress } from '../api/values/name-blocks.ts';
 import type { ServedNetwork } from '../api/schemas/hosts.ts';
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';

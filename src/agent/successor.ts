@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { Readable } from 'node:stream';
-import { RANK_HEADER } from '../api/succession.ts';
+import { RANK_HEADER } from '../api/values/succession.ts';
 import type { Fetch, FetchResponse } from '../client/fetch.ts';
 import { canLearnFrom } from '../client/known-nodes.ts';
 import { apiErrorOf } from '../client/response.ts';

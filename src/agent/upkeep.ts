@@ -1,5 +1,5 @@
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
-import { sleep } from '../retry.ts';
+import { sleep } from '../timing/retry.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Claims } from './claims.ts';
 import { isOver, withEntries } from './entries.ts';

@@ -38,11 +38,11 @@ import { WHY_OPERATIONS } from './operations/why.ts';
 /*
  * This folder defines the API as data, for the server, the client, the CLI, and the console. The files in operations/ export tables of
  * `Operation`s by path and method, and schemas/ has the schemas of their bodies. This file joins the tables, and derives types such as
- * `OperationId` and `ResultOf` from them. The router, access control, rate limits, parsing, the OpenAPI document (openapi.ts), and the API
+ * `OperationId` and `ResultOf` from them. The router, access control, rate limits, parsing, the OpenAPI document (openapi/), and the API
  * reference all use these tables.
  *
- * validate.ts checks a body against its schema, and names.ts decides what happens to unknown names. Most other files hold constants and
- * wording that several parts share.
+ * validation/ checks a body against its schema, and unknown-names/ decides what happens to fields that no schema has. Both ends of a call
+ * share the other folders: the limits and formats in values/, the texts in wording/, metadata/, and the secrets in joining/.
  */
 
 /** Endpoints of every node. */

@@ -1,9 +1,9 @@
 import type { Static, TSchema } from 'typebox';
 import * as Type from 'typebox';
-import { WAIT_LIMIT } from './limits.ts';
+import { WAIT_LIMIT } from './values/limits.ts';
 import { LostQuorum } from './schemas/cluster.ts';
 import { GUEST_METADATA } from './schemas/metadata.ts';
-import { ROUTE_WORDS, VM_ID } from './vm-id.ts';
+import { ROUTE_WORDS, VM_ID } from './values/vm-id.ts';
 
 // This file has common schemas and those of the sidecar API; schemas/ has the rest, a file per topic. Each TypeBox schema is the single
 // source of a TypeScript type, of validation (validate.ts), and of the OpenAPI document (openapi.ts). The description of a request field

@@ -1,6 +1,6 @@
 import type { ServedTls } from '../config/server-tls.ts';
 import type { Tls } from '../config/tls.ts';
-import { DAY_MS } from '../time-units.ts';
+import { DAY_MS } from '../base/time-units.ts';
 import { type Authority, keyText, newKey, serverCertificate } from './x509.ts';
 
 /** The lifetime is far longer than the renewal interval, so that a wrong clock on either side does not keep VMs from starting. */

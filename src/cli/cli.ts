@@ -4,7 +4,7 @@
  *
  * `run` parses the arguments (parse/) into a command and an `Input`. run-command.ts then calls the command with a `Context`, which has that
  * input, an `Output` (output/), and an API client that connects on first use (connect/). exit.ts turns an error into a message and an exit
- * code. Most other files in this folder are flags and helpers that commands share or import on demand.
+ * code. The other folders have what commands share or import on demand, such as flags/, find/ (from a name to an ID), and views/.
  */
 
 import { ApiError, Unreachable } from '../client/errors.ts';

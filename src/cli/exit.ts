@@ -1,7 +1,7 @@
 import { ApiError, Unreachable } from '../client/errors.ts';
 import { TlsError } from '../client/tls-error.ts';
 import { type ErrorCode, PoolError } from '../errors.ts';
-import { messageOf } from './advice.ts';
+import { messageOf } from './advice/advice.ts';
 import type { Command } from './command.ts';
 import type { OutputStream } from './output/output.ts';
 import { oneLine } from './output/printable.ts';

@@ -1,15 +1,15 @@
-import { lostQuorumIn } from '../api/lost-quorum.ts';
+import { lostQuorumIn } from '../api/wording/lost-quorum.ts';
 import { ApiError, bodyWithLostQuorum, Unreachable } from '../client/errors.ts';
 import type { Command, Context } from './command.ts';
 import type { ClientConnection } from './connect/connection.ts';
 import { exitCodeOf, printError } from './exit.ts';
-import { withIdHint } from './find-vm.ts';
+import { withIdHint } from './find/find-vm.ts';
 import type { Io } from './io.ts';
-import { warnOfNamesakes } from './namesakes.ts';
+import { warnOfNamesakes } from './find/namesakes.ts';
 import { Output } from './output/output.ts';
 import { viewOf } from './output/view.ts';
 import type { Input } from './parse/input.ts';
-import { checkProviders } from './provider-flag.ts';
+import { checkProviders } from './flags/provider-flag.ts';
 
 /** Runs a command and closes its connection. Returns the exit code, and throws what the command throws. */
 export async function runCommand(
@@ -44,7 +44,7 @@ export async function runCommand(
   const context = { input, out, env: io.env, printError: report, client, commands };
   try {
     if (input.on('watch')) {
-      const { watch } = await import('./watch.ts');
+      const { watch } = await import('./output/watch.ts');
       return await watch((frame) => command.run({ ...context, out: frame }), context, view);
     }
     const code = await command.run(context);

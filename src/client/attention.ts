@@ -1,10 +1,10 @@
 // Finds the problems of a site. `ippool status` and the console's overview both list them.
-import { NEARLY_FULL } from '../api/percent.ts';
-import { survivalOf } from '../api/survival.ts';
+import { NEARLY_FULL } from '../api/wording/percent.ts';
+import { survivalOf } from '../api/wording/survival.ts';
 import { hostMeantBy } from '../net/host-name.ts';
-import type { WithRemedy } from '../remedy.ts';
-import { shellWord } from '../shell-quote.ts';
-import { DAY_SECONDS } from '../time-units.ts';
+import type { WithRemedy } from '../base/remedy.ts';
+import { shellWord } from '../base/shell-quote.ts';
+import { DAY_SECONDS } from '../base/time-units.ts';
 import type { HealthReport, Host, Summary } from './client.ts';
 
 /** An error puts VMs at risk now, and a warning will do so. A note is not worth telling anyone. */

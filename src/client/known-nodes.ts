@@ -1,5 +1,5 @@
 // The nodes that an agent or a login has learned from the service.
-import { isLoopbackUrl } from '../api/join-secret.ts';
+import { isLoopbackUrl } from '../api/joining/join-secret.ts';
 import type { LostQuorum, ServiceNodes } from '../api/schemas/cluster.ts';
 
 export interface KnownNode {

@@ -1,4 +1,4 @@
-import type { ConfigFormat } from '../api/config-formats.ts';
+import type { ConfigFormat } from '../api/values/config-formats.ts';
 import type {
   AddressReplacement,
   DeclaredVm,

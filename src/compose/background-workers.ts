@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
 import { packageVersion } from '../process/version.ts';
-import { sleep } from '../retry.ts';
+import { sleep } from '../timing/retry.ts';
 import { Deliveries } from '../webhooks/deliveries.ts';
 import { WebhookSender } from '../webhooks/sender.ts';
 import { Targets } from '../webhooks/target.ts';

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { auditText } from '../api/audit-text.ts';
+import { auditText } from '../api/wording/audit-text.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { resourceOf } from '../pool/events/event-subject.ts';
 import type { FeedListener } from '../service/core/feed.ts';

@@ -1,5 +1,5 @@
 import type { Metric, Sample } from '../http/metrics/sample.ts';
-import { within } from '../retry.ts';
+import { within } from '../timing/retry.ts';
 import type { Cluster, ClusterOverview } from '../service/cluster/cluster.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 

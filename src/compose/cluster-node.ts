@@ -1,4 +1,4 @@
-import { describeLostQuorum, type LostQuorum } from '../api/lost-quorum.ts';
+import { describeLostQuorum, type LostQuorum } from '../api/wording/lost-quorum.ts';
 import type { Config } from '../config/config.ts';
 import { noteApiUrl } from '../etcd-member/api-url.ts';
 import { memberEndpointOf } from '../config/cluster-settings.ts';
@@ -12,7 +12,7 @@ import { MemberProcess } from '../etcd-member/process.ts';
 import { SPACE_ADVICE, SpaceWatch } from '../etcd-member/space-watch.ts';
 import { thisProcess } from '../process/process-identity.ts';
 import { notify, notifyBeforeExit } from '../process/systemd.ts';
-import { sleep } from '../retry.ts';
+import { sleep } from '../timing/retry.ts';
 import { Cluster } from '../service/cluster/cluster.ts';
 import { EtcdClient } from '../store/etcd/client.ts';
 import { EtcdEngine } from '../store/etcd/engine.ts';

@@ -14,7 +14,7 @@ import { MemberProcess } from '../etcd-member/process.ts';
 import { flock } from '../process/flock.ts';
 import { EtcdClient } from '../store/etcd/client.ts';
 import { EtcdEngine } from '../store/etcd/engine.ts';
-import { MINUTE_MS } from '../time-units.ts';
+import { MINUTE_MS } from '../base/time-units.ts';
 import { etcdTlsOf } from './cluster-node.ts';
 import { keepMemberCertificate } from './member-tls.ts';
 

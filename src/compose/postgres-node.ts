@@ -6,7 +6,7 @@ import { Cluster } from '../service/cluster/cluster.ts';
 import { type PostgresSession, Servers } from '../store/postgres/connection.ts';
 import { PostgresEngine } from '../store/postgres/engine.ts';
 import { PostgresMembership } from '../store/postgres/membership.ts';
-import { DAY_MS } from '../time-units.ts';
+import { DAY_MS } from '../base/time-units.ts';
 import { clusterProbe } from './cluster-probe.ts';
 import { sharedLog, type SharedLogOptions } from './shared-log.ts';
 

@@ -8,7 +8,7 @@ import type { OnBatch } from '../store/batches.ts';
 import type { Reducers } from '../store/reducers.ts';
 import type { Engine } from '../store/replicated/engine.ts';
 import { LogStore } from '../store/replicated/store.ts';
-import { DAY_MS } from '../time-units.ts';
+import { DAY_MS } from '../base/time-units.ts';
 import { formatOfEvent } from './stored-fields.ts';
 
 export interface SharedLogOptions {

@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
 import { clusterBackend } from '../config/cluster-backend.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
-import { plural } from '../plural.ts';
+import { plural } from '../base/plural.ts';
 import { notify } from '../process/systemd.ts';
 import { packageVersion } from '../process/version.ts';
 import { countOf } from '../net/count.ts';
@@ -12,7 +12,7 @@ import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import type { Network } from '../pool/network/network.ts';
 import { type Clock, FIRST_SET } from '../service/core/clock.ts';
-import { HOUR_MS } from '../time-units.ts';
+import { HOUR_MS } from '../base/time-units.ts';
 import { type DefaultNetwork, describeNetwork } from './default-network.ts';
 
 /** Group write access is allowed, because Kubernetes uses it to share a volume with a pod. */

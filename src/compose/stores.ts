@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { Logger } from 'pino';
-import type { LostQuorum } from '../api/lost-quorum.ts';
+import type { LostQuorum } from '../api/wording/lost-quorum.ts';
 import type { Config } from '../config/config.ts';
 import type { PoolError } from '../errors.ts';
 import type { SearchOrigin } from '../service/core/search-origin.ts';
@@ -11,7 +11,7 @@ import { MemoryStore } from '../store/memory.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 import type { Store } from '../store/store.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
-import { DAY_MS } from '../time-units.ts';
+import { DAY_MS } from '../base/time-units.ts';
 import { word } from './word.ts';
 
 /** The journal may grow to twice the size of its snapshot. Compared with a ratio of 1, snapshots are rarer, but startup is slower. */

@@ -5,7 +5,7 @@ import { isIPv6 } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import type { Liveness } from '../api/schema.ts';
-import { RANK_HEADER } from '../api/succession.ts';
+import { RANK_HEADER } from '../api/values/succession.ts';
 import { openAuthority } from '../auto-tls/authority.ts';
 import type { Config } from '../config/config.ts';
 import { successionFolder } from '../config/succession.ts';

@@ -9,8 +9,8 @@ import type { Address } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import type { Range } from '../net/range.ts';
 import type { StrategyName } from '../pool/space/strategy.ts';
-import { TIME_LIMITS, type TimeLimits } from '../time-limits.ts';
-import { DAY_SECONDS } from '../time-units.ts';
+import { TIME_LIMITS, type TimeLimits } from '../timing/time-limits.ts';
+import { DAY_SECONDS } from '../base/time-units.ts';
 import { type CallerSettings, LOCAL_CALLERS } from './callers.ts';
 import type { DnsmasqSettings } from './dnsmasq-settings.ts';
 import type { LimitSettings } from './limit-settings.ts';
@@ -81,7 +81,7 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly secrets: string | undefined;
   /** The templates for new networks, by name. http/requests/templates.ts validates them. */
   readonly templates: Readonly<Record<string, unknown>>;
-  /** The health check rules that are turned off or on, such as `naming=off`. plan/check/switches.ts validates them. */
+  /** The health check rules that are turned off or on, such as `naming=off`. health-checks/switches.ts validates them. */
   readonly checks: readonly string[];
   /** The pattern that network names should match. If undefined, any name is fine. */
   readonly networkNames: RegExp | undefined;

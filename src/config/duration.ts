@@ -1,4 +1,4 @@
-import { DAY_SECONDS, HOUR_SECONDS } from '../time-units.ts';
+import { DAY_SECONDS, HOUR_SECONDS } from '../base/time-units.ts';
 
 const UNITS = { s: 1, m: 60, h: HOUR_SECONDS, d: DAY_SECONDS } as const;
 

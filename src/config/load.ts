@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
-import { scaledTimeLimits } from '../time-limits.ts';
-import { DAY_SECONDS } from '../time-units.ts';
+import { scaledTimeLimits } from '../timing/time-limits.ts';
+import { DAY_SECONDS } from '../base/time-units.ts';
 import { CA_FOLDER, isCertifiable, parseTlsNames, TLS_NAMES_RULE } from './auto-tls.ts';
 import { machineNames } from './machine-names.ts';
 import { callerSettings } from './callers.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { isObject, readJson } from '../input/json.ts';
-import { DAY_SECONDS } from '../time-units.ts';
+import { DAY_SECONDS } from '../base/time-units.ts';
 import { readSettingsText } from './input-file.ts';
 import { DURATION_RULE, parseDuration } from './duration.ts';
 import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../net/cidr.ts';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { sleep, waitWhile } from '../retry.ts';
+import { sleep, waitWhile } from '../timing/retry.ts';
 import { ipv4Message } from './leases.ts';
 
 export interface DhcpOffer {

@@ -1,4 +1,4 @@
-import { within } from '../retry.ts';
+import { within } from '../timing/retry.ts';
 import type { Dnsmasq } from './dnsmasq.ts';
 
 /** How often to retry failed work and to check whether dnsmasq has restarted, in milliseconds. */

@@ -5,11 +5,11 @@ import type { EtcdTls } from '../store/etcd/endpoint.ts';
 import { EngineError, type Engine, type DocumentView } from '../store/replicated/engine.ts';
 import { escapedName, JOIN, textIn } from '../store/replicated/names.ts';
 import { fenceOff, type PublishedNode, publishedNodes } from '../store/replicated/nodes.ts';
-import { TIME_LIMITS } from '../time-limits.ts';
+import { TIME_LIMITS } from '../timing/time-limits.ts';
 import { MemberCalls, type EtcdMember } from './member-calls.ts';
 import { MemberQuotas } from './quota.ts';
 import { decimalOf, hexMemberId, memberStateOf } from './member-state.ts';
-import { sleep } from '../retry.ts';
+import { sleep } from '../timing/retry.ts';
 
 export interface EtcdMembershipOptions {
   readonly client: EtcdClient;

@@ -1,7 +1,7 @@
 import type { GuestInterface, GuestNetworking } from './guest.ts';
 import { familyOf, withPrefix } from './settings.ts';
 import { netmaskOf } from '../net/netmask.ts';
-import { shellQuoted } from '../shell-quote.ts';
+import { shellQuoted } from '../base/shell-quote.ts';
 
 /** Variables for a POSIX shell. All but `ON_LINK` and `NTP_SERVERS` are set even if they are empty; lists are separated by spaces. */
 export function renderEnv({ id, hostname, interfaces }: GuestNetworking): string[] {

@@ -6,7 +6,7 @@ import { isPermitted } from '../access/permissions.ts';
 import type { Token, TokenTable } from '../access/token-table.ts';
 import type { Role } from '../access/roles.ts';
 import { type OperationId, OPERATIONS_BY_ID } from '../api/endpoints.ts';
-import { isPartOfJoining } from '../api/join-rights.ts';
+import { isPartOfJoining } from '../api/joining/join-rights.ts';
 import { PoolError } from '../errors.ts';
 import type { Authenticator } from '../oidc/authenticator.ts';
 import type { Scope } from '../service/core/scope.ts';

@@ -10,7 +10,7 @@ import { firstHost, lastHost, parseCidr, sizeOf } from '../net/cidr.ts';
 import type { AllocationListing } from '../service/allocations/listing.ts';
 import type { Network } from '../service/networks/networks.ts';
 import type { Scope } from '../service/core/scope.ts';
-import { DAY_MS, MINUTE_MS } from '../time-units.ts';
+import { DAY_MS, MINUTE_MS } from '../base/time-units.ts';
 import { scopeOf } from './access.ts';
 
 // Adds the field names of DotMac's IPAM to responses, next to ours, if the request uses one of them or has `?names=dotmac`.

@@ -1,13 +1,13 @@
 import { Readable } from 'node:stream';
 import type { Context } from 'koa';
 import { type EndpointId, type InputOf, listEndpoints, type OperationId } from '../api/endpoints.ts';
-import { essentialNames } from '../api/essential-names.ts';
-import { withRemedies } from '../api/ignored-remedies.ts';
+import { essentialNames } from '../api/unknown-names/essential-names.ts';
+import { withRemedies } from '../api/unknown-names/ignored-remedies.ts';
 import { IF_MATCH, type Operation, type Operations } from '../api/operations/operation.ts';
 import { PoolError } from '../errors.ts';
-import { type Ignored, stepwiseMemberRule, strayMemberRule, parameterRule } from '../api/names.ts';
-import { checker } from '../api/validate.ts';
-import { TimeSlicer } from '../time-slicer.ts';
+import { type Ignored, stepwiseMemberRule, strayMemberRule, parameterRule } from '../api/unknown-names/names.ts';
+import { checker } from '../api/validation/validate.ts';
+import { TimeSlicer } from '../timing/time-slicer.ts';
 import { scopeOf, untilAbandoned } from './access.ts';
 import type { Published } from './app-options.ts';
 import { type AccessRules, Caller } from './caller.ts';

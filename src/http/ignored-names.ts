@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Context } from 'koa';
-import { type Handling, type Ignored, MAX_IGNORED_NAMES } from '../api/names.ts';
+import { type Handling, type Ignored, MAX_IGNORED_NAMES } from '../api/unknown-names/names.ts';
 import type { HttpLog } from './error-handler.ts';
 import { describeIgnored, ignoredOf, printableFieldName } from './ignored-warnings.ts';
 import { warningOf } from './warning.ts';
@@ -9,7 +9,7 @@ import { warningOf } from './warning.ts';
 const MAX_NAMES = 1000;
 
 /**
- * Tracks the names in requests that were ignored instead of refused (see api/names.ts). They are reported to the client in a `Warning`
+ * Tracks the names in requests that were ignored instead of refused (see api/unknown-names/names.ts). They are reported to the client in a `Warning`
  * header and in the body, and to the operator in the log, and are counted for /api/v1/health.
  */
 export class IgnoredNames {

@@ -1,8 +1,8 @@
 // The warnings about the ignored names of a request; ignored-names.ts counts them.
 import { isDeepStrictEqual } from 'node:util';
 import type { Context } from 'koa';
-import { isSetting } from '../api/intent.ts';
-import { type Ignored, MAX_IGNORED_NAMES } from '../api/names.ts';
+import { isSetting } from '../api/unknown-names/intent.ts';
+import { type Ignored, MAX_IGNORED_NAMES } from '../api/unknown-names/names.ts';
 
 export function ignoredOf(ctx: Context): readonly Ignored[] | undefined {
   return ctx.state.ignored as readonly Ignored[] | undefined;

@@ -1,7 +1,7 @@
 // Computes the parts of a join secret that tell the new host where this service is and how to verify its certificate.
 import { hash, type X509Certificate } from 'node:crypto';
 import type { Context } from 'koa';
-import { isJoinUrl, isLoopbackUrl, type JoinSecret } from '../api/join-secret.ts';
+import { isJoinUrl, isLoopbackUrl, type JoinSecret } from '../api/joining/join-secret.ts';
 import { invalid, PoolError } from '../errors.ts';
 import { certificatesIn } from '../process/certificates.ts';
 import { parseAddress } from '../net/address.ts';

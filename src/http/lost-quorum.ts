@@ -1,5 +1,5 @@
 import type { Middleware } from 'koa';
-import { describeLostQuorum, type LostQuorum, withoutNodeNames } from '../api/lost-quorum.ts';
+import { describeLostQuorum, type LostQuorum, withoutNodeNames } from '../api/wording/lost-quorum.ts';
 import { PoolError } from '../errors.ts';
 import type { Health } from '../service/core/health.ts';
 

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import type { Context } from 'koa';
-import { nextSlice } from '../time-slicer.ts';
+import { nextSlice } from '../timing/time-slicer.ts';
 
 export const NDJSON_TYPE = 'application/x-ndjson';
 

@@ -1,7 +1,7 @@
 import type { Context } from 'koa';
 import { PoolError } from '../errors.ts';
 import { ownPathOf } from './prefix.ts';
-import { stopIfAbandoned, TimeSlicer } from '../time-slicer.ts';
+import { stopIfAbandoned, TimeSlicer } from '../timing/time-slicer.ts';
 import { scopeOf } from './access.ts';
 import { respondJson, respondParts } from './respond.ts';
 import { respondStream, ARRAY, LINES, NDJSON_TYPE } from './ndjson.ts';

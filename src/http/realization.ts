@@ -1,4 +1,4 @@
-import { invalid } from '../api/fields.ts';
+import { invalid } from '../api/validation/fields.ts';
 import type { Network as NetworkBody } from '../api/schemas/networks.ts';
 import type { Confirmation, Realization, RealizationRequest } from '../api/schemas/realization.ts';
 import type { Block } from '../service/networks/containers.ts';

@@ -1,6 +1,6 @@
 import { pipeline, Readable } from 'node:stream';
 import type { Context, Middleware } from 'koa';
-import { nextSlice, TimeSlicer } from '../time-slicer.ts';
+import { nextSlice, TimeSlicer } from '../timing/time-slicer.ts';
 import type { AddNames } from './dotmac-names.ts';
 import { ignoredOf, withIgnored } from './ignored-warnings.ts';
 

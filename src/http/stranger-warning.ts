@@ -1,8 +1,8 @@
 import type { Context } from 'koa';
-import { WARNING_LIMITS } from '../api/warning-limits.ts';
+import { WARNING_LIMITS } from '../api/values/warning-limits.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import type { AllocationOutcome } from '../service/allocations/allocations.ts';
-import type { ObservedStrangers } from '../service/cloud/sightings/strangers.ts';
+import type { ObservedStrangers } from '../service/sightings/strangers.ts';
 import { addWarnings } from './warning.ts';
 
 /** Warns of the allocations in a response whose addresses another device was using, or for which another address was meant. */

@@ -1,5 +1,5 @@
 import type { Context } from 'koa';
-import { limitWarnings, WARNING_LIMITS } from '../api/warning-limits.ts';
+import { limitWarnings, WARNING_LIMITS } from '../api/values/warning-limits.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { findSpecialUse } from '../net/special-use.ts';
 import { addedRangeAdvice, type Network } from '../service/networks/networks.ts';

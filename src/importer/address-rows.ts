@@ -1,4 +1,4 @@
-import { METADATA_FIELDS } from '../api/metadata-fields.ts';
+import { METADATA_FIELDS } from '../api/metadata/metadata-fields.ts';
 import { macsIn } from '../input/address-list.ts';
 import { type Fields, headingKeyOf } from '../input/columns.ts';
 import { dateIn } from '../input/date.ts';
@@ -8,7 +8,7 @@ import type { InputRow } from '../input/table.ts';
 import { BITS, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, parseCidr } from '../net/cidr.ts';
 import type { Warn } from '../input/decode.ts';
-import { parseMetadata } from '../api/metadata-text.ts';
+import { parseMetadata } from '../api/metadata/metadata-text.ts';
 import { commonOf, flagOf, FREE, parseWholeNumber } from './cells.ts';
 import type { Converted, ImpliedNetwork } from './file-rows.ts';
 import type { VrfNames } from './foreign-names.ts';

@@ -1,4 +1,4 @@
-import { BULK_BODY_LIMIT } from '../api/limits.ts';
+import { BULK_BODY_LIMIT } from '../api/values/limits.ts';
 import type { ImportRequest } from '../client/client.ts';
 import { fileError } from '../input/file-error.ts';
 import { isObject } from '../input/json.ts';

@@ -1,4 +1,4 @@
-import { unescapeFormula } from '../api/csv-cell.ts';
+import { unescapeFormula } from '../api/values/csv-cell.ts';
 import type { Fields } from '../input/columns.ts';
 import { onOneLine, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
 import { asTags, type VrfNames } from './foreign-names.ts';

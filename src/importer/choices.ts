@@ -3,7 +3,7 @@ import type { ColumnChoice, InputColumn } from '../input/columns.ts';
 import type { DateStyle } from '../input/date.ts';
 import { parseCidr } from '../net/cidr.ts';
 import { isVrfName, VRF_RULE } from '../net/vrf.ts';
-import { shellQuoted } from '../shell-quote.ts';
+import { shellQuoted } from '../base/shell-quote.ts';
 
 // The user's choices where a file is ambiguous. Messages refer to each choice by its flag of `ippool import`.
 

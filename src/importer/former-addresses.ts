@@ -1,7 +1,7 @@
 import { isObject } from '../input/json.ts';
 import { addressIn, parseLooseMac } from '../input/spelling.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { shellWord } from '../shell-quote.ts';
+import { shellWord } from '../base/shell-quote.ts';
 import type { FileRows } from './file-rows.ts';
 import type { ImportClient } from './import-run.ts';
 

@@ -1,4 +1,4 @@
-import { fromProxmoxIpam } from '../api/proxmox-row.ts';
+import { fromProxmoxIpam } from '../api/values/proxmox-row.ts';
 import { fileError, quotedExcerpt } from '../input/file-error.ts';
 import { isObject, linesOfItems } from '../input/json.ts';
 import { ROW_LIMIT } from '../input/limits.ts';

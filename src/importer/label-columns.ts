@@ -1,4 +1,4 @@
-import { formatMetadata } from '../api/metadata-text.ts';
+import { formatMetadata } from '../api/metadata/metadata-text.ts';
 import type { ColumnChoice, Fields, Vocabulary } from '../input/columns.ts';
 import { quotedExcerpt } from '../input/file-error.ts';
 import { onOneLine } from '../input/spelling.ts';

@@ -1,5 +1,5 @@
-import { establishedNamesOf } from '../api/established-names.ts';
-import { suggestionFor } from '../api/suggestion.ts';
+import { establishedNamesOf } from '../api/unknown-names/established-names.ts';
+import { suggestionFor } from '../api/unknown-names/suggestion.ts';
 import { saysNoAddress } from '../input/address-list.ts';
 import {
   type ColumnChoice,
@@ -222,7 +222,7 @@ function refuseTypos(
     const name = plainOf(heading);
     const suggestion =
       field === undefined && !isChosen && !isJudged ? suggestionFor(name, known, isPresent) : undefined;
-    // A row is complete without `gateway`, `floating`, and the newer fields (see api/established-names.ts), so a heading that resembles one
+    // A row is complete without `gateway`, `floating`, and the newer fields (see api/unknown-names/established-names.ts), so a heading that resembles one
     // of them, such as subnet_id, does not stop the import.
     if (suggestion === undefined || !established.has(suggestion) || /^(?:gateway|floating)$/.test(suggestion)) continue;
     const remedy = `add --map '${heading}=${suggestion}' or --map '${heading}=${IGNORE}'`;

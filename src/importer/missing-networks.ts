@@ -1,7 +1,7 @@
 import { isObject } from '../input/json.ts';
 import { type Address, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, enclosingNetwork, formatCidr, overlaps, parseCidr } from '../net/cidr.ts';
-import { plural } from '../plural.ts';
+import { plural } from '../base/plural.ts';
 import { choiceError } from './choices.ts';
 import type { FileRows } from './file-rows.ts';
 import type { RowNote } from './totals.ts';

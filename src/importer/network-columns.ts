@@ -1,8 +1,8 @@
-import { METADATA_FIELDS, type MetadataField } from '../api/metadata-fields.ts';
+import { METADATA_FIELDS, type MetadataField } from '../api/metadata/metadata-fields.ts';
 import type { ListedNetwork } from '../client/client.ts';
 import type { Fields } from '../input/columns.ts';
 import { readJson } from '../input/json.ts';
-import { formatMetadata, parseMetadata } from '../api/metadata-text.ts';
+import { formatMetadata, parseMetadata } from '../api/metadata/metadata-text.ts';
 import { flagOf, parseWholeNumber } from './cells.ts';
 
 // Converts networks and containers with all their settings to and from CSV rows, which `export --networks` writes and `import` reads.

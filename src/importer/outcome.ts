@@ -1,4 +1,4 @@
-import { inflect, plural } from '../plural.ts';
+import { inflect, plural } from '../base/plural.ts';
 import { LISTS, type ListName } from './export-records.ts';
 import { describePlace, type FileRows } from './file-rows.ts';
 import type { ImportStop } from './import-run.ts';

@@ -1,4 +1,4 @@
-import { BULK_BODY_LIMIT } from '../api/limits.ts';
+import { BULK_BODY_LIMIT } from '../api/values/limits.ts';
 import type { ImportRequest } from '../client/client.ts';
 import type { ExportRecord, ListName } from './export-records.ts';
 

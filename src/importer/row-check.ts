@@ -1,5 +1,5 @@
-import { establishedNamesOf } from '../api/established-names.ts';
-import { METADATA_FIELDS } from '../api/metadata-fields.ts';
+import { establishedNamesOf } from '../api/unknown-names/established-names.ts';
+import { METADATA_FIELDS } from '../api/metadata/metadata-fields.ts';
 import type { ImportResult } from '../client/client.ts';
 import { isLinkLocal } from '../input/address-list.ts';
 import { quotedExcerpt } from '../input/file-error.ts';

@@ -1,4 +1,4 @@
-import { VM_ID } from '../api/vm-id.ts';
+import { VM_ID } from '../api/values/vm-id.ts';
 import { saysNoAddress } from '../input/address-list.ts';
 import { ColumnReader, type Fields, headingKeyOf, type InputColumn } from '../input/columns.ts';
 import { fileError, quotedExcerpt } from '../input/file-error.ts';

@@ -6,7 +6,7 @@ import { type TextFormat, textFormatOf } from '../input/format.ts';
 import { textProblemOf } from '../input/other-kinds.ts';
 import { readPrintedTables } from '../input/printed-table.ts';
 import type { HeadingCounter, InputTable } from '../input/table.ts';
-import { inflect } from '../plural.ts';
+import { inflect } from '../base/plural.ts';
 import { choiceError } from './choices.ts';
 import { ANY_LABEL, checkLabelField, labelKeyOf } from './label-columns.ts';
 import { isRvTools } from './rvtools.ts';

@@ -1,4 +1,4 @@
-import { VM_ID } from '../api/vm-id.ts';
+import { VM_ID } from '../api/values/vm-id.ts';
 import { quotedExcerpt } from '../input/file-error.ts';
 import { isObject } from '../input/json.ts';
 import { nearestHostName } from '../net/host-name.ts';

@@ -7,7 +7,7 @@
 
 import type { Context } from 'koa';
 import type { OperationId } from '../api/endpoints.ts';
-import type { Validated } from '../api/validate.ts';
+import type { Validated } from '../api/validation/validate.ts';
 import type { PoolError } from '../errors.ts';
 import type { Scope } from '../service/core/scope.ts';
 

@@ -1,4 +1,4 @@
-import { suggestionFor } from '../api/suggestion.ts';
+import { suggestionFor } from '../api/unknown-names/suggestion.ts';
 import type { Config } from '../config/config.ts';
 import { loadConfig, type Raw } from '../config/load.ts';
 import { PoolError } from '../errors.ts';

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { WARNING_LIMITS } from '../api/warning-limits.ts';
+import { WARNING_LIMITS } from '../api/values/warning-limits.ts';
 import type { DnsmasqSettings } from '../config/dnsmasq-settings.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import { type Fault, faultsOf } from '../dnsmasq/faults.ts';

@@ -29,7 +29,7 @@ import {
   textIn,
 } from '../store/replicated/names.ts';
 import { Replica } from '../store/replicated/replica.ts';
-import { retry } from '../retry.ts';
+import { retry } from '../timing/retry.ts';
 
 /** The names of the documents that a migration writes: the initial state and its history as segment 0, and the start of segment 1. */
 const FIRST = {

@@ -1,4 +1,4 @@
-import { sleep } from '../retry.ts';
+import { sleep } from '../timing/retry.ts';
 import type { EtcdClient } from '../store/etcd/client.ts';
 import { EtcdEngine, LAYOUT } from '../store/etcd/engine.ts';
 import type { Reducers } from '../store/reducers.ts';

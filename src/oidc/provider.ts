@@ -9,7 +9,7 @@ import {
   None,
 } from 'openid-client';
 import { PoolError } from '../errors.ts';
-import { within } from '../retry.ts';
+import { within } from '../timing/retry.ts';
 import { boundedFetch } from './bounded-fetch.ts';
 
 /**

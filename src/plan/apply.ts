@@ -10,7 +10,7 @@ import { FreeBlocks } from '../pool/tree/free-blocks.ts';
 import type { DraftBlock } from './draft.ts';
 import type { PlanSet } from './events.ts';
 import { DEFAULT_SPACE, vacantIn } from './layout.ts';
-import type { PlanSurroundings } from './surroundings.ts';
+import type { PlanSurroundings } from '../pool/tree/surroundings.ts';
 
 /** The cost of checking a block; see {@link Steps}. */
 const BLOCK = 30;

@@ -1,5 +1,5 @@
 import type { HourOfUse } from '../pool/network/use-by-hour.ts';
-import { HOUR_MS } from '../time-units.ts';
+import { HOUR_MS } from '../base/time-units.ts';
 
 /** The length of each step size, in hours. Days begin at 00:00 UTC, and weeks on Monday. */
 export const STEPS = { hour: 1, day: 24, week: 168 } as const;

@@ -1,7 +1,7 @@
 import { closeSync, constants, lstatSync, openSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { shellWord } from '../shell-quote.ts';
+import { shellWord } from '../base/shell-quote.ts';
 import { flock } from './flock.ts';
 
 /** Makes renames and new names in a folder durable. */

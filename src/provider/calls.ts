@@ -1,5 +1,5 @@
 import { Semaphore } from 'async-mutex';
-import { backoffMs, retry, type RetryPolicy } from '../retry.ts';
+import { backoffMs, retry, type RetryPolicy } from '../timing/retry.ts';
 import { isTemporary, ProviderError, type ProviderFailure } from './error.ts';
 
 export interface CallLimits {

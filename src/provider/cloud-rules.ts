@@ -3,7 +3,7 @@ import type { CreateSubnet, ProviderAction } from '../drift/action.ts';
 import { PoolError } from '../errors.ts';
 import { formatAddress } from '../net/address.ts';
 import { type Cidr, lastAddress, parseCidr } from '../net/cidr.ts';
-import { plural } from '../plural.ts';
+import { plural } from '../base/plural.ts';
 import { ProviderError } from './error.ts';
 
 /** @throws PoolError `invalid_request` with the message "`field` must be `rule`", unless `isValid` is true */

@@ -17,7 +17,7 @@ import { PlanTable } from '../plan/plan-table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import type { Reducers } from '../store/reducers.ts';
 import type { Store } from '../store/store.ts';
-import { TIME_LIMITS } from '../time-limits.ts';
+import { TIME_LIMITS } from '../timing/time-limits.ts';
 import { Accounts } from './access/accounts.ts';
 import { AddressCounts } from './reports/address-counts.ts';
 import { Allocations } from './allocations/allocations.ts';
@@ -37,7 +37,7 @@ import { DestructionApprovals } from './access/destructions.ts';
 import { type CloudTasks, type CloudUseCases, cloudUseCases } from './cloud/use-cases.ts';
 import type { ProviderAccess } from './cloud/discovery/connections.ts';
 import { endsKeptBy } from './cloud/realization/provider-ends.ts';
-import { type SightingUseCases, sightingUseCases } from './cloud/sightings/use-cases.ts';
+import { type SightingUseCases, sightingUseCases } from './sightings/use-cases.ts';
 import { withoutCommit } from './core/dry-run.ts';
 import { Exports } from './transfer/exports.ts';
 import { AddressLister } from './search/address-list.ts';
@@ -94,9 +94,9 @@ import type { Core } from './core/core.ts';
 import type { CoreState } from './core/state.ts';
 import type { HostOptions } from './hosts/options.ts';
 import type { PlanningOptions } from './planning/options.ts';
-import { OwnerChanges } from './cloud/sightings/owner-changes.ts';
+import { OwnerChanges } from './sightings/owner-changes.ts';
 
-export { RuleSwitches } from '../plan/check/switches.ts';
+export { RuleSwitches } from '../health-checks/switches.ts';
 
 /** All use cases of the service, for HTTP and other protocols. */
 export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, HostUseCases {

@@ -10,7 +10,7 @@ import type { IpAdopted, IpAllocated, IpReleased, IpUpdated } from '../pool/even
 import type { Network } from '../pool/network/network.ts';
 import { storedOwner } from '../pool/owner/normalize.ts';
 import { networkIdsOf } from '../service/core/network-events.ts';
-import type { TimeSlicer } from '../time-slicer.ts';
+import type { TimeSlicer } from '../timing/time-slicer.ts';
 import { ServedNetworks } from '../service/hosts/served.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 import type { SyncedZone } from './zone.ts';

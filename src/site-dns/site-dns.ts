@@ -7,8 +7,8 @@
 
 import { setMaxListeners } from 'node:events';
 import type { DnsStatus } from '../api/schemas/dns.ts';
-import { sleep } from '../retry.ts';
-import { TimeSlicer } from '../time-slicer.ts';
+import { sleep } from '../timing/retry.ts';
+import { TimeSlicer } from '../timing/time-slicer.ts';
 import type { Delivered } from '../store/delivered.ts';
 import { type NamesOptions, ZoneNames } from './names.ts';
 import type { DnsServer } from './server.ts';

@@ -1,6 +1,6 @@
 import type { DnsZone } from '../api/schemas/dns.ts';
-import { backoffMs } from '../retry.ts';
-import type { TimeSlicer } from '../time-slicer.ts';
+import { backoffMs } from '../timing/retry.ts';
+import type { TimeSlicer } from '../timing/time-slicer.ts';
 import type { DnsRecord } from './message.ts';
 import { type DnsSite, isMarker, planName, withoutDisplaced, type ZoneUpdatePlan } from './ownership.ts';
 import type { DnsServer } from './server.ts';

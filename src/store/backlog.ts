@@ -1,5 +1,5 @@
 import type { Steps } from '../collections/steps.ts';
-import { TimeSlicer } from '../time-slicer.ts';
+import { TimeSlicer } from '../timing/time-slicer.ts';
 
 /** The cost of the follow-up work for one small commit; see {@link Steps}. */
 const SMALL = 8;

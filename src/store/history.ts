@@ -4,7 +4,7 @@ import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { StoredHours } from '../pool/network/use-by-hour.ts';
 import { isSameHost, isSameVm } from '../pool/owner/normalize.ts';
 import { isMove, otherNetworksOf } from '../pool/events/reshape-event.ts';
-import type { IsAbandoned } from '../time-slicer.ts';
+import type { IsAbandoned } from '../timing/time-slicer.ts';
 import type { DomainEvent } from './reducers.ts';
 
 /** A recorded event. */

@@ -2,7 +2,7 @@
 import { type KeyObject, randomBytes, sign, verify, X509Certificate } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { request } from 'node:https';
-import { sleep } from '../retry.ts';
+import { sleep } from '../timing/retry.ts';
 import type { Succession } from '../system/events.ts';
 import type { Successor } from './file.ts';
 

@@ -1,4 +1,4 @@
-import { isLoopbackUrl } from '../api/join-secret.ts';
+import { isLoopbackUrl } from '../api/joining/join-secret.ts';
 import type { DomainEvent, Reducers } from '../store/reducers.ts';
 import type { ServiceRecovered } from '../system/events.ts';
 import type { HostReported } from '../system/hosts/events.ts';

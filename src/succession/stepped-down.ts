@@ -1,5 +1,5 @@
 // Handles the two changes that can follow after a service has stepped down: its successor changes, or an operator reinstates the service.
-import { RETIRE_COMMAND } from '../api/succession.ts';
+import { RETIRE_COMMAND } from '../api/values/succession.ts';
 import { PoolError } from '../errors.ts';
 import { isReplacedBy, ORIGINAL } from '../system/succession.ts';
 import { readSuccession, type SuccessionFile, type Successor, writeSuccession } from './file.ts';

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../time-units.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../base/time-units.ts';
 import { counted } from './parts.tsx';
 
 /** Each unit's name, its length, and the minimum age for which it is used, both in milliseconds. */

@@ -1,5 +1,5 @@
 import { useContext } from 'preact/hooks';
-import { shellQuoted } from '../shell-quote.ts';
+import { shellQuoted } from '../base/shell-quote.ts';
 import { consoleUrlOf } from './root.ts';
 import { StoreContext } from './store.ts';
 

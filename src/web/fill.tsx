@@ -1,4 +1,4 @@
-import { NEARLY_FULL } from '../api/percent.ts';
+import { NEARLY_FULL } from '../api/wording/percent.ts';
 
 /** Returns the CSS class that highlights the row or heading of a full or nearly full network. */
 export function fillLook(percent = 0): string {

@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { roundPercent } from '../api/percent.ts';
+import { roundPercent } from '../api/wording/percent.ts';
 import { ApiError, type NetworkStats } from '../client/client.ts';
-import { inflect } from '../plural.ts';
+import { inflect } from '../base/plural.ts';
 import { amount, freeAmount, isPlenty } from './amount.ts';
 import { copyText } from './clipboard.ts';
 import { type CurlCall, useCurl } from './curl.ts';

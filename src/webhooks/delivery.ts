@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events';
 import { Semaphore } from 'async-mutex';
 import type { Recorded } from '../service/history/history.ts';
-import { backoffMs, sleep } from '../retry.ts';
-import { DAY_MS, MINUTE_MS } from '../time-units.ts';
+import { backoffMs, sleep } from '../timing/retry.ts';
+import { DAY_MS, MINUTE_MS } from '../base/time-units.ts';
 import { WebhookRefusal } from './sender.ts';
 
 /** A message that is being sent, or that waits for earlier messages of its network. */

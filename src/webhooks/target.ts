@@ -1,7 +1,7 @@
 import { lookup as lookUp } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { invalid } from '../api/fields.ts';
+import { invalid } from '../api/validation/fields.ts';
 import { parseAddress } from '../net/address.ts';
 import { isInRanges, parseRange } from '../net/range.ts';
 

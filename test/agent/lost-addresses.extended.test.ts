@@ -7,7 +7,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { ServiceReconciler } from '../../src/agent/reconciler.ts';
 import { newRecord } from '../../src/agent/record.ts';
 import { StateFolder } from '../../src/agent/state-folder.ts';
-import { DAY_MS } from '../../src/time-units.ts';
+import { DAY_MS } from '../../src/base/time-units.ts';
 import { ippool } from '../cli/in-process.ts';
 import { startLan } from './service.ts';
 import { Hypervisor, withoutProcess } from './site.ts';

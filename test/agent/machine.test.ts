@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { readMachine } from '../../src/agent/machine.ts';
-import { isSameMachine, MACHINE_MARK } from '../../src/api/machine.ts';
+import { isSameMachine, MACHINE_MARK } from '../../src/api/values/machine.ts';
 
 type Files = Record<string, string>;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { auditText } from '../../src/api/audit-text.ts';
+import { auditText } from '../../src/api/wording/audit-text.ts';
 import { PoolReducer } from '../../src/pool/reducer.ts';
 
 /** Only snapshots have them, so no audit log lists them. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { editDistance, isWithinEdits } from '../../src/api/edit-distance.ts';
+import { editDistance, isWithinEdits } from '../../src/api/values/edit-distance.ts';
 
 describe('isWithinEdits', () => {
   it('agrees with the edit distance', () => {

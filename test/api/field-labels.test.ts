@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fieldLabelOf } from '../../src/api/field-labels.ts';
+import { fieldLabelOf } from '../../src/api/wording/field-labels.ts';
 
 describe('labelOf', () => {
   it('turns a key into words', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { NameBlock, NameBlocks } from '../../src/api/name-blocks.ts';
+import { NameBlock, NameBlocks } from '../../src/api/values/name-blocks.ts';
 
 function digestOf(vrf, ...changes) {
   const block = new NameBlock(vrf);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { roundPercent } from '../../src/api/percent.ts';
+import { roundPercent } from '../../src/api/wording/percent.ts';
 
 describe('roundPercent', () => {
   it('rounds to one decimal', () => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Ignored, rowChecker } from '../../src/api/names.ts';
+import { type Ignored, rowChecker } from '../../src/api/unknown-names/names.ts';
 import { NetworkAllocation } from '../../src/api/schemas/allocations.ts';
 import { ObservationRequest } from '../../src/api/schemas/discovery.ts';
 import { AllocationRow } from '../../src/api/schemas/imports.ts';
-import { checker } from '../../src/api/validate.ts';
+import { checker } from '../../src/api/validation/validate.ts';
 import { finish } from '../../src/collections/steps.ts';
 import { parsedBody } from '../../src/http/requests/plain-body.ts';
 

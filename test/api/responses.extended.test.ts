@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import request from 'supertest';
-import { BODY_LIMIT, BULK_BODY_LIMIT } from '../../src/api/limits.ts';
+import { BODY_LIMIT, BULK_BODY_LIMIT } from '../../src/api/values/limits.ts';
 import { type ErrorCode, PoolError } from '../../src/errors.ts';
 import { anonymous } from '../../src/http/access.ts';
 import { Cluster } from '../../src/service/cluster/cluster.ts';

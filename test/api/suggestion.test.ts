@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OPERATIONS_BY_ID } from '../../src/api/endpoints.ts';
 import type { Operation } from '../../src/api/operations/operation.ts';
-import { KnownNames } from '../../src/api/suggestion.ts';
+import { KnownNames } from '../../src/api/unknown-names/suggestion.ts';
 
 /** The names of the body and the names of the query, of each operation. */
 const LISTS = Object.values<Operation>(OPERATIONS_BY_ID).flatMap(({ body, parameters = [] }) => [

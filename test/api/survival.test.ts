@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { describeSurvival, survivalOf } from '../../src/api/survival.ts';
+import { describeSurvival, survivalOf } from '../../src/api/wording/survival.ts';
 import type { ClusterStatus } from '../../src/client/client.ts';
 
 /** @param states a letter for each node: `u` is up, `d` is down, and `l` is a learner */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseRelativeTime, parseTime } from '../../src/api/time.ts';
+import { parseRelativeTime, parseTime } from '../../src/api/values/time.ts';
 
 const NOON = Date.UTC(2026, 0, 31, 12);
 

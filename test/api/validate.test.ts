@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import Type from 'typebox';
 import { NodeRequest } from '../../src/api/schemas/cluster.ts';
 import { AllocateRequest, ROUTE_WORDS, VM_ID_RULE, VmId } from '../../src/api/schema.ts';
-import { checker } from '../../src/api/validate.ts';
+import { checker } from '../../src/api/validation/validate.ts';
 
 describe('checker', () => {
   const check = checker(AllocateRequest);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
-import { messageOf } from '../../src/cli/advice.ts';
+import { messageOf } from '../../src/cli/advice/advice.ts';
 import { ApiError } from '../../src/client/errors.ts';
 import { ippool, startService } from './in-process.ts';
 import { served } from './served.ts';

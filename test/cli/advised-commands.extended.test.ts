@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { before, describe, it } from 'node:test';
 import ts from 'typescript';
-import { messageOf } from '../../src/cli/advice.ts';
+import { messageOf } from '../../src/cli/advice/advice.ts';
 import { type Command, flagsOf } from '../../src/cli/command.ts';
 import { COMMANDS } from '../../src/cli/commands.ts';
 import { commandNamed, nounOf } from '../../src/cli/parse/command-names.ts';

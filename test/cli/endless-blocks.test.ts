@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
-import { refuseEndless } from '../../src/cli/endless-blocks.ts';
+import { refuseEndless } from '../../src/cli/output/endless-blocks.ts';
 
 /** How many of ten blocks are listed, and the code of the error that ends the list. @param cidrs what the blocks lie in */
 async function listed(cidrs: string[], length: number, limit?: number) {

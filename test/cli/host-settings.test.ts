@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { parseJoinSecret } from '../../src/api/join-secret.ts';
+import { parseJoinSecret } from '../../src/api/joining/join-secret.ts';
 import type { HostSettings } from '../../src/api/schemas/hosts.ts';
 import { ApiError } from '../../src/client/errors.ts';
 import { HostsClient } from '../../src/client/hosts.ts';

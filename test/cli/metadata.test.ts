@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { metadataIn } from '../../src/cli/metadata.ts';
-import { nicsOf } from '../../src/cli/nic-flags.ts';
+import { metadataIn } from '../../src/cli/flags/metadata.ts';
+import { nicsOf } from '../../src/cli/flags/nic-flags.ts';
 import { Input } from '../../src/cli/parse/input.ts';
 
 const [A, B] = ['00:50:56:00:00:0a', '00:50:56:00:00:0b'];

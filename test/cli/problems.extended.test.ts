@@ -10,7 +10,7 @@ import { disputeFor } from '../../src/pool/reservation/disputes.ts';
 import { fakeProvider } from '../../src/provider/fake/provider.ts';
 import { FakeSite } from '../../src/provider/fake/site.ts';
 import { Cluster } from '../../src/service/cluster/cluster.ts';
-import { DAY_MS, HOUR_MS } from '../../src/time-units.ts';
+import { DAY_MS, HOUR_MS } from '../../src/base/time-units.ts';
 import { AMS, subnet } from '../service/cloud/discovery/lab.ts';
 import { keyOf } from '../service/cloud/proposals/site.ts';
 import { macOf, startSite } from '../service/hosts/site.ts';

@@ -10,7 +10,7 @@ import { serveSocket } from '../../src/agent/hooks/socket.ts';
 import { findLocalVms } from '../../src/agent/vm-facts.ts';
 import { withDefaults } from '../../src/agent/settings.ts';
 import { unreachableRemedy } from '../../src/cli/connect/unreachable.ts';
-import { printLocalFacts } from '../../src/cli/local-chain.ts';
+import { printLocalFacts } from '../../src/cli/why/local-chain.ts';
 import { Output } from '../../src/cli/output/output.ts';
 import { LibvirtHost } from '../agent/libvirt/stand-in.ts';
 import { macOf, uuidOf } from '../agent/libvirt/xml.ts';

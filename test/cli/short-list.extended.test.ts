@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import { shortAge } from '../../src/cli/output/age.ts';
 import { Client } from '../../src/client/client.ts';
-import { DAY_MS, HOUR_MS } from '../../src/time-units.ts';
+import { DAY_MS, HOUR_MS } from '../../src/base/time-units.ts';
 import { ippool, startService } from './in-process.ts';
 
 const UUID = '7d3f9b1e-8f5c-4a58-9b6e-0d1c2b3a4f51';

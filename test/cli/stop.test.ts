@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { stopProcess } from '../../src/cli/stop.ts';
+import { stopProcess } from '../../src/cli/process/stop.ts';
 
 /** Replaces the clock and both ways to end the process. */
 function watch(t: TestContext, resources: string[] = []) {

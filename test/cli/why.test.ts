@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
-import { AdvisedNames } from '../../src/cli/advised-names.ts';
+import { AdvisedNames } from '../../src/cli/advice/advised-names.ts';
 import { macOf, nicOf, startSite } from '../service/hosts/site.ts';
 import { ippool } from './in-process.ts';
 

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { serveFlags } from '../../src/cli/serve-flags.ts';
+import { serveFlags } from '../../src/cli/flags/serve-flags.ts';
 import { Client } from '../../src/client/client.ts';
 import { openFolder } from '../../src/compose/compose.ts';
 import { loadConfig } from '../../src/config/load.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { shellQuoted } from '../../src/shell-quote.ts';
+import { shellQuoted } from '../../src/base/shell-quote.ts';
 import { unwrappedText } from '../support/page.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';

@@ -4,7 +4,7 @@ import { exitCodeOf } from '../../src/cli/exit.ts';
 import { Unreachable } from '../../src/client/errors.ts';
 import { PoolError } from '../../src/errors.ts';
 import { STATUS } from '../../src/http/errors.ts';
-import { RULE_SEVERITIES } from '../../src/plan/check/finding.ts';
+import { RULE_SEVERITIES } from '../../src/health-checks/finding.ts';
 import { DEFAULT_SCHEDULES } from '../../src/service/reports/jobs.ts';
 import { CONFLICT_SEVERITIES } from '../../src/service/reports/verification.ts';
 import { SUITES } from '../faults/cluster/suites.ts';

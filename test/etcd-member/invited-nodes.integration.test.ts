@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { parseNodeSecret } from '../../src/api/join-secret.ts';
+import { parseNodeSecret } from '../../src/api/joining/join-secret.ts';
 import { readTextIfExists } from '../../src/cli/setup/files.ts';
 import { Admission } from '../../src/cli/setup/server/join/admission.ts';
 import { membersToJoin, reachMembers } from '../../src/cli/setup/server/join/checks.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connectAgent } from '../../src/agent/connect.ts';
 import { refusalOf } from '../../src/agent/hooks/refusal.ts';
-import { survivalOf } from '../../src/api/survival.ts';
+import { survivalOf } from '../../src/api/wording/survival.ts';
 import { saveLogin } from '../../src/cli/connect/login.ts';
 import { Client } from '../../src/client/client.ts';
 import { nodeFetch } from '../../src/client/node-fetch.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { parseCidr } from '../../src/net/cidr.ts';
-import { TimeSlicer } from '../../src/time-slicer.ts';
+import { TimeSlicer } from '../../src/timing/time-slicer.ts';
 import { createTestApp } from '../support/app.ts';
 import { call } from '../support/requests.ts';
 import { serve } from './serve-handler.ts';

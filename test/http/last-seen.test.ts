@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { seen, startObservedSite } from '../service/cloud/sightings/site.ts';
+import { seen, startObservedSite } from '../service/sightings/site.ts';
 import { macOf } from '../service/hosts/site.ts';
 
 describe('last_seen', () => {

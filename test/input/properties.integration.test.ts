@@ -9,7 +9,7 @@ import { openImportFile } from '../../src/cli/exchange/open-file.ts';
 import { choicesOf } from '../../src/cli/exchange/read-flags.ts';
 import { readFiles } from '../../src/cli/observe/files.ts';
 import { Input } from '../../src/cli/parse/input.ts';
-import { readPlan } from '../../src/cli/plan-file.ts';
+import { readPlan } from '../../src/cli/input/plan-file.ts';
 import { PoolError } from '../../src/errors.ts';
 import { headingCounter } from '../../src/input/columns.ts';
 import { readCsv } from '../../src/input/csv.ts';

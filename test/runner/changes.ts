@@ -16,6 +16,7 @@ const ALSO_TESTED_IN: Readonly<Record<string, readonly string[]>> = {
   'site/': ['docs'],
   'src/agent/': ['dnsmasq', ...HYPERVISORS],
   'src/cli/setup/': HYPERVISORS,
+  'src/health-checks/': ['service/reports', 'http/reports'],
   'src/importer/': ['cli/exchange', 'input'],
   'src/marks.ts': ['marks'],
   'src/pool/': ['faults'],

@@ -16,7 +16,7 @@ describe('the costs of the test files', () => {
   it('are replaced for the measured files and size only', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-costs-'));
     t.after(() => rmSync(folder, { recursive: true }));
-    const [path, a, b] = [join(folder, 'costs.json'), 'test/errors.test.ts', 'test/retry.test.ts'];
+    const [path, a, b] = [join(folder, 'costs.json'), 'test/errors.test.ts', 'test/timing/retry.test.ts'];
     const old = { elapsed: 2 };
     writeFileSync(
       path,

@@ -133,6 +133,9 @@ describe('the compiled client', () => {
     const args = ['--input-type=module', '--eval', "import 'ippool/client'"];
     const { packages, sources } = await loadedBy((env) => execFileSync(process.execPath, args, { cwd: ROOT, env }));
     assert.deepEqual(packages, []);
-    assert.deepEqual(sources.filter((path) => !path.startsWith('client/')).sort(), ['api/lost-quorum.ts', 'retry.ts']);
+    assert.deepEqual(sources.filter((path) => !path.startsWith('client/')).sort(), [
+      'api/wording/lost-quorum.ts',
+      'timing/retry.ts',
+    ]);
   });
 });

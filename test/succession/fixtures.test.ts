@@ -9,7 +9,7 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { withDefaults } from '../../src/agent/settings.ts';
 import { SuccessorGuard } from '../../src/agent/successor.ts';
-import { RANK_HEADER } from '../../src/api/succession.ts';
+import { RANK_HEADER } from '../../src/api/values/succession.ts';
 import type { Fetch } from '../../src/client/fetch.ts';
 import { readSuccession } from '../../src/succession/file.ts';
 

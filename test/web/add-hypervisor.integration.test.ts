@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseJoinSecret } from '../../src/api/join-secret.ts';
+import { parseJoinSecret } from '../../src/api/joining/join-secret.ts';
 import { Client } from '../../src/client/client.ts';
 import { assertAccessible, openPage } from '../support/programs/chromium.ts';
 import { startServer } from '../support/server.ts';

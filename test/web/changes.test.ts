@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { take } from '../../src/web/lists.ts';
 import { summarizeChanges } from '../../src/web/overview/changes.ts';
-import { seen, startObservedSite } from '../service/cloud/sightings/site.ts';
+import { seen, startObservedSite } from '../service/sightings/site.ts';
 import { macOf, startSite } from '../service/hosts/site.ts';
 
 describe('the latest changes', () => {

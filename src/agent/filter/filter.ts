@@ -10,7 +10,7 @@ import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { Mutex } from 'async-mutex';
 import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
-import { within } from '../../retry.ts';
+import { within } from '../../timing/retry.ts';
 import { isEmptyRecord, newRecord, type VmRecord } from '../record.ts';
 import type { Segment } from '../segment.ts';
 import { type Binding, isFiltered } from '../settings.ts';

@@ -3,7 +3,7 @@ import type { HostsClient } from '../../client/hosts.ts';
 import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { parseAddress } from '../../net/address.ts';
 import { parseCidr } from '../../net/cidr.ts';
-import { sleep, within } from '../../retry.ts';
+import { sleep, within } from '../../timing/retry.ts';
 import type { AddressBook } from '../address-book.ts';
 import type { FeedFollower } from '../follower.ts';
 import type { ServiceReconciler } from '../reconciler.ts';

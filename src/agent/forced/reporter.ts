@@ -1,7 +1,7 @@
 import { type ForcedStartConflicts, MAX_LISTED } from '../../api/schemas/forced-starts.ts';
 import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Claims } from '../claims.ts';
 import { addressesInUse, isProtected } from '../memory.ts';
 import type { ServiceReconciler } from '../reconciler.ts';

@@ -2,7 +2,7 @@
 // only on the bridge.
 import type { GuestAddress } from '../../api/schemas/guests.ts';
 import { formatAddress } from '../../net/address.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../time-units.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../base/time-units.ts';
 import type { Nft } from '../filter/nft.ts';
 import { CHADDR, TYPES, YIADDR } from '../shared-dhcp/fields.ts';
 

@@ -11,7 +11,7 @@ import type { HostsClient } from '../../client/hosts.ts';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { nearestHostName } from '../../net/host-name.ts';
-import { backoffMs, sleep } from '../../retry.ts';
+import { backoffMs, sleep } from '../../timing/retry.ts';
 import type { AddressBook } from '../address-book.ts';
 import type { Nft } from '../filter/nft.ts';
 import { IdleRounds } from '../idle-rounds.ts';

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import { SetMap } from '../../collections/set-map.ts';
 import type { Fault } from '../../dnsmasq/faults.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { restartLibvirtCommand } from '../commands.ts';
 import type { VmRecord } from '../record.ts';
 import type { Segment } from '../segment.ts';

@@ -1,5 +1,5 @@
 import { readSettingsText } from '../../config/input-file.ts';
-import { shellQuoted } from '../../shell-quote.ts';
+import { shellQuoted } from '../../base/shell-quote.ts';
 import { type AgentSettings, DEFAULT_STATE_DIR, isFiltered } from '../settings.ts';
 
 /** Where the hooks in config/libvirt/ and config/proxmox/ look for their settings. */

@@ -1,4 +1,4 @@
-import { lostQuorumIn } from '../../api/lost-quorum.ts';
+import { lostQuorumIn } from '../../api/wording/lost-quorum.ts';
 import { ApiError, Unreachable } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';

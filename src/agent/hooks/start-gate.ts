@@ -7,8 +7,8 @@
 
 import { ApiError } from '../../client/client.ts';
 import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
-import { shellWord } from '../../shell-quote.ts';
-import { MINUTE_MS } from '../../time-units.ts';
+import { shellWord } from '../../base/shell-quote.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
 import type { AddressBook } from '../address-book.ts';
 import { entriesOnRecord } from '../forced/records.ts';
 import type { GuestReporter } from '../guests/guest-reporter.ts';

@@ -1,4 +1,4 @@
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 import type { Agent, KnownVm } from '../agent.ts';
 import type { LibvirtDomains } from './domains.ts';
 import type { LibvirtHookCalls } from './hook-calls.ts';

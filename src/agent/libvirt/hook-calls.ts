@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
-import { waitWhile } from '../../retry.ts';
+import { waitWhile } from '../../timing/retry.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
 import { HookActivity } from '../hooks/activity.ts';
 import { asAttempt } from '../hooks/attempt.ts';

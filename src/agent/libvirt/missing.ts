@@ -1,5 +1,5 @@
 import type { MissingVm } from '../../api/schemas/hosts.ts';
-import { MINUTE_MS } from '../../time-units.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
 import type { KnownVm } from '../agent.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { HOOK } from './hook-calls.ts';

@@ -1,4 +1,4 @@
-import { waitWhile } from '../../retry.ts';
+import { waitWhile } from '../../timing/retry.ts';
 import type { Agent } from '../agent.ts';
 import { isLive } from '../record.ts';
 import type { DomainDeletions } from './deletions.ts';

@@ -1,4 +1,4 @@
-import { backoffMs, sleep, within } from '../../retry.ts';
+import { backoffMs, sleep, within } from '../../timing/retry.ts';
 import type { LibvirtEvent, LibvirtEventListener } from './events.ts';
 import type { LibvirtReconciler } from './reconciler.ts';
 import type { Stops } from './stops.ts';

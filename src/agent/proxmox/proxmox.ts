@@ -8,7 +8,7 @@
  */
 
 import { renderConfig } from '../../guest/render.ts';
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 import type { Agent } from '../agent.ts';
 import { type Handler, serveSocket } from '../hooks/socket.ts';
 import { findLocalVms } from '../vm-facts.ts';

@@ -9,7 +9,7 @@
  */
 import type { PeerStates } from '../../api/schemas/hosts.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Agent } from '../agent.ts';
 import type { Loan, Peers } from '../peers.ts';
 import { includes, type VmRecord, type VrfAddress } from '../record.ts';

@@ -1,7 +1,7 @@
 import { Mutex } from 'async-mutex';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
-import { sleep, within } from '../../retry.ts';
+import { sleep, within } from '../../timing/retry.ts';
 import type { AddressBook } from '../address-book.ts';
 import { type Nft, removalOf } from '../filter/nft.ts';
 import { mayBeLive, type ServedEntry, type VmRecord } from '../record.ts';

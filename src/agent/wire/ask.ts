@@ -1,5 +1,5 @@
 import type { OwnAddress } from '../../dnsmasq/interfaces.ts';
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 import { forgetNeighbor, readNeighbors } from './kernel.ts';
 import { probe } from './probe.ts';
 

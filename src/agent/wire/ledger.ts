@@ -6,7 +6,7 @@ import {
   type Seen,
   type SightingReport,
 } from '../../api/schemas/sightings.ts';
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import type { Survey } from './survey.ts';
 
 /** How often an unchanged sighting is reported again, and a quiet device is probed; milliseconds. */

@@ -9,7 +9,7 @@ import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
 import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 import { readNeighbors } from './kernel.ts';
 import { Ledger, REPEAT_MS } from './ledger.ts';
 import { probe } from './probe.ts';

@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import type { OwnAddress } from '../../dnsmasq/interfaces.ts';
 import { type Cidr, contains } from '../../net/cidr.ts';
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 import { type Neighbor, readRoom } from './kernel.ts';
 
 /** The discard service; RFC 863. */

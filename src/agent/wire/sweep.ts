@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
 import { type Cidr, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
 import { parseIPv4 } from '../../net/ipv4.ts';
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 import { type Neighbor, readNeighbors } from './kernel.ts';
 import { attachmentTo, probe } from './probe.ts';
 

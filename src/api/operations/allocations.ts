@@ -1,4 +1,4 @@
-import { BULK_BODY_LIMIT } from '../limits.ts';
+import { BULK_BODY_LIMIT } from '../values/limits.ts';
 import {
   AllocationChange,
   AllocationRequest,

@@ -16,7 +16,7 @@ import {
   RemedyReport,
   RemedyRequest,
 } from '../schemas/drift.ts';
-import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES, DRIFT_STATUSES } from '../drift-words.ts';
+import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES, DRIFT_STATUSES } from '../wording/drift-words.ts';
 import {
   ACTOR,
   CHANGE,

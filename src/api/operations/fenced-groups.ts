@@ -1,4 +1,4 @@
-import { invalid } from '../fields.ts';
+import { invalid } from '../validation/fields.ts';
 import { FencedGroup, FencedGroupList, FencedGroupRequest } from '../schemas/fenced-groups.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { type ParameterType, path } from './parameter.ts';

@@ -1,4 +1,4 @@
-import { BULK_BODY_LIMIT } from '../limits.ts';
+import { BULK_BODY_LIMIT } from '../values/limits.ts';
 import { AuditEntry, AuditList, ReconcileResponse, ReconcileRequest, Tenure, TenureList } from '../schemas/history.ts';
 import {
   ACTOR,

@@ -1,4 +1,4 @@
-import { invalid } from '../fields.ts';
+import { invalid } from '../validation/fields.ts';
 import { HOST_RULE } from '../schema.ts';
 import { ForcedStartConflicts, ForcedStartReport } from '../schemas/forced-starts.ts';
 import { GuestReport } from '../schemas/guests.ts';

@@ -2,7 +2,7 @@ import { ClaimedInvitation, InvitationClaim, InvitationRequest, NewInvitation } 
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { FLAG, path, query, TEXT } from './parameter.ts';
 
-/** How a machine becomes a node. {@link ../join-rights.ts} lists what the invitation itself may call. */
+/** How a machine becomes a node. {@link ../joining/join-rights.ts} lists what the invitation itself may call. */
 export const INVITATION_OPERATIONS = {
   '/api/v1/cluster/invitations': {
     post: {

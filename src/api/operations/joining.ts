@@ -1,4 +1,4 @@
-import { invalid } from '../fields.ts';
+import { invalid } from '../validation/fields.ts';
 import { JoinRequest, JoinSecretRequest, NewJoinSecret, OtherHosts } from '../schemas/joining.ts';
 import { TOKEN_NAME } from '../schemas/tokens.ts';
 import { AGENT } from './hosts.ts';
@@ -16,7 +16,7 @@ const HOST_NAME: ParameterType<string> = {
 
 const host = path('host', 'the name of the host', HOST_NAME);
 
-/** How a new host gets its token. {@link ../join-rights.ts} lists what the join secret itself may call. */
+/** How a new host gets its token. {@link ../joining/join-rights.ts} lists what the join secret itself may call. */
 export const JOIN_OPERATIONS = {
   '/api/v1/hosts/{host}/join-secret': {
     post: {

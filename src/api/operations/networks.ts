@@ -1,4 +1,4 @@
-import { SORT_FIELDS } from '../network-order.ts';
+import { SORT_FIELDS } from '../values/network-order.ts';
 import {
   ListedNetwork,
   Network,

@@ -1,9 +1,9 @@
 import type { TSchema } from 'typebox';
 import { isVrfName, VRF_RULE } from '../../net/vrf.ts';
-import { DAY_MS } from '../../time-units.ts';
-import { cidrField, rangeField, invalid, macField, timeField, vmIdField } from '../fields.ts';
-import { identifierFault } from '../identifier-fault.ts';
-import { isDay } from '../time.ts';
+import { DAY_MS } from '../../base/time-units.ts';
+import { cidrField, rangeField, invalid, macField, timeField, vmIdField } from '../validation/fields.ts';
+import { identifierFault } from '../validation/identifier-fault.ts';
+import { isDay } from '../values/time.ts';
 import { Vrf } from '../schemas/networks.ts';
 import { VmId } from '../schema.ts';
 

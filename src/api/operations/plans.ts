@@ -1,5 +1,5 @@
-import { BULK_BODY_LIMIT } from '../limits.ts';
-import { PLAN_FORMATS } from '../plan-text.ts';
+import { BULK_BODY_LIMIT } from '../values/limits.ts';
+import { PLAN_FORMATS } from '../wording/plan-text.ts';
 import { SavedPlan, ListedPlan, Plan, PlanApplication, PlanList, PlanRequest } from '../schemas/plans.ts';
 import {
   ACTOR,

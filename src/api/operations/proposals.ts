@@ -1,4 +1,4 @@
-import { ACTION_KINDS, PROPOSAL_STATUS_WORDS } from '../proposal-words.ts';
+import { ACTION_KINDS, PROPOSAL_STATUS_WORDS } from '../wording/proposal-words.ts';
 import {
   CommentRequest,
   Policy,

@@ -1,5 +1,5 @@
 import { DiscoveredResource, DiscoveredResourceList, ObservationRequest } from '../schemas/discovery.ts';
-import { BULK_BODY_LIMIT } from '../limits.ts';
+import { BULK_BODY_LIMIT } from '../values/limits.ts';
 import {
   Provider,
   ProviderList,

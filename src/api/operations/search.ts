@@ -1,4 +1,4 @@
-import { ADDRESS_SORT_FIELDS, ADDRESS_STATES, ordersOf } from '../list-orders.ts';
+import { ADDRESS_SORT_FIELDS, ADDRESS_STATES, ordersOf } from '../values/list-orders.ts';
 import { MAX_CELLS, NetworkMap, SUBJECT } from '../schemas/map.ts';
 import { AddressList, AddressReport, ListedAddress, SearchResult } from '../schemas/search.ts';
 import { NETWORK_PATH } from './networks.ts';

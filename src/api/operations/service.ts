@@ -1,4 +1,4 @@
-import { BULK_BODY_LIMIT } from '../limits.ts';
+import { BULK_BODY_LIMIT } from '../values/limits.ts';
 import { Export } from '../schemas/exports.ts';
 import { ImportResponse, ImportBody } from '../schemas/imports.ts';
 import { HealthReport, Liveness, Readiness } from '../schema.ts';

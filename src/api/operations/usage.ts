@@ -1,4 +1,4 @@
-import { invalid } from '../fields.ts';
+import { invalid } from '../validation/fields.ts';
 import { NetworkForecast } from '../schemas/forecast.ts';
 import { NetworkUse, UseOfGroup, UseOfGroups } from '../schemas/usage.ts';
 import { NETWORK_PATH } from './networks.ts';

@@ -1,6 +1,6 @@
-import { CONFIG_FORMATS } from '../config-formats.ts';
-import { invalid } from '../fields.ts';
-import { ordersOf, VM_SORT_FIELDS } from '../list-orders.ts';
+import { CONFIG_FORMATS } from '../values/config-formats.ts';
+import { invalid } from '../validation/fields.ts';
+import { ordersOf, VM_SORT_FIELDS } from '../values/list-orders.ts';
 import {
   AddressReplacement,
   DeclaredVm,

@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { BULK_LIMIT, COUNT_LIMIT } from '../limits.ts';
+import { BULK_LIMIT, COUNT_LIMIT } from '../values/limits.ts';
 import { ALLOCATION_METADATA, GUEST_METADATA, METADATA, REQUESTED_ALLOCATION_METADATA } from './metadata.ts';
 import { Description, Nic, RequestedTags, TagValue, Vrf } from './networks.ts';
 import { LastSeen } from './sightings.ts';

@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { CARVE_LIMIT } from '../limits.ts';
+import { CARVE_LIMIT } from '../values/limits.ts';
 import { REQUESTED_METADATA } from './metadata.ts';
 import {
   CidrText,

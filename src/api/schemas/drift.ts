@@ -7,7 +7,7 @@ import {
   PROPOSAL_LIMIT,
   REMEDIES,
   REMEDY_LIMIT,
-} from '../drift-words.ts';
+} from '../wording/drift-words.ts';
 import { Time, Vrf } from './networks.ts';
 import { Confirmation, REASON } from './realization.ts';
 import { Name, nullable } from '../schema.ts';

@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { invalid } from '../fields.ts';
+import { invalid } from '../validation/fields.ts';
 import { Time } from './networks.ts';
 import type { ParameterType } from '../operations/parameter.ts';
 import { nullable } from '../schema.ts';

@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { NODE_NAME, NODE_NAME_RULE } from '../join-secret.ts';
+import { NODE_NAME, NODE_NAME_RULE } from '../joining/join-secret.ts';
 import { Time } from './networks.ts';
 import { Secret } from './tokens.ts';
 

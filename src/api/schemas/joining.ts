@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { MAX_JOIN_CA_LENGTH } from '../join-secret.ts';
+import { MAX_JOIN_CA_LENGTH } from '../joining/join-secret.ts';
 import { HostSettings } from './hosts.ts';
 import { Time } from './networks.ts';
 import { Secret } from './tokens.ts';

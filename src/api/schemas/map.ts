@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { invalid } from '../fields.ts';
+import { invalid } from '../validation/fields.ts';
 import type { ParameterType } from '../operations/parameter.ts';
 
 // The map of a network, which shows its usage as a grid of cells.

@@ -1,9 +1,9 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { DAY_SECONDS } from '../../time-units.ts';
-import { DRIFT_SEVERITIES } from '../drift-words.ts';
+import { DAY_SECONDS } from '../../base/time-units.ts';
+import { DRIFT_SEVERITIES } from '../wording/drift-words.ts';
 import { Time } from './networks.ts';
-import { ACTION_KINDS, APPROVAL_WORDS, PROPOSAL_STATUS_WORDS } from '../proposal-words.ts';
+import { ACTION_KINDS, APPROVAL_WORDS, PROPOSAL_STATUS_WORDS } from '../wording/proposal-words.ts';
 import { Name, nullable, UNPRINTABLE } from '../schema.ts';
 
 // Changes that await approval, and the policies that decide how many approvals they need.

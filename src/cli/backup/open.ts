@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { PoolError } from '../../errors.ts';
-import { isStandardInput } from '../file.ts';
+import { isStandardInput } from '../input/file.ts';
 import { isFolder, seriesIn } from './series.ts';
 
 /**

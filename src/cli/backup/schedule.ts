@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { backoffMs } from '../../retry.ts';
-import { HOUR_MS } from '../../time-units.ts';
+import { backoffMs } from '../../timing/retry.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 
 /** The delay after the first failure. Each further failure doubles it, up to an hour. */
 const RETRY_MS = 60_000;

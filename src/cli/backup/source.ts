@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import type { Receive } from '../../migration/backup.ts';
 import type { Context } from '../command.ts';
-import { databaseConfigOf, type DataLocation, locationsOf } from '../database.ts';
+import { databaseConfigOf, type DataLocation, locationsOf } from '../flags/database.ts';
 import { targetOf } from '../connect/target.ts';
 
 /** The flags that name a database; the same for backup and restore. */

@@ -1,12 +1,12 @@
-import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/limits.ts';
+import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/values/limits.ts';
 import type { AllocationRequest, NetworkAllocation } from '../../client/client.ts';
-import { allocationFactsOf, ALLOCATIONS, expandAddresses } from '../allocation.ts';
+import { allocationFactsOf, ALLOCATIONS, expandAddresses } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
-import { idempotencyKeyOf } from '../idempotency-key.ts';
+import { idempotencyKeyOf } from '../flags/idempotency-key.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
-import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../metadata.ts';
+import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
 
 const DEFAULT_NETWORK = 'default';
 /** The flags that are valid only together with --from. */
@@ -105,7 +105,7 @@ export const allocate: Command = {
       if (file === undefined && ABOUT_FILE.includes(name)) throw flagError(name, 'needs --from');
     }
     if (file !== undefined) {
-      const { allocateRows } = await import('../bulk.ts');
+      const { allocateRows } = await import('../actions/bulk.ts');
       return allocateRows(context, file);
     }
     const request = requestOf(input);

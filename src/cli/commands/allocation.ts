@@ -1,9 +1,9 @@
 import type { NetworkAllocation } from '../../client/client.ts';
-import { allocationFactsOf, formatSpan } from '../allocation.ts';
+import { allocationFactsOf, formatSpan } from '../views/allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { findAllocation, searchAreaOf } from '../find-allocation.ts';
+import { findAllocation, searchAreaOf } from '../find/find-allocation.ts';
 import { defined, missingInputError } from '../parse/input.ts';
-import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../metadata.ts';
+import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
 import { ATTRIBUTE_FLAGS } from './allocate.ts';
 
 // Commands for one allocation, named by its id or address.

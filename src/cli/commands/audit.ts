@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AuditEntry, AuditFilter, Client } from '../../client/client.ts';
-import { secondOf } from '../allocation.ts';
+import { secondOf } from '../views/allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
 import { formatDetails, newIn } from '../output/details.ts';
 import { flagError } from '../parse/input.ts';

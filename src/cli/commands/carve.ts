@@ -1,16 +1,16 @@
-import { CARVE_LIMIT } from '../../api/limits.ts';
+import { CARVE_LIMIT } from '../../api/values/limits.ts';
 import type { ContainerBlock } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import { refuseEndless } from '../endless-blocks.ts';
-import { idempotencyKeyOf } from '../idempotency-key.ts';
+import { refuseEndless } from '../output/endless-blocks.ts';
+import { idempotencyKeyOf } from '../flags/idempotency-key.ts';
 import { defined, missingInputError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
-import { METADATA_FLAGS, metadataIn } from '../metadata.ts';
-import { NETWORK_FLAG_GROUPS } from '../network-flag-groups.ts';
-import { STATUS_FLAGS, statusIn } from '../network-status.ts';
-import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../new-network.ts';
-import { confirmProposals, REALIZATION_FLAGS, realizationIn } from '../realization.ts';
+import { METADATA_FLAGS, metadataIn } from '../flags/metadata.ts';
+import { NETWORK_FLAG_GROUPS } from '../flags/network-flag-groups.ts';
+import { STATUS_FLAGS, statusIn } from '../flags/network-status.ts';
+import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../flags/new-network.ts';
+import { confirmProposals, REALIZATION_FLAGS, realizationIn } from '../flags/realization.ts';
 import { TREE_TABLE } from './tree.ts';
 
 const STRATEGIES = ['best', 'first', 'largest', 'sparse', 'random'] as const;

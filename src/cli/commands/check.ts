@@ -1,5 +1,5 @@
 import type { Finding } from '../../client/client.ts';
-import { plural } from '../../plural.ts';
+import { plural } from '../../base/plural.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import type { Color, ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';

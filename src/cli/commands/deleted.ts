@@ -1,8 +1,8 @@
 import { type Command, VRF_FLAG } from '../command.ts';
-import { IF_MATCH_FLAG, ifMatchHeader } from '../etag.ts';
+import { IF_MATCH_FLAG, ifMatchHeader } from '../flags/etag.ts';
 import { defined } from '../parse/input.ts';
-import { APPLY_FLAGS, confirmProposals } from '../realization.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
+import { APPLY_FLAGS, confirmProposals } from '../flags/realization.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 
 export const networkDelete: Command = {
   words: 'network delete',

@@ -1,9 +1,9 @@
 import type { FilterExemption } from '../../client/client.ts';
 import type { Command } from '../command.ts';
-import { vmIdOf } from '../find-vm.ts';
+import { vmIdOf } from '../find/find-vm.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 
 const EXEMPTIONS: ListLayout<FilterExemption> = {
   none: 'No VM is exempt from the port filter. Exempt one with ippool exemption add.',

@@ -1,10 +1,10 @@
 import type { FencedGroup } from '../../client/client.ts';
 import type { Command, Context } from '../command.ts';
-import { vmIdOf } from '../find-vm.ts';
+import { vmIdOf } from '../find/find-vm.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { flagError } from '../parse/input.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 
 const GROUPS: ListLayout<FencedGroup> = {
   none: 'No fenced groups found. Create one with ippool fenced-group set.',

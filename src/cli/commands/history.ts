@@ -1,12 +1,12 @@
-import { isDay } from '../../api/time.ts';
+import { isDay } from '../../api/values/time.ts';
 import type { Tenure } from '../../client/client.ts';
-import { formatOwner, secondOf } from '../allocation.ts';
+import { formatOwner, secondOf } from '../views/allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import { anyVmIdOf, vmFilterOf } from '../find-vm.ts';
+import { anyVmIdOf, vmFilterOf } from '../find/find-vm.ts';
 import { type Input, missingInputError, flagError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
-import { VM_WIDTH } from '../short-list.ts';
+import { VM_WIDTH } from '../views/short-list.ts';
 
 const MAX_ENTRIES = 10_000;
 

@@ -1,7 +1,7 @@
-import { joinCommand, USUAL_BRIDGES } from '../../api/join-command.ts';
-import { MAX_JOIN_CA_LENGTH } from '../../api/join-secret.ts';
+import { joinCommand, USUAL_BRIDGES } from '../../api/joining/join-command.ts';
+import { MAX_JOIN_CA_LENGTH } from '../../api/joining/join-secret.ts';
 import { pemCertificates } from '../../process/certificates.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Command, Context } from '../command.ts';
 import { clientTls } from '../connect/client-tls.ts';
 import { targetOf } from '../connect/target.ts';

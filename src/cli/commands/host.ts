@@ -1,15 +1,15 @@
-import { describeHold } from '../../api/hold-words.ts';
-import { sortedNetworksOf } from '../../api/host-networks.ts';
-import { describeSettings } from '../../api/host-settings.ts';
-import { awaitedRemedy } from '../../api/reconnect-words.ts';
+import { describeHold } from '../../api/wording/hold-words.ts';
+import { sortedNetworksOf } from '../../api/wording/host-networks.ts';
+import { describeSettings } from '../../api/wording/host-settings.ts';
+import { awaitedRemedy } from '../../api/wording/reconnect-words.ts';
 import type { Host } from '../../client/client.ts';
-import { plural } from '../../plural.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { plural } from '../../base/plural.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Command, Context } from '../command.ts';
 import { printable } from '../output/printable.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import { hostAdd } from './host-add.ts';
 
 const networksOf = ({ networks }: Host) => networks.map(({ cidr }) => cidr).join(', ');

@@ -1,7 +1,7 @@
-import { ALLOCATIONS, SEEN_ALLOCATIONS, withShortTable } from '../allocation.ts';
+import { ALLOCATIONS, SEEN_ALLOCATIONS, withShortTable } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { vmFilterOf } from '../find-vm.ts';
-import { selectedHostOf } from '../host-flag.ts';
+import { vmFilterOf } from '../find/find-vm.ts';
+import { selectedHostOf } from '../flags/host-flag.ts';
 import { sortColumnsOf, viewFlags } from '../output/view.ts';
 
 const STATUSES = ['allocated', 'released', 'expired', 'all'] as const;

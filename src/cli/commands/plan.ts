@@ -1,11 +1,11 @@
-import { formatPlan, PLAN_FORMATS } from '../../api/plan-text.ts';
+import { formatPlan, PLAN_FORMATS } from '../../api/wording/plan-text.ts';
 import type { ListedPlan, Plan, SavedPlan } from '../../client/client.ts';
-import { plural } from '../../plural.ts';
+import { plural } from '../../base/plural.ts';
 import type { Command, Context } from '../command.ts';
 import { EXIT_REFUSED } from '../exit.ts';
 import { defined } from '../parse/input.ts';
-import { confirmProposals, PLACEMENT_FLAGS, placementIn } from '../realization.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
+import { confirmProposals, PLACEMENT_FLAGS, placementIn } from '../flags/realization.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import { printable } from '../output/printable.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
@@ -59,7 +59,7 @@ export const plan: Command = {
   missingFolder: 'empty',
   run: async (context) => {
     const { input, client } = context;
-    const { readPlan } = await import('../plan-file.ts');
+    const { readPlan } = await import('../input/plan-file.ts');
     const request = { declarative: true, ...readPlan(input.operand ?? '', (text) => context.out.warn(text)) };
     const { plans } = await client();
     const found = await plans.preview(request);

@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input } from '../parse/input.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 

@@ -1,15 +1,15 @@
 import type { ReconcileResponse } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
-import { plural } from '../../plural.ts';
-import { incompleteListMessage } from '../advice.ts';
-import { formatOwner } from '../allocation.ts';
+import { plural } from '../../base/plural.ts';
+import { incompleteListMessage } from '../advice/advice.ts';
+import { formatOwner } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { selectedHostOf } from '../host-flag.ts';
-import { readLiveVms } from '../live-file.ts';
+import { selectedHostOf } from '../flags/host-flag.ts';
+import { readLiveVms } from '../input/live-file.ts';
 import { defined, flagError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
-import { VM_WIDTH } from '../short-list.ts';
+import { VM_WIDTH } from '../views/short-list.ts';
 
 type Missing = ReconcileResponse['missing'][number];
 

@@ -1,10 +1,10 @@
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
-import { formatSpan } from '../allocation.ts';
+import { formatSpan } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { findWhole, type SearchArea, searchAreaOf } from '../find-allocation.ts';
+import { findWhole, type SearchArea, searchAreaOf } from '../find/find-allocation.ts';
 import { missingInputError, flagError } from '../parse/input.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 
 export const release: Command = {
   words: 'release',

@@ -2,13 +2,13 @@ import type { Client, Reservation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
-import { formatOwner, minuteOf } from '../allocation.ts';
+import { formatOwner, minuteOf } from '../views/allocation.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
-import { VM_WIDTH } from '../short-list.ts';
+import { VM_WIDTH } from '../views/short-list.ts';
 
 /** A reservation as the command line shows it. */
 type Row = Reservation & { readonly network: string };

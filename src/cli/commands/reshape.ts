@@ -1,9 +1,9 @@
-import { growthNotes } from '../../api/growth-text.ts';
+import { growthNotes } from '../../api/wording/growth-text.ts';
 import type { Growth } from '../../api/schemas/reshaping.ts';
 import type { Reshaped } from '../../client/client.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
-import { IF_MATCH_FLAG, ifMatchHeader } from '../etag.ts';
+import { IF_MATCH_FLAG, ifMatchHeader } from '../flags/etag.ts';
 import { wrap } from '../help/wrap.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, missingInputError } from '../parse/input.ts';

@@ -1,7 +1,7 @@
 import type { AddressReport, Tenure } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { lengthAdvice } from '../../net/cidr.ts';
-import { allocationFactsOf, ALLOCATIONS, lastSeenFact } from '../allocation.ts';
+import { allocationFactsOf, ALLOCATIONS, lastSeenFact } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { missingInputError } from '../parse/input.ts';
 import { TREE_TABLE } from './tree.ts';

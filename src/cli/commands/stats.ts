@@ -1,4 +1,4 @@
-import { roundPercent } from '../../api/percent.ts';
+import { roundPercent } from '../../api/wording/percent.ts';
 import type { Network, NetworkStats } from '../../client/client.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { readableCount, shortCount } from '../output/count.ts';

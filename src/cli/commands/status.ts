@@ -17,11 +17,11 @@ export const status: Command = {
   usesAgentSettings: true,
   run: async (context) => {
     if (context.input.on('check')) {
-      const { checkStatus } = await import('../status-check.ts');
+      const { checkStatus } = await import('../status/status-check.ts');
       return checkStatus(context);
     }
     if (context.input.list('ignore')) throw flagError('ignore', 'works only with --check');
-    const { showStatus } = await import('../status.ts');
+    const { showStatus } = await import('../status/status.ts');
     return showStatus(context);
   },
 };

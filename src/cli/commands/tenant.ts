@@ -1,8 +1,15 @@
 import type { Tenant } from '../../api/schemas/tokens.ts';
 import type { Command } from '../command.ts';
 import { defined } from '../parse/input.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import { QUOTA_FLAGS, quotaColumns, quotaText, readQuotaFlags, readRequestsFlag, REQUESTS_FLAG } from '../quota.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
+import {
+  QUOTA_FLAGS,
+  quotaColumns,
+  quotaText,
+  readQuotaFlags,
+  readRequestsFlag,
+  REQUESTS_FLAG,
+} from '../flags/quota.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 

@@ -1,12 +1,19 @@
 import type { Token } from '../../api/schemas/tokens.ts';
 import { setIn } from '../../config/environment.ts';
 import { readSettingsText } from '../../config/input-file.ts';
-import { minuteOf } from '../allocation.ts';
+import { minuteOf } from '../views/allocation.ts';
 import type { Command, Context } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import { QUOTA_FLAGS, quotaColumns, quotaText, readQuotaFlags, readRequestsFlag, REQUESTS_FLAG } from '../quota.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
+import {
+  QUOTA_FLAGS,
+  quotaColumns,
+  quotaText,
+  readQuotaFlags,
+  readRequestsFlag,
+  REQUESTS_FLAG,
+} from '../flags/quota.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 

@@ -1,19 +1,19 @@
-import { CONFIG_FORMATS } from '../../api/config-formats.ts';
+import { CONFIG_FORMATS } from '../../api/values/config-formats.ts';
 import type { DeclaredVm } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';
-import { formerVmIdOf, shownVmIdOf, vmIdOf } from '../find-vm.ts';
-import { NAME_FLAGS, readNameFlags } from '../metadata.ts';
-import { nicsOf } from '../nic-flags.ts';
+import { formerVmIdOf, shownVmIdOf, vmIdOf } from '../find/find-vm.ts';
+import { NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
+import { nicsOf } from '../flags/nic-flags.ts';
 import { sortColumnsOf, viewFlags } from '../output/view.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import { writeSeed } from '../seed.ts';
-import { describeMove, releasesOf, vmFactsOf, vmTitleOf } from '../vm-facts.ts';
-import { printVms, vmLayoutOf } from '../vm-list.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
+import { writeSeed } from '../actions/seed.ts';
+import { describeMove, releasesOf, vmFactsOf, vmTitleOf } from '../views/vm-facts.ts';
+import { printVms, vmLayoutOf } from '../views/vm-list.ts';
 
 const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' };
 const DRY_RUN_FLAG: Flag = { name: 'dry-run', kind: 'switch', help: 'Show the result without changing anything' };

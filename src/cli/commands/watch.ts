@@ -1,6 +1,6 @@
 import type { Client, Event } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { secondOf } from '../allocation.ts';
+import { secondOf } from '../views/allocation.ts';
 import type { Command } from '../command.ts';
 import { formatDetails, newIn } from '../output/details.ts';
 import { printable } from '../output/printable.ts';

@@ -1,8 +1,8 @@
 import type { FailedEvent, Webhook } from '../../api/schemas/webhooks.ts';
-import { minuteOf } from '../allocation.ts';
+import { minuteOf } from '../views/allocation.ts';
 import type { Command } from '../command.ts';
 import { defined } from '../parse/input.ts';
-import { IGNORE_FLAG, removeEach } from '../remove.ts';
+import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 

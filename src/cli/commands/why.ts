@@ -10,16 +10,16 @@ export const why: Command = {
   examples: ['why web1', 'why 10.1.0.5', 'why 52:54:00:12:34:56'],
   usesAgentSettings: true,
   run: async ({ input, out, env, client }) => {
-    const { findChain, findVm, withFirewall, withSilentAgent, withTakenAddresses } = await import('../chain.ts');
+    const { findChain, findVm, withFirewall, withSilentAgent, withTakenAddresses } = await import('../why/chain.ts');
     const { checkHostOfVm } = await import('../doctor/vm-host.ts');
-    const { printChain } = await import('../print-chain.ts');
+    const { printChain } = await import('../why/print-chain.ts');
     const service = await client();
     const vrf = input.text('vrf');
     const found = await findChain(service, input.operand ?? '', vrf).catch(async (error: unknown) => {
       const isOutage =
         error instanceof Unreachable || (error instanceof ApiError && error.code === 'store_unavailable');
       const agent = isOutage && !out.isJson && (await import('../connect/agent-target.ts')).localAgent();
-      if (agent) await (await import('../local-chain.ts')).printLocalFacts(out, agent.socket, input.operand ?? '');
+      if (agent) await (await import('../why/local-chain.ts')).printLocalFacts(out, agent.socket, input.operand ?? '');
       throw error;
     });
     const vm = await findVm(service, found.vm_id, vrf);

@@ -1,7 +1,7 @@
 import { userInfo } from 'node:os';
 import { ApiError, Unreachable } from '../../client/errors.ts';
 import type { Raw } from '../../config/setting-values.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { loginPath } from './login.ts';
 import { targetOf } from './target.ts';
 

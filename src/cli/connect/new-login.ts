@@ -9,7 +9,7 @@ import { setIn } from '../../config/environment.ts';
 import { PoolError } from '../../errors.ts';
 import type { Context } from '../command.ts';
 import { flagError } from '../parse/input.ts';
-import { readSecret } from '../read-secret.ts';
+import { readSecret } from '../input/read-secret.ts';
 import { localAgent } from './agent-target.ts';
 import { clientTls } from './client-tls.ts';
 import { caWithFingerprint } from './fingerprint.ts';

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { HOUR_MS } from '../../time-units.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 import { BACKUP_FOLDER, seriesIn } from '../backup/series.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 

@@ -1,6 +1,6 @@
 // Plugs a temporary network namespace into a bridge, as if it were a guest.
 import type { Socket } from 'node:dgram';
-import { waitWhile } from '../../retry.ts';
+import { waitWhile } from '../../timing/retry.ts';
 import { readTextIfExists } from '../setup/files.ts';
 import { readHostInterfaces } from '../setup/links.ts';
 import type { Programs } from '../setup/programs.ts';

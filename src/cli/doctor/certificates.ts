@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { connect } from 'node:tls';
 import type { Config } from '../../config/config.ts';
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
 /** How long before its expiry a certificate causes a warning. The alert in config/monitoring uses the same period. */

@@ -1,4 +1,4 @@
-import type { WithRemedy } from '../../remedy.ts';
+import type { WithRemedy } from '../../base/remedy.ts';
 
 /** How urgently an operator must act: not at all (`ok`), soon (`warning`), or now (`problem`). `unknown` means that it was not checked. */
 export type DiagnosisLevel = 'ok' | 'unknown' | 'warning' | 'problem';

@@ -1,6 +1,6 @@
 import { clientOf } from '../../agent/connect.ts';
 import type { AgentSettings } from '../../agent/settings.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Libvirtd } from '../setup/libvirt/libvirtd.ts';
 import { type Diagnosis, ok, problem } from './diagnosis.ts';
 

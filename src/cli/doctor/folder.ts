@@ -1,7 +1,7 @@
 import { type BigIntStats, readFileSync } from 'node:fs';
 import { lstat, readdir, readFile, realpath, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'Data folder';

@@ -2,8 +2,8 @@
 import type { Binding } from '../../agent/settings.ts';
 import type { AgentStatus } from '../../agent/status.ts';
 import { discover } from '../../dnsmasq/discover.ts';
-import { plural } from '../../plural.ts';
-import { reportedProblem } from '../../remedy.ts';
+import { plural } from '../../base/plural.ts';
+import { reportedProblem } from '../../base/remedy.ts';
 import { checksumUnit, hasChecksumRule, needsChecksums } from '../setup/checksums.ts';
 import { appArmorMode, appArmorSteps, seLinuxChanges } from '../setup/confinement.ts';
 import type { Programs } from '../setup/programs.ts';

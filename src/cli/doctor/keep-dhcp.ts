@@ -1,5 +1,5 @@
 import type { Binding } from '../../agent/settings.ts';
-import { plural } from '../../plural.ts';
+import { plural } from '../../base/plural.ts';
 import type { AgentSocketStatus } from '../setup/agent-status.ts';
 import { obstacleOn } from '../setup/filter.ts';
 import type { Programs } from '../setup/programs.ts';

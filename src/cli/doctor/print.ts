@@ -1,6 +1,6 @@
 import colors from 'picocolors';
-import { plural } from '../../plural.ts';
-import { remedyText } from '../../remedy.ts';
+import { plural } from '../../base/plural.ts';
+import { remedyText } from '../../base/remedy.ts';
 import type { Output } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import { wrap } from '../help/wrap.ts';

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CA_KEY } from '../../config/auto-tls.ts';
 import type { Config } from '../../config/config.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { loginPath } from '../connect/login.ts';
 import { SETTINGS_FOLDER } from '../setup/files.ts';
 import { type Diagnosis, warning } from './diagnosis.ts';

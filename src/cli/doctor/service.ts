@@ -1,9 +1,9 @@
-import { explainLostQuorum, type LostQuorum } from '../../api/lost-quorum.ts';
+import { explainLostQuorum, type LostQuorum } from '../../api/wording/lost-quorum.ts';
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { plural } from '../../plural.ts';
-import { shellWord } from '../../shell-quote.ts';
-import { DAY_MS } from '../../time-units.ts';
+import { plural } from '../../base/plural.ts';
+import { shellWord } from '../../base/shell-quote.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { isOurHealth } from '../connect/identify.ts';
 import { connectionProblem } from './connection.ts';
 import { AGENT_TO_SERVICE, type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';

@@ -2,7 +2,7 @@ import { existsSync, lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import type { Raw } from '../../config/load.ts';
-import { readText } from '../file.ts';
+import { readText } from '../input/file.ts';
 import { type Diagnosis, ok } from './diagnosis.ts';
 
 /** The installed unit. `FILE` and `DATA` below must match the paths in config/ippool.service. */

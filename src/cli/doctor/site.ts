@@ -1,6 +1,6 @@
 import type { Client } from '../../client/client.ts';
-import { plural } from '../../plural.ts';
-import { alarmsOf, readSite } from '../site-state.ts';
+import { plural } from '../../base/plural.ts';
+import { alarmsOf, readSite } from '../status/site-state.ts';
 import { type Diagnosis, SITE, unknown } from './diagnosis.ts';
 
 /** Points to the list of `ippool status`. Doctor judges only this machine, so the problems there do not change its exit code. */

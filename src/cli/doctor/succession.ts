@@ -1,6 +1,6 @@
 import type { HealthReport } from '../../api/schema.ts';
-import { RETIRE_COMMAND } from '../../api/succession.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { RETIRE_COMMAND } from '../../api/values/succession.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { type Diagnosis, problem, warning } from './diagnosis.ts';
 
 export const STEPPED_DOWN = 'Replaced';

@@ -1,7 +1,7 @@
 // The checks of what runs out on a machine over time. `status --check` runs them unattended, so they are quick and write nothing.
 import type { Config } from '../../config/config.ts';
 import { loadConfig } from '../../config/load.ts';
-import { serveFlags } from '../serve-flags.ts';
+import { serveFlags } from '../flags/serve-flags.ts';
 import { checkNightlyBackups } from './backups.ts';
 import { checkCertificates, checkServed, servedCertificate } from './certificates.ts';
 import { type Diagnosis, unknown } from './diagnosis.ts';

@@ -1,6 +1,6 @@
 // The part of `ippool why` that works only on the VM's host.
 import { hypervisorOf, usesHook } from '../../agent/settings.ts';
-import { isGuestRunning } from '../../api/chain-words.ts';
+import { isGuestRunning } from '../../api/wording/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
 import type { Vm } from '../../client/client.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';

@@ -8,7 +8,7 @@ import { isIn } from '../../dnsmasq/datagrams.ts';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { Libvirtd } from '../setup/libvirt/libvirtd.ts';
 import type { Programs } from '../setup/programs.ts';
 

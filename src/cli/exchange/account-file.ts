@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
-import { unescapeFormula } from '../../api/csv-cell.ts';
-import { METADATA_FIELDS } from '../../api/metadata-fields.ts';
-import { parseMetadata } from '../../api/metadata-text.ts';
+import { unescapeFormula } from '../../api/values/csv-cell.ts';
+import { METADATA_FIELDS } from '../../api/metadata/metadata-fields.ts';
+import { parseMetadata } from '../../api/metadata/metadata-text.ts';
 import { AccountRequest } from '../../api/schemas/accounts.ts';
 import { LABELS } from '../../api/schemas/metadata.ts';
-import { checker } from '../../api/validate.ts';
+import { checker } from '../../api/validation/validate.ts';
 import { PoolError } from '../../errors.ts';
 import { type ColumnChoice, ColumnReader, headingCounter, matchColumns, type Vocabulary } from '../../input/columns.ts';
 import { fileError, lineError, reading } from '../../input/file-error.ts';
-import type { Warn } from '../file.ts';
+import type { Warn } from '../input/file.ts';
 import { checkChoices, headingsOf, tableNameOf, tablesOf, warnOfUnused } from '../../importer/tables.ts';
 import { readContent } from './content.ts';
 

@@ -1,5 +1,5 @@
-import { formatMetadata } from '../../api/metadata-text.ts';
-import { parseTime } from '../../api/time.ts';
+import { formatMetadata } from '../../api/metadata/metadata-text.ts';
+import { parseTime } from '../../api/values/time.ts';
 import type { BulkItem, NetworkAllocation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 

@@ -1,5 +1,5 @@
 import { contentOf, type FileContent } from '../../importer/tables.ts';
-import { readBytes, type Warn } from '../file.ts';
+import { readBytes, type Warn } from '../input/file.ts';
 
 /** Reads a file, and recognizes its format. @throws PoolError `usage`, `import_refused` */
 export function readContent(file: string, warn: Warn): FileContent {

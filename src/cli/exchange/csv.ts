@@ -1,4 +1,4 @@
-import { escapeFormula } from '../../api/csv-cell.ts';
+import { escapeFormula } from '../../api/values/csv-cell.ts';
 
 export async function csvWriter(columns: readonly string[]): Promise<(cells: readonly string[]) => string> {
   const { stringify } = await import('csv-stringify/sync');

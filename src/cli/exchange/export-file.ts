@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { PoolError } from '../../errors.ts';
 import { type ExportRecord, type ListName, listNamed } from '../../importer/export-records.ts';
 import { readJson } from '../../input/json.ts';
-import { isStandardInput } from '../file.ts';
+import { isStandardInput } from '../input/file.ts';
 
 // Reads what `ippool export` writes. See service/transfer/export-text.ts for the format.
 

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
-import { plural } from '../../plural.ts';
-import { confirm } from '../confirm.ts';
+import { plural } from '../../base/plural.ts';
+import { confirm } from '../input/confirm.ts';
 import { EXIT_REFUSED } from '../exit.ts';
 import type { Output } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';

@@ -3,7 +3,7 @@ import type { TableLayout } from '../../importer/layout.ts';
 import type { ColumnChoice } from '../../input/columns.ts';
 import { quotedExcerpt } from '../../input/file-error.ts';
 import type { InputTable } from '../../input/table.ts';
-import { commandLine } from '../command-line.ts';
+import { commandLine } from '../advice/command-line.ts';
 import type { Output } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';
 import type { Input } from '../parse/input.ts';

@@ -1,6 +1,6 @@
 import { leaseLabelOf } from '../../dnsmasq/lease-labels.ts';
 import { lineError } from '../../input/file-error.ts';
-import type { Warn } from '../file.ts';
+import type { Warn } from '../input/file.ts';
 import { addressAt, type LeaseFileEntry } from './lease.ts';
 
 /** An expiry below this value, a time in 2001, is the length of the lease: dnsmasq writes lengths on a machine without a clock. */

@@ -9,7 +9,7 @@ import { readDhcpd } from '../../input/hosts/dhcpd.ts';
 import { readStaticHosts } from '../../input/hosts/read.ts';
 import type { StaticHosts } from '../../input/hosts/static-hosts.ts';
 import { readContent } from '../exchange/content.ts';
-import { readText, type Warn } from '../file.ts';
+import { readText, type Warn } from '../input/file.ts';
 import { flagError } from '../parse/input.ts';
 import { leasesOfDhcpd } from './dhcpd.ts';
 import { parseDnsmasq } from './dnsmasq.ts';

@@ -16,7 +16,7 @@ import { present } from '../../provider/present.ts';
 import { flagOf } from '../../importer/cells.ts';
 import { checkChoices, type FileContent, tableNameOf, tablesOf, warnOfUnused } from '../../importer/tables.ts';
 import { ADDRESS_FIELDS } from '../../importer/vocabulary.ts';
-import type { Warn } from '../file.ts';
+import type { Warn } from '../input/file.ts';
 import { addressAt } from './lease.ts';
 
 /** A row of the export of subnets, or of the export of addresses. */

@@ -1,4 +1,4 @@
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../time-units.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../base/time-units.ts';
 
 /** Each unit's letter, its length, and the minimum age for which it is used, both in milliseconds. */
 const UNITS = [

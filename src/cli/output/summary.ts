@@ -1,5 +1,5 @@
 import type { StateSummary } from '../../migration/checksum.ts';
-import { plural } from '../../plural.ts';
+import { plural } from '../../base/plural.ts';
 import type { Output } from './output.ts';
 
 /** The number of hexadecimal digits of a checksum that a terminal shows. */

@@ -1,4 +1,4 @@
-import { parseRelativeTime } from '../../api/time.ts';
+import { parseRelativeTime } from '../../api/values/time.ts';
 import { DURATION_RULE, parseDuration } from '../../config/duration.ts';
 import type { Raw } from '../../config/setting-values.ts';
 import { PoolError } from '../../errors.ts';

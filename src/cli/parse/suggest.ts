@@ -1,4 +1,4 @@
-import { editDistance } from '../../api/edit-distance.ts';
+import { editDistance } from '../../api/values/edit-distance.ts';
 
 /** Returns `. Did you mean …?`, or an empty string if no candidate is close to the word. */
 export function didYouMean(word: string, candidates: readonly string[]): string {

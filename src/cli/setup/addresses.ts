@@ -3,7 +3,7 @@ import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { newNicName } from '../../pool/owner/nic-name.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { findNetwork } from './networks.ts';
 import { recordAddress } from './outside-ranges.ts';
 import type { SetupSegment } from './record.ts';

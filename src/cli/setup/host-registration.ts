@@ -1,6 +1,6 @@
 // Checks and removes what the service stores under this host's name.
 import { ApiError } from '../../client/errors.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { ifPermitted, type Service } from './service.ts';
 import { planOf, setupRefusal, type StepPlan } from './steps.ts';
 

@@ -1,12 +1,12 @@
 import { NetworkRequest } from '../../api/schemas/networks.ts';
-import { checker } from '../../api/validate.ts';
+import { checker } from '../../api/validation/validate.ts';
 import type { Client, Network } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { changeLabels, markOf } from '../../marks.ts';
 import { overlaps, parseCidr } from '../../net/cidr.ts';
 import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { DAY_SECONDS } from '../../time-units.ts';
+import { DAY_SECONDS } from '../../base/time-units.ts';
 import type { SetupSegment } from './record.ts';
 import { setupRefusal, type SetupStep } from './steps.ts';
 

@@ -1,4 +1,4 @@
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 
 const POLL_MS = 200;
 

@@ -4,7 +4,7 @@ import { parseArgs, parseEnv } from 'node:util';
 import type { Config } from '../../config/config.ts';
 import { loadConfig } from '../../config/load.ts';
 import { packageVersion } from '../../process/version.ts';
-import { serveFlags } from '../serve-flags.ts';
+import { serveFlags } from '../flags/serve-flags.ts';
 import { readTextIfExists } from './files.ts';
 import type { Programs } from './programs.ts';
 import { planOf, setupRefusal, type StepPlan } from './steps.ts';

@@ -16,7 +16,7 @@ import { nodeFetch } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';
 import { clientTls } from '../connect/client-tls.ts';
 import { isLocalServer, targetOf } from '../connect/target.ts';
-import { readText } from '../file.ts';
+import { readText } from '../input/file.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
 import { SETTINGS_FOLDER } from './files.ts';
 import type { HostJoin } from './join/join.ts';

@@ -1,4 +1,4 @@
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { restartRunningAgent } from './agent.ts';
 import { writeSetupFile } from './files.ts';
 import type { Programs } from './programs.ts';

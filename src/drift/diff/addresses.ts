@@ -1,5 +1,5 @@
 import { type Address, parseAddress } from '../../net/address.ts';
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { isSighted } from '../observed/agents.ts';
 import type { ResourceLink } from '../records/events.ts';
 import { findEffect } from '../records/rules.ts';

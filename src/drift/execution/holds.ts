@@ -1,4 +1,4 @@
-import { HOUR_MS } from '../../time-units.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 import { begunCallsOf, type ProviderProposal } from '../proposals/proposal.ts';
 import type { ProposalTable } from '../proposals/table.ts';
 import { mayHaveChanged } from './attempts.ts';

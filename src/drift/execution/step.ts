@@ -7,7 +7,7 @@
  * safety.ts checks that the action may touch the subnet. holds.ts delays calls for freezes, quiet hours, and hourly limits.
  */
 
-import { MINUTE_MS } from '../../time-units.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
 import type { CreateSubnet, DeleteSubnet, ProviderAction } from '../action.ts';
 import type { ProposalEnded } from '../proposals/events.ts';
 import type { Policy } from '../proposals/policy-events.ts';

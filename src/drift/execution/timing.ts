@@ -8,7 +8,7 @@
  *     |------------------------- UNKNOWN_MS ----------------------------|
  */
 
-import { MINUTE_MS } from '../../time-units.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
 
 /** A call may be sent only within this time after its intent was decided. */
 export const INTENT_MS = 10_000;

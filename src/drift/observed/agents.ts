@@ -1,6 +1,6 @@
 // How the sightings of agents are stored: as the resources of one push provider, with a region for each VRF. All hosts share it,
 // so a device on a shared segment is stored once.
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import type { Observation, ObservedAddress, ObservedState, ResourceKind } from '../resource.ts';
 import type { ListingId } from './events.ts';
 import { observationKey } from './key.ts';

@@ -1,5 +1,5 @@
 import type { Steps } from '../../collections/steps.ts';
-import { DAY_MS, HOUR_MS } from '../../time-units.ts';
+import { DAY_MS, HOUR_MS } from '../../base/time-units.ts';
 import type { Resource } from '../resource.ts';
 import type { ListingEvent, ListingId, ResourcesMarked } from './events.ts';
 import { listingKey } from './key.ts';

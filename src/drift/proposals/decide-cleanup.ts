@@ -1,4 +1,4 @@
-import { DAY_MS, HOUR_MS } from '../../time-units.ts';
+import { DAY_MS, HOUR_MS } from '../../base/time-units.ts';
 import type { DriftOrigin } from '../records/events.ts';
 import type { ProposalEvent } from './events.ts';
 import { hasBegun, isOverdue, proposalEndOf } from './proposal.ts';

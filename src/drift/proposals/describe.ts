@@ -1,4 +1,4 @@
-import { inflect } from '../../plural.ts';
+import { inflect } from '../../base/plural.ts';
 import type { ProviderAction, TagSubnet } from '../action.ts';
 
 /** Describes an action in one sentence for its approvers. */

@@ -1,5 +1,5 @@
 import { parseCidr, sizeOf } from '../../net/cidr.ts';
-import { DAY_SECONDS } from '../../time-units.ts';
+import { DAY_SECONDS } from '../../base/time-units.ts';
 import type { DeleteSubnet, RemoveRange } from '../action.ts';
 import { DRIFT_SEVERITY_ORDER, type DriftSeverity } from '../kind.ts';
 import type { Action } from './events.ts';

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { deferSlices, nextSlice } from '../../time-slicer.ts';
+import { deferSlices, nextSlice } from '../../timing/time-slicer.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 

@@ -1,5 +1,5 @@
 import type { RateClass } from '../../api/operations/operation.ts';
-import { HOUR_SECONDS } from '../../time-units.ts';
+import { HOUR_SECONDS } from '../../base/time-units.ts';
 
 /** A group of requests that share a quota: the operations of one rate class, or `login` for sign-ins and failed authentications. */
 export type LimitClass = RateClass | 'login';

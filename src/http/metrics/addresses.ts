@@ -1,5 +1,5 @@
 import { type AddressCount, COUNTED_STATES } from '../../service/reports/address-counts.ts';
-import { nextSlice } from '../../time-slicer.ts';
+import { nextSlice } from '../../timing/time-slicer.ts';
 
 const NAME = 'ippool_addresses';
 const OUTSIDE_NAME = 'ippool_allocated_outside_ranges';

@@ -1,6 +1,6 @@
 import client from 'prom-client';
 import type { Metric, Sample } from './sample.ts';
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 
 /** Returns no samples for a metric that cannot be read, so that the other metrics are still reported. */
 async function valuesOf(read: Metric['read']): Promise<readonly Sample[]> {

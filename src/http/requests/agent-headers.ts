@@ -1,5 +1,5 @@
-import { MAX_EPOCH } from '../../api/limits.ts';
-import { MACHINE_MARK } from '../../api/machine.ts';
+import { MAX_EPOCH } from '../../api/values/limits.ts';
+import { MACHINE_MARK } from '../../api/values/machine.ts';
 import { invalid } from '../../errors.ts';
 import type { CallingAgent } from '../../service/hosts/identity.ts';
 

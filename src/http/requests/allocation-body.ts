@@ -4,10 +4,10 @@ import type { VmHostReport } from '../../service/allocations/allocation-request.
 import type { RequestedAllocation } from '../../service/allocations/allocations.ts';
 import type { ImportedAllocation } from '../../service/transfer/imports.ts';
 import { changeMetadata, type MetadataChange } from '../../service/networks/networks.ts';
-import { macField, timeField } from '../../api/fields.ts';
-import { BULK_LIMIT } from '../../api/limits.ts';
+import { macField, timeField } from '../../api/validation/fields.ts';
+import { BULK_LIMIT } from '../../api/values/limits.ts';
 import type { AllocationRow } from '../../api/schemas/imports.ts';
-import { HOUR_SECONDS } from '../../time-units.ts';
+import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { tagsAndLabels } from './own-names.ts';
 import { blockOf, type RequestedBlock } from './requested-block.ts';
 

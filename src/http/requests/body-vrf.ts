@@ -1,4 +1,4 @@
-import { invalid } from '../../api/fields.ts';
+import { invalid } from '../../api/validation/fields.ts';
 import type { Operation } from '../../api/operations/operation.ts';
 import { VRF } from '../../api/operations/parameter.ts';
 

@@ -1,8 +1,8 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Context } from 'koa';
 import bodyParser from 'koa-bodyparser';
-import { BODY_LIMIT } from '../../api/limits.ts';
-import type { Validated } from '../../api/validate.ts';
+import { BODY_LIMIT } from '../../api/values/limits.ts';
+import type { Validated } from '../../api/validation/validate.ts';
 import { PoolError } from '../../errors.ts';
 import { type Body, bodyError, tooLarge, validOf, valueOf } from './json.ts';
 import type { IsEssential } from './large-json.ts';

@@ -1,4 +1,4 @@
-import type { Validated } from '../../api/validate.ts';
+import type { Validated } from '../../api/validation/validate.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import type { RowOrError } from '../../service/transfer/imports.ts';

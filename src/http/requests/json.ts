@@ -1,5 +1,5 @@
 import bourne from '@hapi/bourne';
-import type { Validated } from '../../api/validate.ts';
+import type { Validated } from '../../api/validation/validate.ts';
 import { PoolError } from '../../errors.ts';
 
 /** A parsed body. */

@@ -1,4 +1,4 @@
-import { MAX_CONTAINERS, MAX_LEVELS, MAX_NAMES } from '../../api/limits.ts';
+import { MAX_CONTAINERS, MAX_LEVELS, MAX_NAMES } from '../../api/values/limits.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import { type Body, hasDuplicateName, parseSafeJson } from './json.ts';

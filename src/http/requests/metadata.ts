@@ -1,5 +1,5 @@
-import { METADATA_FIELDS, type MetadataField } from '../../api/metadata-fields.ts';
-import { canonicalValue } from '../../api/metadata-values.ts';
+import { METADATA_FIELDS, type MetadataField } from '../../api/metadata/metadata-fields.ts';
+import { canonicalValue } from '../../api/metadata/metadata-values.ts';
 import type { MetadataChange } from '../../service/networks/networks.ts';
 
 const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);

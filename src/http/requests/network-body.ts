@@ -1,4 +1,4 @@
-import { addressField, cidrField, rangeField, rangesField, timeField } from '../../api/fields.ts';
+import { addressField, cidrField, rangeField, rangesField, timeField } from '../../api/validation/fields.ts';
 import type { NetworkRequest } from '../../api/schemas/networks.ts';
 import type { PoolRequests } from '../../api/schemas/pools.ts';
 import { PoolError } from '../../errors.ts';

@@ -1,5 +1,5 @@
 import type { ObservationRequest, Resource as ResourceBody } from '../../api/schemas/discovery.ts';
-import { addressField, cidrField, invalid, macField } from '../../api/fields.ts';
+import { addressField, cidrField, invalid, macField } from '../../api/validation/fields.ts';
 import { mapStepwise, type Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { PoolError } from '../../errors.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { type Body, bodyError, hasDuplicateName, parseSafeJson } from './json.ts';
 import { type IsEssential, parseStepwise } from './large-json.ts';
 

@@ -1,5 +1,5 @@
-import { cidrField, invalid } from '../../api/fields.ts';
-import { BULK_BODY_LIMIT, PLAN_LIMIT } from '../../api/limits.ts';
+import { cidrField, invalid } from '../../api/validation/fields.ts';
+import { BULK_BODY_LIMIT, PLAN_LIMIT } from '../../api/values/limits.ts';
 import type { PlanRequest, Requirement } from '../../api/schemas/plans.ts';
 import { DIMENSIONS, type BlueprintLevel, repeated, times, type PlannedNetwork } from '../../service/planning/plans.ts';
 import type { PlanSpec } from '../../service/planning/plan-draft.ts';

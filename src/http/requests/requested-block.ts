@@ -1,6 +1,6 @@
 import type { BulkItem } from '../../api/schemas/allocations.ts';
-import { cidrField, invalid } from '../../api/fields.ts';
-import { COUNT_LIMIT } from '../../api/limits.ts';
+import { cidrField, invalid } from '../../api/validation/fields.ts';
+import { COUNT_LIMIT } from '../../api/values/limits.ts';
 import { formatAddress } from '../../net/address.ts';
 import { lastAddress, sizeOf } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';

@@ -1,4 +1,4 @@
-import { invalid, rangeField, timeField } from '../../api/fields.ts';
+import { invalid, rangeField, timeField } from '../../api/validation/fields.ts';
 import type { ReservationRequest } from '../../api/schemas/reservations.ts';
 import { PoolError } from '../../errors.ts';
 import { isFromSetup } from '../../pool/reservation/reservation-kind.ts';

@@ -1,12 +1,12 @@
 import { AllocationRecord, NetworkRecord, ReleasedRecord, ReservationRecord } from '../../api/schemas/exports.ts';
-import { checker } from '../../api/validate.ts';
+import { checker } from '../../api/validation/validate.ts';
 import { formatAddress } from '../../net/address.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { RestoreRow } from '../../service/transfer/imports.ts';
 import { changeMetadata, lifecycleOf } from '../../service/networks/networks.ts';
 import { takeMetadata } from './metadata.ts';
 import { readRow } from './import-row.ts';
-import { addressField, timeField } from '../../api/fields.ts';
+import { addressField, timeField } from '../../api/validation/fields.ts';
 
 const checkNetwork = checker(NetworkRecord);
 const checkReservation = checker(ReservationRecord);

@@ -1,5 +1,5 @@
 import { Template } from '../../api/schemas/networks.ts';
-import { checker } from '../../api/validate.ts';
+import { checker } from '../../api/validation/validate.ts';
 import { PoolError } from '../../errors.ts';
 
 /** Named sets of default settings for new networks. They come from the `--templates` file, so that all nodes and tenants can use them. */

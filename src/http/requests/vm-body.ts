@@ -1,4 +1,4 @@
-import { invalid, macField } from '../../api/fields.ts';
+import { invalid, macField } from '../../api/validation/fields.ts';
 import type { VmRequest } from '../../api/schemas/vms.ts';
 import type { Declaration, DeclaredNic } from '../../service/vms/declaration.ts';
 import type { VmReference } from '../../service/vms/vm.ts';

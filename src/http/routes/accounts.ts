@@ -1,5 +1,5 @@
 import type { Account, AccountRecord, AccountRequest } from '../../api/schemas/accounts.ts';
-import { timeField } from '../../api/fields.ts';
+import { timeField } from '../../api/validation/fields.ts';
 import type { ACCOUNT_OPERATIONS } from '../../api/operations/accounts.ts';
 import type { AccountSet, AccountSpec, Accounts } from '../../service/access/accounts.ts';
 import { scopeOf } from '../access.ts';

@@ -1,4 +1,4 @@
-import { invalid } from '../../api/fields.ts';
+import { invalid } from '../../api/validation/fields.ts';
 import type { AllocationChange, NetworkAllocation } from '../../api/schemas/allocations.ts';
 import type { InputOf } from '../../api/endpoints.ts';
 import type { ALLOCATION_OPERATIONS } from '../../api/operations/allocations.ts';
@@ -15,9 +15,9 @@ import { cooldownOf } from '../../service/core/dry-run.ts';
 import { withIndex } from '../../service/allocations/request-parts.ts';
 import { formatListPosition, parseListPosition } from '../../service/allocations/list-position.ts';
 import type { AllocationListing, ListFilter } from '../../service/allocations/listing.ts';
-import type { SightingUseCases } from '../../service/cloud/sightings/use-cases.ts';
+import type { SightingUseCases } from '../../service/sightings/use-cases.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Bulk } from '../../service/allocations/bulk.ts';
 import type { HistoryService } from '../../service/history/history.ts';
 import type { NetworkPicker } from '../../service/allocations/network-picker.ts';

@@ -1,6 +1,6 @@
-import { BLOCK_LIST_LIMIT, FIRST_BLOCKS } from '../../api/limits.ts';
+import { BLOCK_LIST_LIMIT, FIRST_BLOCKS } from '../../api/values/limits.ts';
 import type { CarveRequest, ContainerBlock } from '../../api/schemas/carving.ts';
-import { cidrField } from '../../api/fields.ts';
+import { cidrField } from '../../api/validation/fields.ts';
 import type { CONTAINER_OPERATIONS } from '../../api/operations/containers.ts';
 import { PoolError } from '../../errors.ts';
 import { formatCidr, lastAddress } from '../../net/cidr.ts';

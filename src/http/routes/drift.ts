@@ -1,6 +1,6 @@
 import type { Context } from 'koa';
-import { PROPOSAL_LIMIT, REMEDY_LIMIT } from '../../api/drift-words.ts';
-import { timeField } from '../../api/fields.ts';
+import { PROPOSAL_LIMIT, REMEDY_LIMIT } from '../../api/wording/drift-words.ts';
+import { timeField } from '../../api/validation/fields.ts';
 import type { DRIFT_OPERATIONS } from '../../api/operations/drift.ts';
 import type { Drift, Drifts } from '../../service/cloud/drift/drifts.ts';
 import type { Remedies } from '../../service/cloud/drift/remedies.ts';

@@ -1,6 +1,6 @@
 import type { Context } from 'koa';
 import type { EVENT_OPERATIONS } from '../../api/operations/events.ts';
-import { invalid } from '../../api/fields.ts';
+import { invalid } from '../../api/validation/fields.ts';
 import type { Events } from '../../service/history/events.ts';
 import type { Recorded } from '../../service/history/history.ts';
 import type { Scope } from '../../service/core/scope.ts';

@@ -1,4 +1,4 @@
-import { addressField, macField, timeField } from '../../api/fields.ts';
+import { addressField, macField, timeField } from '../../api/validation/fields.ts';
 import type { HOST_OPERATIONS } from '../../api/operations/hosts.ts';
 import type { RegisteredHost } from '../../api/schemas/hosts.ts';
 import type { ConfiguredGuest } from '../../api/schemas/inventory.ts';
@@ -12,7 +12,7 @@ import { agentOf, requestEpochOf } from '../requests/agent-headers.ts';
 import { remoteConnectionOf } from '../requests/remote-connection.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { FeedStreams } from '../streams/feed-streams.ts';
-import type { SightingUseCases } from '../../service/cloud/sightings/use-cases.ts';
+import type { SightingUseCases } from '../../service/sightings/use-cases.ts';
 import { dnsGroupsOf } from '../../service/hosts/bindings.ts';
 import { HostVmViews, viewBinding, viewHost } from '../views/host-view.ts';
 

@@ -1,4 +1,4 @@
-import { formatJoinSecret } from '../../api/join-secret.ts';
+import { formatJoinSecret } from '../../api/joining/join-secret.ts';
 import type { JOIN_OPERATIONS } from '../../api/operations/joining.ts';
 import type { NewJoinSecret, OtherHosts } from '../../api/schemas/joining.ts';
 import type { Joins } from '../../service/hosts/joins.ts';

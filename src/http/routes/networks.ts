@@ -5,7 +5,7 @@ import { PoolError } from '../../errors.ts';
 import { formatRange } from '../../net/range.ts';
 import type { Block, TreeEntry, Containers } from '../../service/networks/containers.ts';
 import { matcherOf } from '../../service/core/network-filter.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { sortTree } from '../../service/networks/tree-order.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
 import { isScattered, type Networks, usedBlocksOf } from '../../service/networks/networks.ts';
@@ -18,7 +18,7 @@ import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '.
 import type { Realized, Realizations } from '../../service/cloud/realization/realizations.ts';
 import { type SpacedEntry, withFreeRanges } from '../views/free-ranges.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
-import { cidrField, invalid } from '../../api/fields.ts';
+import { cidrField, invalid } from '../../api/validation/fields.ts';
 import { usageOf } from '../dotmac-names.ts';
 import { newNetworkOf, specOf } from '../requests/network-body.ts';
 import { filterSlices, parseCursor, respondList, pageRequestOf, toSlices } from '../pagination.ts';

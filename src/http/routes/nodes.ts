@@ -1,5 +1,5 @@
 import type { Context } from 'koa';
-import { isLoopbackUrl } from '../../api/join-secret.ts';
+import { isLoopbackUrl } from '../../api/joining/join-secret.ts';
 import type { NODE_LIST_OPERATIONS } from '../../api/operations/cluster.ts';
 import type { ServiceNodes } from '../../api/schemas/cluster.ts';
 import { invalid, PoolError } from '../../errors.ts';

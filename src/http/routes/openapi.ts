@@ -1,5 +1,5 @@
 import type { SERVICE_OPERATIONS } from '../../api/operations/service.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Handlers } from '../endpoints.ts';
 import { pathPrefixOf } from '../prefix.ts';
 import { respondJson, respondLarge } from '../respond.ts';
@@ -10,12 +10,12 @@ type OpenApiEndpoints = Pick<typeof SERVICE_OPERATIONS, '/api/v1/openapi.json' |
 export function openApiHandlers(version: string): Handlers<OpenApiEndpoints> {
   return {
     'GET /api/v1/openapi.json': async (ctx) => {
-      const { describeApi } = await import('../../api/openapi.ts'); // large, and rarely requested
+      const { describeApi } = await import('../../api/openapi/openapi.ts'); // large, and rarely requested
       ctx.state.ignored = undefined; // with `warnings`, the document would be invalid
       await respondLarge(ctx, 200, await new TimeSlicer().run(describeApi(version, pathPrefixOf(ctx) || '/')));
     },
     'GET /api/v1/openapi-hook.json': async (ctx) => {
-      const { hookDocument } = await import('../../api/openapi-hook.ts');
+      const { hookDocument } = await import('../../api/openapi/openapi-hook.ts');
       respondJson(ctx, 200, hookDocument(version, pathPrefixOf(ctx) || '/'));
     },
   };

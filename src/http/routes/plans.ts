@@ -1,13 +1,13 @@
 import type { Context } from 'koa';
 import type { PLAN_OPERATIONS } from '../../api/operations/plans.ts';
-import { formatPlan, type PlanFormat } from '../../api/plan-text.ts';
+import { formatPlan, type PlanFormat } from '../../api/wording/plan-text.ts';
 import type { SavedPlan, ListedPlan, Plan, PlannedBlock } from '../../api/schemas/plans.ts';
 import { mapStepwise } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import type { Proposing } from '../../service/cloud/realization/realizations.ts';
 import type { StoredPlan, Planned, Plans } from '../../service/planning/plans.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { scopeOf, untilAbandoned } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';

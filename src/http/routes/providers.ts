@@ -1,10 +1,10 @@
-import { invalid } from '../../api/fields.ts';
+import { invalid } from '../../api/validation/fields.ts';
 import type { PROVIDER_OPERATIONS } from '../../api/operations/providers.ts';
 import type { ProviderRequest } from '../../api/schemas/providers.ts';
 import { type Discovered, resourcePositionOf, type Discovery } from '../../service/cloud/discovery/discovery.ts';
 import { inOrder, type ProviderSpec, PUSH, type Providers } from '../../service/cloud/discovery/providers.ts';
 import { DEFAULT_GRACE_SECONDS } from '../../service/allocations/reclaim.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { listingsOf } from '../requests/observation-body.ts';

@@ -1,4 +1,4 @@
-import { timeField } from '../../api/fields.ts';
+import { timeField } from '../../api/validation/fields.ts';
 import type { RENUMBERING_OPERATIONS } from '../../api/operations/renumberings.ts';
 import type { RenumberedAddress, Renumbering } from '../../api/schemas/renumberings.ts';
 import type { RenumberingProgress, Renumberings } from '../../service/planning/renumberings.ts';

@@ -1,5 +1,5 @@
 import type { Context } from 'koa';
-import { addressField, cidrField } from '../../api/fields.ts';
+import { addressField, cidrField } from '../../api/validation/fields.ts';
 import type { RESHAPING_OPERATIONS } from '../../api/operations/reshaping.ts';
 import type { Reshaped } from '../../api/schemas/reshaping.ts';
 import type { ReshapedNetworks, ReshapeOptions, Reshaping } from '../../service/planning/reshaping.ts';

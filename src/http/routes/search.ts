@@ -1,7 +1,7 @@
 import { MAX_CELLS } from '../../api/schemas/map.ts';
 import type { SEARCH_OPERATIONS } from '../../api/operations/search.ts';
 import { PoolError } from '../../errors.ts';
-import type { SightingUseCases } from '../../service/cloud/sightings/use-cases.ts';
+import type { SightingUseCases } from '../../service/sightings/use-cases.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { formatSortKey, parseSortKey } from '../../service/core/sorted-list.ts';
 import { type AddressLister, isKeyOfRun } from '../../service/search/address-list.ts';

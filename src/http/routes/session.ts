@@ -1,11 +1,11 @@
 import Router from '@koa/router';
 import type { Context } from 'koa';
 import { isPermitted } from '../../access/permissions.ts';
-import { AGENTS_PROVIDER } from '../../api/drift-words.ts';
+import { AGENTS_PROVIDER } from '../../api/wording/drift-words.ts';
 import { PoolError } from '../../errors.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
 import type { UseCases } from '../../service/use-cases.ts';
-import { HOUR_SECONDS } from '../../time-units.ts';
+import { HOUR_SECONDS } from '../../base/time-units.ts';
 import type { Identify } from '../access.ts';
 import type { AppOptions } from '../app-options.ts';
 import { presentedRootOf } from '../join-directions.ts';

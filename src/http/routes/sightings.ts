@@ -1,4 +1,4 @@
-import { addressField, macField } from '../../api/fields.ts';
+import { addressField, macField } from '../../api/validation/fields.ts';
 import type { SIGHTING_OPERATIONS } from '../../api/operations/hosts.ts';
 import type { Device, SightingChecks } from '../../api/schemas/sightings.ts';
 import { formatAddress } from '../../net/address.ts';

@@ -1,4 +1,4 @@
-import { MAX_HOSTS_WITHOUT_AGENT } from '../../api/limits.ts';
+import { MAX_HOSTS_WITHOUT_AGENT } from '../../api/values/limits.ts';
 import { MAX_CELLS } from '../../api/schemas/map.ts';
 import { MAX_RESERVATIONS, type NetworkSummary } from '../../api/schemas/network-summary.ts';
 import type { SUMMARY_OPERATIONS } from '../../api/operations/summary.ts';

@@ -1,7 +1,7 @@
 import type { TOKEN_OPERATIONS } from '../../api/operations/tokens.ts';
 import type { Tenant as TenantResponse, Token as TokenResponse } from '../../api/schemas/tokens.ts';
 import type { CallerQuota } from '../../access/quota.ts';
-import { timeField } from '../../api/fields.ts';
+import { timeField } from '../../api/validation/fields.ts';
 import type { TenantSet, Token, Tokens } from '../../service/access/tokens.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';

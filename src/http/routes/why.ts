@@ -1,6 +1,6 @@
 import type { WHY_OPERATIONS } from '../../api/operations/why.ts';
 import type { Chain } from '../../api/schemas/why.ts';
-import { remedyText } from '../../remedy.ts';
+import { remedyText } from '../../base/remedy.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';

@@ -1,12 +1,12 @@
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { OperationId } from '../../api/endpoints.ts';
-import { vmIdField } from '../../api/fields.ts';
-import { BODY_LIMIT } from '../../api/limits.ts';
+import { vmIdField } from '../../api/validation/fields.ts';
+import { BODY_LIMIT } from '../../api/values/limits.ts';
 import { AllocateRequest, ROUTE_WORDS } from '../../api/schema.ts';
-import { withRemedies } from '../../api/ignored-remedies.ts';
-import { type Ignored, memberRule } from '../../api/names.ts';
+import { withRemedies } from '../../api/unknown-names/ignored-remedies.ts';
+import { type Ignored, memberRule } from '../../api/unknown-names/names.ts';
 import { IP_OPERATIONS } from '../../api/operations/ip.ts';
-import { checker } from '../../api/validate.ts';
+import { checker } from '../../api/validation/validate.ts';
 import { DEFAULT_NETWORK_ID } from '../../service/networks/networks.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { anonymous } from '../access.ts';

@@ -1,4 +1,4 @@
-import type { Ignored } from '../../api/names.ts';
+import type { Ignored } from '../../api/unknown-names/names.ts';
 import type { BulkResponse } from '../../api/schemas/allocations.ts';
 import type { AllocationOutcome } from '../../service/allocations/allocations.ts';
 import type { PoolError } from '../../errors.ts';

@@ -1,7 +1,7 @@
 import type { NetworkForecast } from '../../api/schemas/forecast.ts';
 import { roundedCounts } from '../../net/count.ts';
 import { MIN_DAYS, type UsageForecast } from '../../service/reports/usage.ts';
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 
 const PERCENTS = [80, 95, 100] as const;
 /** How many days ahead the forecast reports the expected usage. */

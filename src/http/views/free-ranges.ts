@@ -1,4 +1,4 @@
-import { MAX_FREE_BLOCKS } from '../../api/limits.ts';
+import { MAX_FREE_BLOCKS } from '../../api/values/limits.ts';
 import { PoolError } from '../../errors.ts';
 import { cidrRangeOf } from '../../net/placement.ts';
 import { formatRange, type Range } from '../../net/range.ts';

@@ -1,5 +1,5 @@
 import type { ListedVm, Vm as VmResponse } from '../../api/schemas/vms.ts';
-import type { Sightings } from '../../service/cloud/sightings/sightings.ts';
+import type { Sightings } from '../../service/sightings/sightings.ts';
 import type { Vm } from '../../service/vms/vm.ts';
 
 /** Returns the fields that only the list has: a VM's age, and what agents and lists of live VMs have reported about it. */

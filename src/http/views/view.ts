@@ -11,7 +11,7 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { AllocationResult } from '../../service/allocations/allocations.ts';
-import type { Sightings } from '../../service/cloud/sightings/sightings.ts';
+import type { Sightings } from '../../service/sightings/sightings.ts';
 import type { PastAllocation } from '../../service/history/history.ts';
 import { releaseTimeOf } from '../../service/history/tenure.ts';
 import type { Block, TreeEntry } from '../../service/networks/containers.ts';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { invalid, isVmId, vmIdField } from '../../api/fields.ts';
+import { invalid, isVmId, vmIdField } from '../../api/validation/fields.ts';
 import { parseMac } from '../../net/mac.ts';
 import type { Attachment, AttachmentReference } from '../../pool/allocation/attachment.ts';
 import type { DeclaredNic } from '../../service/vms/declaration.ts';

@@ -1,6 +1,6 @@
 import * as Type from 'typebox';
-import { addressField, cidrField, invalid } from '../../api/fields.ts';
-import { checker } from '../../api/validate.ts';
+import { addressField, cidrField, invalid } from '../../api/validation/fields.ts';
+import { checker } from '../../api/validation/validate.ts';
 import { PoolError } from '../../errors.ts';
 import type { AttachedNetworks } from '../../service/vms/attachments.ts';
 

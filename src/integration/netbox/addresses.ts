@@ -1,11 +1,11 @@
-import { invalid, macField } from '../../api/fields.ts';
+import { invalid, macField } from '../../api/validation/fields.ts';
 import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { RequestedAllocation } from '../../service/allocations/allocations.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { type Network, networkStatusOf } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { allocatedAddress, gatewayAddresses, type IpAddress, netboxIdOf } from './address.ts';

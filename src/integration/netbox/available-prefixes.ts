@@ -1,4 +1,4 @@
-import { invalid } from '../../api/fields.ts';
+import { invalid } from '../../api/validation/fields.ts';
 import type { Cidr } from '../../net/cidr.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { UseCases } from '../../service/use-cases.ts';

@@ -1,4 +1,4 @@
-import { invalid } from '../../api/fields.ts';
+import { invalid } from '../../api/validation/fields.ts';
 
 /** The query parameters that format a result instead of filtering it. `exclude` applies only to `config_context`, which we lack. */
 export const PRESENTATION: readonly string[] = [

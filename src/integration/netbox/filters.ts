@@ -1,4 +1,4 @@
-import { cidrField, invalid } from '../../api/fields.ts';
+import { cidrField, invalid } from '../../api/validation/fields.ts';
 import { PoolError } from '../../errors.ts';
 import { BITS, formatAddress, parseAddress } from '../../net/address.ts';
 import { type Cidr, contains, enclosingNetwork, formatCidr, overlaps } from '../../net/cidr.ts';

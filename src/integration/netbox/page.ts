@@ -1,6 +1,6 @@
-import { invalid } from '../../api/fields.ts';
+import { invalid } from '../../api/validation/fields.ts';
 import { mapStepwise } from '../../collections/steps.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { type FieldSelector, namesInParameter } from './fields.ts';
 
 /** NetBox's defaults. */

@@ -1,5 +1,5 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
-import { cidrField, invalid } from '../../api/fields.ts';
+import { cidrField, invalid } from '../../api/validation/fields.ts';
 import { PoolError } from '../../errors.ts';
 import { markOf } from '../../marks.ts';
 import { type Address, formatAddress, parseAddress } from '../../net/address.ts';

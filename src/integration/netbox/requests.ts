@@ -1,8 +1,8 @@
 import * as Type from 'typebox';
-import { addressField, invalid } from '../../api/fields.ts';
+import { addressField, invalid } from '../../api/validation/fields.ts';
 import { nullable } from '../../api/schema.ts';
 import { Description } from '../../api/schemas/networks.ts';
-import { checker, type Validated } from '../../api/validate.ts';
+import { checker, type Validated } from '../../api/validation/validate.ts';
 import type { Address } from '../../net/address.ts';
 import { enclosingNetwork } from '../../net/cidr.ts';
 import type { Network } from '../../service/networks/networks.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as Type from 'typebox';
-import { addressField, cidrField, invalid } from '../../api/fields.ts';
-import { checker } from '../../api/validate.ts';
+import { addressField, cidrField, invalid } from '../../api/validation/fields.ts';
+import { checker } from '../../api/validation/validate.ts';
 import type { Address } from '../../net/address.ts';
 import { contains, lastAddress } from '../../net/cidr.ts';
 import type { Range } from '../../net/range.ts';

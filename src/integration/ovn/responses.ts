@@ -1,4 +1,4 @@
-import { invalid } from '../../api/fields.ts';
+import { invalid } from '../../api/validation/fields.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../service/networks/networks.ts';
 import { ownerIn, referencesOf } from '../../service/ovn/reference.ts';

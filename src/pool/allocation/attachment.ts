@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import { markOf, type MarksChange } from '../../marks.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { isOnHost } from '../decide/host.ts';
 import type { Attributes } from '../events/events.ts';
 

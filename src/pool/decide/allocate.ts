@@ -11,7 +11,7 @@
 import { BITS } from '../../net/address.ts';
 import { firstHost, lastHost, lengthAdvice } from '../../net/cidr.ts';
 import { deriveMac, firstAttemptIn } from '../../net/mac.ts';
-import { plural } from '../../plural.ts';
+import { plural } from '../../base/plural.ts';
 import type { Allocation } from '../allocation/allocation.ts';
 import { allocationTime } from '../allocation/allocation-id.ts';
 import { PoolError } from '../../errors.ts';

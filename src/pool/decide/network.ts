@@ -5,7 +5,7 @@ import { formatRange, normalizeRanges, parseRange, type Range } from '../../net/
 import { findSpecialUse } from '../../net/special-use.ts';
 import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../net/vrf.ts';
 import { PoolError } from '../../errors.ts';
-import { plural } from '../../plural.ts';
+import { plural } from '../../base/plural.ts';
 import type { Origin, PoolEvent } from '../events/events.ts';
 import type { NetworkSettings } from '../network/network-settings.ts';
 import { changeMetadata, type MetadataChange } from '../network/metadata.ts';

@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { changeLabels, countMarks, type LabelsChange, MAX_MARK_LABELS } from '../../marks.ts';
 
-/** The descriptive metadata of a network or container, and the settings for its guests. api/metadata-fields.ts has the validation rules. */
+/** The descriptive metadata of a network or container, and the settings for its guests. api/metadata/metadata-fields.ts has the validation rules. */
 export interface Metadata extends GuestMetadata {
   readonly role?: string;
   readonly purpose?: string;

@@ -1,5 +1,5 @@
 import { parseRange } from '../../net/range.ts';
-import { HOUR_MS } from '../../time-units.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../events/events.ts';
 
 /**

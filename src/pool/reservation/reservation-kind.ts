@@ -2,7 +2,7 @@
 // inference would be wrong, so that older nodes and importers can read all the others. Only this file interprets a reason, and its texts
 // must never change.
 import { parseRange } from '../../net/range.ts';
-import { DAY_SECONDS } from '../../time-units.ts';
+import { DAY_SECONDS } from '../../base/time-units.ts';
 
 /**
  * The `reason` text of each kind. For `hold` and `host`, host names are appended to it. For `preexisting`, a description is put before it.

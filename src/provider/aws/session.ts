@@ -1,4 +1,4 @@
-import { MINUTE_MS } from '../../time-units.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
 import { ProviderError } from '../error.ts';
 import { tryParseJson } from '../json.ts';
 import type { ProviderContext } from '../provider.ts';

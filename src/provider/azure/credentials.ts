@@ -1,7 +1,7 @@
 // https://learn.microsoft.com/entra/identity-platform/v2-oauth2-client-creds-grant-flow
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
-import { MINUTE_MS } from '../../time-units.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
 import { ProviderError } from '../error.ts';
 import { tryParseJson } from '../json.ts';
 import { type Explanation, requestJson } from '../json-request.ts';

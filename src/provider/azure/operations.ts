@@ -1,6 +1,6 @@
 // https://learn.microsoft.com/azure/azure-resource-manager/management/async-operations
 import * as Type from 'typebox';
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 import { ProviderError } from '../error.ts';
 import { withShape } from '../shape.ts';
 import type { ProviderCall } from '../writer.ts';

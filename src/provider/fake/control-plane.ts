@@ -1,5 +1,5 @@
 import type { Location, ObservedSubnet } from '../../drift/resource.ts';
-import { HOUR_MS } from '../../time-units.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 import { ProviderError } from '../error.ts';
 import type { Receipt } from '../writer.ts';
 

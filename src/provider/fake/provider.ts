@@ -1,5 +1,5 @@
 import type { Resource } from '../../drift/resource.ts';
-import { HOUR_MS } from '../../time-units.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 import { ProviderError } from '../error.ts';
 import type { Capability, ListingRequest, Provider, ProviderContext } from '../provider.ts';
 import type { FakeRequest, FakeSite } from './site.ts';

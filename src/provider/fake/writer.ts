@@ -2,7 +2,7 @@ import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/ac
 import type { ObservedSubnet } from '../../drift/resource.ts';
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { contains, firstHost, overlaps, parseCidr } from '../../net/cidr.ts';
-import { plural } from '../../plural.ts';
+import { plural } from '../../base/plural.ts';
 import { ProviderError } from '../error.ts';
 import { present } from '../present.ts';
 import type { ProviderCall, ProviderWriter, SubnetInspection } from '../writer.ts';

@@ -1,4 +1,4 @@
-import { nextSlice } from '../../time-slicer.ts';
+import { nextSlice } from '../../timing/time-slicer.ts';
 import { ProviderError } from '../error.ts';
 import { tryParseJson } from '../json.ts';
 import { ownAccount } from '../own-account.ts';

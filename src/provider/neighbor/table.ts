@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 import type { Static } from 'typebox';
 import type { ObservedAddress, ObservedSubnet } from '../../drift/resource.ts';
 import { parseMac } from '../../net/mac.ts';
-import { HOUR_SECONDS } from '../../time-units.ts';
+import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { canonicalAddress, canonicalCidrs } from '../canonical.ts';
 import { present } from '../present.ts';
 

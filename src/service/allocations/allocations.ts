@@ -10,7 +10,7 @@
  */
 
 import { finish, type Steps } from '../../collections/steps.ts';
-import { nextSlice } from '../../time-slicer.ts';
+import { nextSlice } from '../../timing/time-slicer.ts';
 import { PoolError } from '../../errors.ts';
 import { macFor } from '../../pool/decide/allocate.ts';
 import { fixedMacsFirst } from '../../pool/decide/fixed-macs.ts';

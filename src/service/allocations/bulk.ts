@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
-import { nextSlice } from '../../time-slicer.ts';
+import { nextSlice } from '../../timing/time-slicer.ts';
 import type { Allocations } from './allocations.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Forwarding } from './forwarding.ts';

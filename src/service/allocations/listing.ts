@@ -22,7 +22,7 @@ import { type ContentFilter, matchesHostAndLifetime, predicateOf } from './list-
 import { isAlreadyListed, isPlacedIn, listSpanOf } from './list-span.ts';
 import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
 import type { Scope } from '../core/scope.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Core } from '../core/core.ts';

@@ -7,7 +7,7 @@ import { allocationOf } from '../../pool/events/event-records.ts';
 import type { IpAllocated } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Core } from '../core/core.ts';
 import type { AllocationResult } from './request-types.ts';
 

@@ -1,7 +1,7 @@
 import { markOf } from '../../marks.ts';
-import { inflect } from '../../plural.ts';
+import { inflect } from '../../base/plural.ts';
 import type { Attributes } from '../../pool/allocation/attributes.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 
 /** The findings that suggest that a list of live VMs was compared with the wrong allocations. */
 export interface ReclaimDoubts {

@@ -12,7 +12,7 @@ import { guestIdOf, outlivesDomain } from '../../pool/owner/link.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { describeRelease, type DestructionApprovals, type Permit } from '../access/destructions.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { ownerLockKey } from '../core/inflight.ts';

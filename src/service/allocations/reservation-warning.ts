@@ -7,7 +7,7 @@ import type { Network } from '../../pool/network/network.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import { isReservedFor } from '../../pool/reservation/owners.ts';
 import type { Reservation } from '../../pool/reservation/reservation.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 
 /**
  * Returns why a new reservation will not take effect by itself, and what to do about that.

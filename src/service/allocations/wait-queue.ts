@@ -5,7 +5,7 @@ import type { Feed, FeedSubscription } from '../core/feed.ts';
 import type { Scope } from '../core/scope.ts';
 import type { NetworkSelector } from './network-picker.ts';
 import type { Visibility } from '../core/visibility.ts';
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 import type { Core } from '../core/core.ts';
 
 /** The maximum number of requests that wait on one node. Each uses a connection and a few kilobytes. */

@@ -8,7 +8,7 @@ import type { Core } from '../core/core.ts';
 import type { CloudOptions } from './options.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
-import type { Sightings } from './sightings/sightings.ts';
+import type { Sightings } from '../sightings/sightings.ts';
 import type { RealizationGuard } from './realization/guard.ts';
 import type { DestructionApprovals } from '../access/destructions.ts';
 import type { Reclaim } from '../allocations/reclaim.ts';
@@ -18,7 +18,6 @@ import { DesiredPool } from './drift/desired.ts';
 import { DriftReports } from './drift/reports.ts';
 import { OccupiedBlocks } from './drift/occupied-blocks.ts';
 
-/** The use cases of clouds, apart from sightings. */
 export interface CloudUseCases
   extends DiscoveryUseCases, DriftUseCases, ExecutionUseCases, ProposalUseCases, RealizationUseCases {}
 

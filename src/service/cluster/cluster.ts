@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import { isNearlyFull, type LiveNode, type Member, type Membership } from '../../store/membership.ts';
 import type { SeenCluster } from '../../system/decide.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import { retry } from '../../retry.ts';
+import { retry } from '../../timing/retry.ts';
 
 export interface ClusterOptions {
   readonly membership: Membership;

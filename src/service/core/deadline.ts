@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import { within } from '../../retry.ts';
+import { within } from '../../timing/retry.ts';
 
 /** The message for a timeout. The outcome is unknown because the commit that is under way may still take effect. */
 const UNKNOWN = 'The store did not respond in time, so the outcome is unknown: repeat the request';

@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import type { History, Where } from '../../store/history.ts';
 import { formatPosition } from '../../store/position.ts';
 import type { Delivered } from '../../store/delivered.ts';
-import { nextSlice } from '../../time-slicer.ts';
+import { nextSlice } from '../../timing/time-slicer.ts';
 import { THRESHOLDS } from './thresholds.ts';
 
 /** Receives deliveries after they have been applied. */

@@ -2,7 +2,7 @@ import type { Requirements } from '../../claim.ts';
 import { PoolError } from '../../errors.ts';
 import type { DomainEvent, Reducers } from '../../store/reducers.ts';
 import type { Store } from '../../store/store.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Applier } from './applier.ts';
 import { LocalConflict } from './attempts.ts';
 import { PendingClaims } from './pending-claims.ts';

@@ -1,5 +1,5 @@
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 
 /** Formats a command that a message suggests. It quotes the arguments, because a shell would expand an ID such as `web{1..3}`. */
 export function command(name: string, ...words: string[]): string {

@@ -1,7 +1,7 @@
 import type { JoinState } from '../../access/events.ts';
 import type { Role } from '../../access/roles.ts';
 import { PoolError } from '../../errors.ts';
-import type { IsAbandoned } from '../../time-slicer.ts';
+import type { IsAbandoned } from '../../timing/time-slicer.ts';
 
 /** Describes a request: its caller, its ID, and what the caller may see. Every use case takes a scope as an argument. */
 export interface Scope {

@@ -1,4 +1,4 @@
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 
 /** The position of an entry in a sorted list: the value to sort by, and a unique ID. An empty value comes last in both directions. */
 export type SortKey = readonly [value: string | number, id: string];

@@ -14,7 +14,7 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { NetworksReshaped, Origin } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { type IsAbandoned, TimeSlicer } from '../../time-slicer.ts';
+import { type IsAbandoned, TimeSlicer } from '../../timing/time-slicer.ts';
 import { DecisionAttempts, LocalConflict } from './attempts.ts';
 import type { DecisionChecks } from './checks.ts';
 import { serviceUnavailable, withTimeout } from './deadline.ts';

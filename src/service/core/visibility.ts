@@ -24,7 +24,7 @@ import { containerError, networkNotFoundError, onlyNetwork } from './network-err
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { Within } from '../../store/history.ts';
 import { containersIn, networksIn, ownEvents, type OwnVrf, ownVrfs, refuseForeignAccount } from './own-blocks.ts';
-import { GLANCE } from '../../time-slicer.ts';
+import { GLANCE } from '../../timing/time-slicer.ts';
 import { isLimited, type Scope } from './scope.ts';
 
 /** The replacement messages for conflicts with a network outside the caller's scope. */

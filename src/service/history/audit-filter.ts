@@ -3,7 +3,7 @@ import { otherNetworksOf } from '../../pool/events/reshape-event.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { Recorded } from '../../store/history.ts';
 import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { isPlacedEvent } from './past-filter.ts';
 
 /** The filter of the audit log. */

@@ -5,7 +5,7 @@ import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Delivered } from '../../store/delivered.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import { isLocated, isNewerRecord, type Recorded, type Where } from '../../store/history.ts';
-import { type IsAbandoned, TimeSlicer } from '../../time-slicer.ts';
+import { type IsAbandoned, TimeSlicer } from '../../timing/time-slicer.ts';
 import type { FeedSubscription } from '../core/feed.ts';
 import { isPlacedEvent } from './past-filter.ts';
 import type { Scope } from '../core/scope.ts';

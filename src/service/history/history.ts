@@ -10,7 +10,7 @@
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import type { IpReleased, Owner } from '../../pool/events/events.ts';
 import type { History, HistorySearch, Recorded } from '../../store/history.ts';
-import { stopIfAbandoned } from '../../time-slicer.ts';
+import { stopIfAbandoned } from '../../timing/time-slicer.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';

@@ -1,4 +1,4 @@
-import { awaitedRemedy } from '../../api/reconnect-words.ts';
+import { awaitedRemedy } from '../../api/wording/reconnect-words.ts';
 import { PoolError } from '../../errors.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 

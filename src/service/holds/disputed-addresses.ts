@@ -12,7 +12,7 @@ import { isOfGuest } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isSameVm, spellingsOf } from '../../pool/owner/normalize.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { DisputeSubjects } from '../../system/hosts/disputes.ts';
 import type { StoredDisputedAddress } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';

@@ -1,4 +1,4 @@
-import { MAX_EPOCH } from '../../api/limits.ts';
+import { MAX_EPOCH } from '../../api/values/limits.ts';
 import { PoolError } from '../../errors.ts';
 
 // The epoch of a VM rises with each start and move. An agent sends the epoch that it has seen last, so the service can recognize a

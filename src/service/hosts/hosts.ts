@@ -5,7 +5,7 @@ import type { Network } from '../../pool/network/network.ts';
 import { factMaskOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
 import type { HostEvent } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { type Dispute, hostDisputesIn, withoutDisputed } from '../holds/disputed-addresses.ts';
 import { heldFor, holdOf } from '../holds/held-addresses.ts';
 import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../holds/host-addresses.ts';

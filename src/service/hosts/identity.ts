@@ -1,10 +1,10 @@
-import { isSameMachine } from '../../api/machine.ts';
+import { isSameMachine } from '../../api/values/machine.ts';
 import { PoolError } from '../../errors.ts';
 import type { HostReported, RefusedMachine } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import type { Origin } from '../../pool/events/events.ts';
-import { shellWord } from '../../shell-quote.ts';
-import { HOUR_MS } from '../../time-units.ts';
+import { shellWord } from '../../base/shell-quote.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 import type { Scope } from '../core/scope.ts';
 import type { HostOptions } from './options.ts';
 

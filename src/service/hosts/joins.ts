@@ -9,10 +9,10 @@ import {
 import { resolveToken } from '../../access/decide.ts';
 import type { AccessOrigin, TokenEvent } from '../../access/events.ts';
 import type { Token } from '../../access/token-table.ts';
-import { isSameMachine } from '../../api/machine.ts';
+import { isSameMachine } from '../../api/values/machine.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { StoredHostSettings } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import { newId } from '../core/id.ts';

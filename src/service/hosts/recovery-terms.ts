@@ -5,7 +5,7 @@ import { latestStartOf } from '../../pool/allocation/epoch.ts';
 import { addedRangeAdvice } from '../../pool/reservation/growth.ts';
 import { guestIdOf } from '../../pool/owner/link.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import { heldAt, isReservedByUser } from '../holds/held-addresses.ts';

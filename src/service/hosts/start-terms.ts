@@ -1,7 +1,7 @@
 // Decides whether a guest may run on a host: at a start, at an incoming migration, and when it gets a NIC.
 import { PoolError } from '../../errors.ts';
 import { hasStarted } from '../../pool/allocation/epoch.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import { awaitedError } from '../holds/awaited-hosts.ts';

@@ -12,7 +12,7 @@ import { isOnHost } from '../../pool/decide/host.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 import type { Scope } from '../core/scope.ts';
 import { decideAddedHold } from '../holds/added-hold.ts';
 import { decideHold, type HeldAddress, heldAt, heldOfVm } from '../holds/held-addresses.ts';

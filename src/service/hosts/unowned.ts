@@ -1,6 +1,6 @@
 // A user may enter an address with a MAC but without a VM, for example from a spreadsheet or a DHCP server's file. Such an address goes to
 // the domain that has this MAC.
-import { isVmId } from '../../api/fields.ts';
+import { isVmId } from '../../api/validation/fields.ts';
 import { type Allocation, ownerKey } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';

@@ -18,7 +18,7 @@ import { gatewayOrDefault } from '../../pool/decide/default-gateway.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { nextSlice, stopIfAbandoned } from '../../time-slicer.ts';
+import { nextSlice, stopIfAbandoned } from '../../timing/time-slicer.ts';
 import { CarveBatches, CarveDraft } from './carve-batches.ts';
 import type { Decision } from '../core/decision.ts';
 import { newId } from '../core/id.ts';

@@ -11,7 +11,7 @@ import {
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import { addressSpaceOf } from '../../pool/snapshot/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { nextSlice, stopIfAbandoned } from '../../time-slicer.ts';
+import { nextSlice, stopIfAbandoned } from '../../timing/time-slicer.ts';
 import { newId } from '../core/id.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';

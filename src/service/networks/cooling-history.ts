@@ -6,7 +6,7 @@ import type { IpAllocated, IpCooling, IpReleased } from '../../pool/events/event
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { addressSpaceOf, snapshotPartsOf } from '../../pool/snapshot/snapshot.ts';
 import type { History } from '../../store/history.ts';
-import { HOUR_MS } from '../../time-units.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 
 type AddressEvent = IpAllocated | IpReleased | IpCooling;
 

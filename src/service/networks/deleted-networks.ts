@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { formatCidr, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { plural } from '../../plural.ts';
+import { plural } from '../../base/plural.ts';
 import { type Deletion, isDeletion } from '../../pool/network/deleted.ts';
 import { decideRestoreDeleted } from '../../pool/decide/restore-deleted.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events/events.ts';

@@ -3,7 +3,7 @@ import type { Deletion } from '../../pool/network/deleted.ts';
 import type { IpReleased } from '../../pool/events/events.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { type History, isRecordNumber } from '../../store/history.ts';
-import { HOUR_MS } from '../../time-units.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 
 // The state keeps only the settings and reservations of a deleted network. Its allocations are in the history, which a repair, the
 // retention, a restored backup, or a migration may have cut.

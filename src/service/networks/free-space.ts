@@ -1,6 +1,6 @@
 import type { Container } from '../../pool/tree/container.ts';
 import type { Tree } from '../../pool/tree/tree.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 
 /** The cost of processing one child of a container that has free space before it; see {@link TimeSlicer.isDue}. */
 const CHILD = 8;

@@ -3,7 +3,7 @@ import { BITS } from '../../net/address.ts';
 import { type Cidr, sizeOf } from '../../net/cidr.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { DAY_MS, HOUR_MS } from '../../time-units.ts';
+import { DAY_MS, HOUR_MS } from '../../base/time-units.ts';
 
 /** For a network with more addresses than this, the map shows only the part that is in use. */
 const SHOWN_WHOLE = 2n ** 24n;

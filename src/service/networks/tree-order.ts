@@ -2,7 +2,7 @@ import type { Network } from '../../pool/network/network.ts';
 import { networkStatusOf } from '../../pool/network/network-status.ts';
 import { type Counts, fullnessOf } from '../../pool/space/counts.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { TreeEntry } from './containers.ts';
 
 type Key = string | number | bigint;

@@ -2,7 +2,7 @@ import type { TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
 /**

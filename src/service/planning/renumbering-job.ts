@@ -12,7 +12,7 @@ import type { Renumbering } from '../../plan/renumbering/events.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { nextSlice } from '../../time-slicer.ts';
+import { nextSlice } from '../../timing/time-slicer.ts';
 import type { Earmark } from '../core/decision.ts';
 import { ALL } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';

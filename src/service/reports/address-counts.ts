@@ -4,7 +4,7 @@ import { countsOf } from '../../pool/space/counts.ts';
 import { type PoolStats, poolStatsOf } from '../../pool/space/pool-stats.ts';
 import { occupiedIn } from '../../pool/network/strangers.ts';
 import type { Scope } from '../core/scope.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Core } from '../core/core.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';

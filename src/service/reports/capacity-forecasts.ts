@@ -1,7 +1,7 @@
 import type { Network } from '../../pool/network/network.ts';
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
+import { GLANCE, TimeSlicer } from '../../timing/time-slicer.ts';
 import { isSelected, type SummaryFilter } from './summaries.ts';
 import type { Usage, UseOfStep } from './usage.ts';
 import type { Core } from '../core/core.ts';

@@ -1,6 +1,6 @@
 import { TopK } from '../../collections/top-k.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { DAY_MS, HOUR_MS } from '../../time-units.ts';
+import { DAY_MS, HOUR_MS } from '../../base/time-units.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Usage } from './usage.ts';
 

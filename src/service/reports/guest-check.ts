@@ -1,4 +1,4 @@
-import { type CheckFinding, findingOf, subjectOf } from '../../plan/check/finding.ts';
+import { type CheckFinding, findingOf, subjectOf } from '../../health-checks/finding.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { networkWarningsOf } from '../vms/network-warnings.ts';
 

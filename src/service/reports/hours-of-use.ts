@@ -2,7 +2,7 @@ import { Mutex } from 'async-mutex';
 import { hourOf, type StoredHours, UseByHour } from '../../pool/network/use-by-hour.ts';
 import { PoolError } from '../../errors.ts';
 import type { Within } from '../../store/history.ts';
-import { GLANCE, type TimeSlicer } from '../../time-slicer.ts';
+import { GLANCE, type TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Core } from '../core/core.ts';
 
 /** The hourly changes in the usage of networks, as far back as the history goes. */

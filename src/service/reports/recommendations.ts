@@ -1,15 +1,15 @@
 import { PoolError } from '../../errors.ts';
-import { subjectOf } from '../../plan/check/finding.ts';
+import { subjectOf } from '../../health-checks/finding.ts';
 import {
   CONSOLIDATE,
   consolidations,
   furtherNetwork,
   recommendationOf,
   type ScoredRecommendation,
-} from '../../plan/recommend.ts';
+} from '../../health-checks/recommendations/recommend.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
-import { type PlanStep, stepsOf } from '../../plan/steps.ts';
-import { RoomFinder } from '../../plan/surroundings.ts';
+import { type PlanStep, stepsOf } from '../../health-checks/recommendations/steps.ts';
+import { RoomFinder } from '../../pool/tree/surroundings.ts';
 import { formatCidr } from '../../net/cidr.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { DismissedRecommendation } from '../../system/events.ts';
@@ -17,7 +17,7 @@ import type { Checks } from './checks.ts';
 import { findFree } from '../networks/free-space.ts';
 import type { Occupancy } from '../core/occupied.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Core } from '../core/core.ts';
 
 export { type ScoredRecommendation };

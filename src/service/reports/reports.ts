@@ -1,9 +1,9 @@
 import { type AddressFilter, cidrRangeOf, isPlaced } from '../../net/placement.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { type NetworkCounts, statsOf } from '../networks/network-stats.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Core } from '../core/core.ts';
 

@@ -4,12 +4,12 @@ import { type Forecast, forecast } from '../../plan/forecast.ts';
 import type { Metadata } from '../../pool/network/metadata.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { hourOf } from '../../pool/network/use-by-hour.ts';
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { type UsageSource, poolSourcesOf, reachableCapacity, networkSourcesOf } from './usage-source.ts';
 import { HoursOfUse } from './hours-of-use.ts';
 import { daysOfTrend, type TrendBreak, trendBreaksSince } from './trend-breaks.ts';
 import type { Scope } from '../core/scope.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Core } from '../core/core.ts';
 
 export { MIN_DAYS } from '../../plan/forecast.ts';

@@ -1,13 +1,13 @@
-import { type FindingSubject, subjectOf } from '../../plan/check/finding.ts';
+import { type FindingSubject, subjectOf } from '../../health-checks/finding.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { disputesIn } from '../../pool/reservation/disputes.ts';
 import { checkConsistency } from '../../pool/rules/consistency.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { networkStatusOf } from '../../pool/network/network-status.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
-import type { WithRemedy } from '../../remedy.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
-import { DAY_MS } from '../../time-units.ts';
+import type { WithRemedy } from '../../base/remedy.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Core } from '../core/core.ts';
 

@@ -1,7 +1,7 @@
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isStartedByScript, resemblesAgent } from '../../pool/allocation/script-hosts.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
 import { isSelected, type SummaryFilter } from './summaries.ts';
 import type { Core } from '../core/core.ts';

@@ -8,7 +8,7 @@ import { predicateOf } from '../allocations/list-predicate.ts';
 import type { Scope } from '../core/scope.ts';
 import { readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.ts';
 import { type Keyed, type SortedPage, type SortKey, sortList } from '../core/sorted-list.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import { type AddressRun, ofVmsOnly, type Runs, runsIn, runsMentioning, singlingOut } from './address-runs.ts';
 import type { Core } from '../core/core.ts';

@@ -17,7 +17,7 @@ import { isKnownAs, mayBeOtherName, stemOf } from '../core/known-names.ts';
 import { blockTest, mentions } from '../core/mentions.ts';
 import { readCidr, readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.ts';
 import { mapOf, type MapView, type NetworkCells } from '../networks/network-map.ts';
-import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
+import { GLANCE, TimeSlicer } from '../../timing/time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';

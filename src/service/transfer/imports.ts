@@ -19,7 +19,7 @@ import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { DestructionApprovals } from '../access/destructions.ts';
 import type { Scope } from '../core/scope.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Core } from '../core/core.ts';
 
 export type { ImportedAllocation, ImportedNetwork, ImportRow } from './import-draft.ts';

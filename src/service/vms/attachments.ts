@@ -13,7 +13,7 @@ import { declaredPosition } from '../../pool/allocation/declaration.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { HOUR_MS } from '../../time-units.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 import type { Scope } from '../core/scope.ts';
 import { affectedOf, type VmChanges } from './changes.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';

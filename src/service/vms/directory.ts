@@ -3,7 +3,7 @@ import { parseRange } from '../../net/range.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import { isSameHost } from '../../pool/owner/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { formatListPosition } from '../allocations/list-position.ts';
 import { isPlacedIn } from '../allocations/list-span.ts';
 import type { AllocationListing } from '../allocations/listing.ts';

@@ -1,4 +1,4 @@
-import { limitWarnings, WARNING_LIMITS } from '../../api/warning-limits.ts';
+import { limitWarnings, WARNING_LIMITS } from '../../api/values/warning-limits.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { dhcpObstacleOf, type GuestNetwork, nicIn } from '../../guest/dhcp.ts';
 import { describeNic } from '../../guest/guest.ts';
@@ -13,7 +13,7 @@ import {
 import type { IpAllocated, IpUpdated, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isForDhcp } from '../../pool/network/network-settings.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Decision } from '../core/decision.ts';
 import type { GrowthGuard } from '../holds/growth-guard.ts';
 import { networkIdsOf } from '../core/network-events.ts';

@@ -1,9 +1,9 @@
-import { limitWarnings, WARNING_LIMITS } from '../../api/warning-limits.ts';
+import { limitWarnings, WARNING_LIMITS } from '../../api/values/warning-limits.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { isLabel } from '../../net/host-name.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../pool/events/events.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
 import { hasDns, DnsNameCheck, type NameCheckOptions, type NameChanges } from './name-check.ts';
 

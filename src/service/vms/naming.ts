@@ -4,7 +4,7 @@ import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { allocationAfter } from '../allocations/allocation-request.ts';
 import type { Decision } from '../core/decision.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';

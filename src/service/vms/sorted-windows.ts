@@ -1,6 +1,6 @@
 import { bisect } from '../../collections/bisect.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { comparerFor, type Keyed, type SortDirection, type SortKey, sortList } from '../core/sorted-list.ts';
 
 /** How many VMs a window begins with. It may grow to twice as many. */

@@ -1,6 +1,6 @@
-import { WARNING_LIMITS } from '../../api/warning-limits.ts';
+import { WARNING_LIMITS } from '../../api/values/warning-limits.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';
 import type { VmDirectory } from '../vms/directory.ts';

@@ -4,7 +4,7 @@ import type { AgentSighting } from '../../drift/observed/observed.ts';
 import { guestIdOf } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
-import { HOUR_MS } from '../../time-units.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 import { command } from '../core/remedy.ts';
 import { isLimited } from '../core/scope.ts';
 import { describeVm, vmWithMac } from '../core/vm-words.ts';

@@ -1,6 +1,6 @@
 // The links from an address to its lease: MAC, host, agent, dnsmasq, start, and lease.
 import { isAboutLoss } from '../../guest/lost-address-words.ts';
-import { awaitedRemedy } from '../../api/reconnect-words.ts';
+import { awaitedRemedy } from '../../api/wording/reconnect-words.ts';
 import { dhcpObstacleOf } from '../../guest/dhcp.ts';
 import { isStartedByScript, resemblesAgent } from '../../pool/allocation/script-hosts.ts';
 import { guestIdOf } from '../../pool/owner/link.ts';

@@ -1,5 +1,5 @@
-import { errorsIn } from '../../plan/check/errors.ts';
-import type { RuleName } from '../../plan/check/finding.ts';
+import { errorsIn } from '../../health-checks/errors.ts';
+import type { RuleName } from '../../health-checks/finding.ts';
 import { ASK_OPERATOR, brokenLink, type LinkFindings } from './finding.ts';
 import type { Sources, WhySubject } from './subject.ts';
 

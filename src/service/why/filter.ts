@@ -1,7 +1,7 @@
 import type { Network } from '../../pool/network/network.ts';
 import { isSameHost } from '../../pool/owner/normalize.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { StoredFilterFinding } from '../../system/hosts/filter.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited, type Scope } from '../core/scope.ts';

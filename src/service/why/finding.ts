@@ -1,5 +1,5 @@
-import { reportedProblem, type WithRemedy } from '../../remedy.ts';
-import { DAY_SECONDS, HOUR_SECONDS } from '../../time-units.ts';
+import { reportedProblem, type WithRemedy } from '../../base/remedy.ts';
+import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
 /** The links of the chain, in their order. */

@@ -1,5 +1,5 @@
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { ago, type LinkFindings, unknownLink } from './finding.ts';
 import type { WhySubject } from './subject.ts';
 

@@ -1,5 +1,5 @@
 // Checks the `mac` and `host` links: whether an address has a MAC, and a host whose agent serves it.
-import { isWithinEdits } from '../../api/edit-distance.ts';
+import { isWithinEdits } from '../../api/values/edit-distance.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited } from '../core/scope.ts';
 import { isSharedMac, ServedNetworks } from '../hosts/served.ts';

@@ -1,4 +1,4 @@
-import type { RuleSwitches } from '../../plan/check/switches.ts';
+import type { RuleSwitches } from '../../health-checks/switches.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { HostTable } from '../../system/hosts/table.ts';

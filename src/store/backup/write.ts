@@ -1,5 +1,5 @@
 import { mapStepwise } from '../../collections/steps.ts';
-import { nextSlice, TimeSlicer } from '../../time-slicer.ts';
+import { nextSlice, TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Delivered } from '../delivered.ts';
 import type { ReducersSnapshot } from '../reducers.ts';
 import { FastEncoder } from '../journal/codec/fast-encode.ts';

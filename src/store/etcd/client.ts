@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { ClientDuplexStream } from '@grpc/grpc-js';
-import { TIME_LIMITS } from '../../time-limits.ts';
+import { TIME_LIMITS } from '../../timing/time-limits.ts';
 import { EngineError } from '../replicated/engine.ts';
 import { EtcdEndpoint, type EtcdTls } from './endpoint.ts';
 import { etcdFailureOf } from './failure.ts';

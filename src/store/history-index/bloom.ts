@@ -1,4 +1,4 @@
-import { nextSlice } from '../../time-slicer.ts';
+import { nextSlice } from '../../timing/time-slicer.ts';
 
 /** A filter takes 2 MiB while it is being filled, and is folded down to the necessary size before it is written. */
 const BITS = 1 << 24;

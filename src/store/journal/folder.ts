@@ -2,7 +2,7 @@ import { constants, type PathLike } from 'node:fs';
 import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { foreignFileAdvice, syncFolder } from '../../process/folder.ts';
 
 /*

@@ -1,7 +1,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { PoolError } from '../../errors.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { Backlog } from '../backlog.ts';
 import { Delivery, type Deliver } from '../delivered.ts';
 import type { OnBatch } from '../batches.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { finish, type Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
-import { nextUrgentSlice } from '../../time-slicer.ts';
+import { nextUrgentSlice } from '../../timing/time-slicer.ts';
 import type { Backlog } from '../backlog.ts';
 import type { DomainEvent } from '../reducers.ts';
 import { AppendFile } from './file.ts';

@@ -1,4 +1,4 @@
-import { TIME_LIMITS } from '../../time-limits.ts';
+import { TIME_LIMITS } from '../../timing/time-limits.ts';
 import type {
   Changed,
   Document,

@@ -1,6 +1,6 @@
 import { promisify } from 'node:util';
 import { deflateRaw, inflateRaw } from 'node:zlib';
-import { nextSlice } from '../../time-slicer.ts';
+import { nextSlice } from '../../timing/time-slicer.ts';
 
 const deflate = promisify(deflateRaw);
 const inflate = promisify(inflateRaw);

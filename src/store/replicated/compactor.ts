@@ -1,4 +1,4 @@
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { supports } from '../formats.ts';
 import type { DomainEvent, ReducersSnapshot } from '../reducers.ts';
 import { ArchiveIndexer } from './archive-indexer.ts';

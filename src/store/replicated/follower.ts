@@ -1,5 +1,5 @@
 import type { PoolError } from '../../errors.ts';
-import type { TimeLimits } from '../../time-limits.ts';
+import type { TimeLimits } from '../../timing/time-limits.ts';
 import { restoredError, storeUnavailable } from '../unavailable.ts';
 import { type Document, EngineError } from './engine.ts';
 import type { LogStoreOptions } from './options.ts';

@@ -6,7 +6,7 @@ import { BlockIndexCache } from '../history-index/block-index-cache.ts';
 import { BlockIndex, selectsBlocks, type StoredPlaces, type StoredTypeBlocks } from '../history-index/block-index.ts';
 import { formatPosition, parsePosition, positionGoneError } from '../position.ts';
 import { type StoredUse, UseByHour } from '../../pool/network/use-by-hour.ts';
-import { type IsAbandoned, stopIfAbandoned } from '../../time-slicer.ts';
+import { type IsAbandoned, stopIfAbandoned } from '../../timing/time-slicer.ts';
 import type { DocumentView, Engine } from './engine.ts';
 import { admittedIn, type ArchiveHead, archiveHeadOf } from './load.ts';
 import { ARCHIVE, FILTER, INDEX, numberAfterPrefix, numbered } from './names.ts';

@@ -1,5 +1,5 @@
 import type { PoolError } from '../../errors.ts';
-import type { TimeLimits } from '../../time-limits.ts';
+import type { TimeLimits } from '../../timing/time-limits.ts';
 import type { OnBatch } from '../batches.ts';
 import type { DomainEvent, Reducers } from '../reducers.ts';
 import type { Engine } from './engine.ts';

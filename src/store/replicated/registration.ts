@@ -3,7 +3,7 @@ import type { Document } from './engine.ts';
 import { escapedName, NODE, textIn } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
 import { skewOf } from './skew.ts';
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 
 const RENEW_MS = 5000;
 const POLL_INTERVAL_MS = 500;

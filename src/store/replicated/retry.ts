@@ -1,6 +1,6 @@
 import { EngineError } from './engine.ts';
 import type { LogStoreOptions } from './options.ts';
-import { retry } from '../../retry.ts';
+import { retry } from '../../timing/retry.ts';
 
 /** How long a starting node waits for an unreachable store, because all machines of a site may boot at the same time. */
 const START_MS = 30_000;

@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import { TIME_LIMITS } from '../../time-limits.ts';
+import { TIME_LIMITS } from '../../timing/time-limits.ts';
 import type { Deliver } from '../delivered.ts';
 import type { DomainEvent } from '../reducers.ts';
 import type { History } from '../history.ts';
@@ -21,7 +21,7 @@ import { retryAtStart } from './retry.ts';
 import { Registration } from './registration.ts';
 import { Replica } from './replica.ts';
 import { LogWriter } from './writer.ts';
-import { sleep, within } from '../../retry.ts';
+import { sleep, within } from '../../timing/retry.ts';
 
 /*
  * This folder is the store for a cluster. It keeps a shared log in any database that implements `Engine` (engine.ts), a small key-value

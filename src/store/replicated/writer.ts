@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import type { TimeLimits } from '../../time-limits.ts';
+import type { TimeLimits } from '../../timing/time-limits.ts';
 import { storeUnavailable } from '../unavailable.ts';
 import { Commit } from './commit.ts';
 import { EngineError } from './engine.ts';
@@ -8,7 +8,7 @@ import { numbered, RECORD, SEGMENT } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
 import { type CommitUnit, encodeLogRecord, MAX_UNITS, RECORD_BYTES } from './record.ts';
 import type { Replica } from './replica.ts';
-import { sleep } from '../../retry.ts';
+import { sleep } from '../../timing/retry.ts';
 
 const EXPIRE_MS = 250;
 const RETRY_MS = 200;

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { TOKEN_ROLES } from '../../access/roles.ts';
 import type { Token } from '../../client/client.ts';
-import { HOUR_SECONDS } from '../../time-units.ts';
+import { HOUR_SECONDS } from '../../base/time-units.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, Field, LocalTime } from '../parts.tsx';
 import { setQuery } from '../route.ts';

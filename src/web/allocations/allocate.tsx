@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { BulkItem, Client } from '../../client/client.ts';
-import { plural } from '../../plural.ts';
+import { plural } from '../../base/plural.ts';
 import { useLoaded } from '../live.ts';
 import { CurlCommand, Dialog, ErrorMessage, Field } from '../parts.tsx';
 import { useSettled } from './dry-run.tsx';

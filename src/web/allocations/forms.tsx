@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
-import { HOUR_SECONDS } from '../../time-units.ts';
+import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { CurlCommand, Dialog, Field, LocalTime } from '../parts.tsx';
 import { formatAllocation } from './addresses.ts';
 import { DryRun, isGone } from './dry-run.tsx';

@@ -6,7 +6,7 @@ import { useLoaded } from '../live.ts';
 import { formatSetting, settingDifferencesOf } from '../network/differences.ts';
 import { ErrorMessage } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 

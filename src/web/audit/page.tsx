@@ -1,12 +1,12 @@
 import type { AuditEntry, Client } from '../../client/client.ts';
-import { ACTIONS } from '../../api/audit-text.ts';
+import { ACTIONS } from '../../api/wording/audit-text.ts';
 import type { PageProps } from '../page.ts';
 import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
 import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 import { auditSentenceOf } from './sentence.ts';
 import { AuditChange } from './change.tsx';
 

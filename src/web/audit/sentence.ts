@@ -1,5 +1,5 @@
-import { auditText } from '../../api/audit-text.ts';
-import { fieldWordsOf } from '../../api/field-labels.ts';
+import { auditText } from '../../api/wording/audit-text.ts';
+import { fieldWordsOf } from '../../api/wording/field-labels.ts';
 import type { AuditEntry } from '../../client/client.ts';
 
 type Facts = Readonly<Record<string, unknown>>;

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { TIERS } from '../../api/metadata-fields.ts';
+import { TIERS } from '../../api/metadata/metadata-fields.ts';
 import type { Account, AccountRequest, Client } from '../../client/client.ts';
 import { listOf } from '../access/limits.tsx';
 import { useLoaded } from '../live.ts';

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Client, Provider } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import { CurlCommand, Dialog, Dropdown, ErrorMessage, Field } from '../parts.tsx';
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 
 /** The labels of the sync intervals, keyed by seconds. */
 const INTERVALS = {

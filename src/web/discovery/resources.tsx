@@ -5,7 +5,7 @@ import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
 import { filtersIn, NETWORK_FILTERS, searchQuery, type TableFilter } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 import { PROVIDER_FILTER } from './filters.ts';
 
 type Row = DiscoveredResource;

@@ -1,9 +1,9 @@
-import { shownTagsOf } from '../../api/drift-words.ts';
+import { shownTagsOf } from '../../api/wording/drift-words.ts';
 import type { ComponentChildren } from 'preact';
 import type { Drift } from '../../client/client.ts';
 import { formatLabels, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 
 const FACTS = ['Addresses', 'Name', 'VM', 'MAC', 'Account', 'Region', 'Tags'] as const;
 type Fact = (typeof FACTS)[number];

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { DRIFT_ACTIONS, DRIFT_KIND_WORDS, DRIFT_SEVERITIES, REMEDIES } from '../../api/drift-words.ts';
+import { DRIFT_ACTIONS, DRIFT_KIND_WORDS, DRIFT_SEVERITIES, REMEDIES } from '../../api/wording/drift-words.ts';
 import type { Drift } from '../../client/client.ts';
 import { PROVIDER_FILTER } from '../discovery/filters.ts';
 import type { PageProps } from '../page.ts';
@@ -8,7 +8,7 @@ import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
 import { filtersIn, NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 import { Card } from './card.tsx';
 import { type DriftsProps, Ignore, StopIgnoring } from './ignore.tsx';
 import { CHANGES, type DriftActionName, Propose } from './propose.tsx';

@@ -1,4 +1,4 @@
-import { DRIFT_SEVERITIES } from '../../api/drift-words.ts';
+import { DRIFT_SEVERITIES } from '../../api/wording/drift-words.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { amount } from '../parts.tsx';

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Client, Host, Summary } from '../../client/client.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { useLoaded } from '../live.ts';
 import { AddNetwork } from '../networks/forms.tsx';
 import { Panel } from '../overview/panels.tsx';

@@ -4,7 +4,7 @@ import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { counted, ErrorMessage, Pending } from '../parts.tsx';
 import type { TableColumn } from '../table/column.ts';
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 import { SubjectTable } from './subject-table.tsx';
 import { Subjects } from './subjects.tsx';
 

@@ -1,4 +1,4 @@
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 
 /** The heading for the findings of each health rule. */
 const TITLES: ReadonlyMap<string, string> = new Map([

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { joinCommand, USUAL_BRIDGES } from '../../api/join-command.ts';
+import { joinCommand, USUAL_BRIDGES } from '../../api/joining/join-command.ts';
 import type { NewJoinSecret } from '../../api/schemas/joining.ts';
 import type { Client } from '../../client/client.ts';
 import { listOf } from '../access/limits.tsx';

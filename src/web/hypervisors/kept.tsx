@@ -1,4 +1,4 @@
-import { describeHold } from '../../api/hold-words.ts';
+import { describeHold } from '../../api/wording/hold-words.ts';
 import type { Hold, MissingVm } from '../../api/schemas/hosts.ts';
 import { counted } from '../parts.tsx';
 

@@ -1,9 +1,9 @@
 import { useEffect, useState } from 'preact/hooks';
-import { sortedNetworksOf } from '../../api/host-networks.ts';
-import { describeSettings } from '../../api/host-settings.ts';
-import { MAX_HOSTS_WITHOUT_AGENT } from '../../api/limits.ts';
+import { sortedNetworksOf } from '../../api/wording/host-networks.ts';
+import { describeSettings } from '../../api/wording/host-settings.ts';
+import { MAX_HOSTS_WITHOUT_AGENT } from '../../api/values/limits.ts';
 import type { Client, Host } from '../../client/client.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { Age } from '../age.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';

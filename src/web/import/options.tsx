@@ -3,7 +3,7 @@ import { chosenSheets } from '../../importer/tables.ts';
 import { isChoiceOf } from '../../input/columns.ts';
 import { DATE_ORDERS } from '../../input/date.ts';
 import type { InputTable } from '../../input/table.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { Check, Dropdown, Field } from '../parts.tsx';
 import { Folded } from '../settings/setting-field.tsx';
 import type { ImportChoices } from './preview.ts';

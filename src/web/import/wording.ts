@@ -1,7 +1,7 @@
 import { labelKeyOf } from '../../importer/label-columns.ts';
 import { IGNORE } from '../../input/columns.ts';
 import { NETWORK_FORM_SETTINGS } from '../settings/network-settings.ts';
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 
 // The importer's messages use the API's field names and the CLI's flags. This file translates them to the page's labels and controls.
 

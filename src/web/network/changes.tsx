@@ -6,7 +6,7 @@ import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { ErrorMessage, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 import { settingDifferencesOf } from './differences.ts';
 import { LISTED } from './use-changes.ts';
 

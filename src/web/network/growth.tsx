@@ -1,5 +1,5 @@
 import { useContext } from 'preact/hooks';
-import { growthNotes } from '../../api/growth-text.ts';
+import { growthNotes } from '../../api/wording/growth-text.ts';
 import type { Network } from '../../client/client.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { useLoaded } from '../live.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Network, NetworkForecast, NetworkUse } from '../../client/client.ts';
-import { DAY_MS, DAY_SECONDS, HOUR_SECONDS } from '../../time-units.ts';
+import { DAY_MS, DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
 import type { Series } from '../chart/draw.ts';
 import { Plot } from '../chart/plot.tsx';
 import { colorsOf } from '../colors.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, NetworkChange } from '../../client/client.ts';
-import { TIERS } from '../../api/metadata-fields.ts';
+import { TIERS } from '../../api/metadata/metadata-fields.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 
 interface BulkProps {

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { SORT_FIELDS } from '../../api/network-order.ts';
+import { SORT_FIELDS } from '../../api/values/network-order.ts';
 import type { ListedNetwork } from '../../client/client.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import type { PageProps } from '../page.ts';

@@ -1,4 +1,4 @@
-import { AGENTS_PROVIDER } from '../../api/drift-words.ts';
+import { AGENTS_PROVIDER } from '../../api/wording/drift-words.ts';
 import type { AuditEntry } from '../../client/client.ts';
 import { auditSentenceOf } from '../audit/sentence.ts';
 

@@ -1,5 +1,5 @@
 import type { Summary, SummaryForecast } from '../../client/client.ts';
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { formatDay } from '../dates.ts';
 import { fillLook } from '../fill.tsx';
 import type { Loaded } from '../live.ts';

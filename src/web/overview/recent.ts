@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Activity, AuditEntry } from '../../client/client.ts';
-import { MINUTE_MS } from '../../time-units.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
 import { entryOf } from '../entry.ts';
 import { take } from '../lists.ts';
 import type { PageProps } from '../page.ts';

@@ -1,4 +1,4 @@
-import { explainLostQuorum } from '../../api/lost-quorum.ts';
+import { explainLostQuorum } from '../../api/wording/lost-quorum.ts';
 import type { Attention, AttentionKind } from '../../client/attention.ts';
 import type { Summary } from '../../client/client.ts';
 import { counted } from '../parts.tsx';

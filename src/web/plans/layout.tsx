@@ -1,4 +1,4 @@
-import { formatPlan } from '../../api/plan-text.ts';
+import { formatPlan } from '../../api/wording/plan-text.ts';
 import type { Plan } from '../../client/client.ts';
 import { PlaceBar } from '../networks/place-bar.tsx';
 import { spaceOf } from '../networks/space.ts';

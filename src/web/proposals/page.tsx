@@ -1,4 +1,4 @@
-import { ACTION_KINDS, PROPOSAL_STATUS_WORDS } from '../../api/proposal-words.ts';
+import { ACTION_KINDS, PROPOSAL_STATUS_WORDS } from '../../api/wording/proposal-words.ts';
 import type { Proposal } from '../../client/client.ts';
 import { PROVIDER_FILTER } from '../discovery/filters.ts';
 import type { PageProps } from '../page.ts';
@@ -7,7 +7,7 @@ import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
 import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 import { ProposalPage } from './proposal.tsx';
 import { concernsProposals, ProposalStatusBadge } from './status.tsx';
 

@@ -5,7 +5,7 @@ import type { PageProps } from '../page.ts';
 import { amount, CurlCommand, Dialog, ErrorMessage, isPlenty, LocalTime, Pending } from '../parts.tsx';
 import type { TableColumn } from '../table/column.ts';
 import { LocalTable } from '../table/table.tsx';
-import { fieldLabelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 
 function outcomeOf({ error, counts }: JobResult): string {
   if (error !== null) return `Failed: ${error}`;

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { NEARLY_FULL } from '../../api/percent.ts';
+import { NEARLY_FULL } from '../../api/wording/percent.ts';
 import type { Summary } from '../../client/client.ts';
 import type { FacetSelection } from '../overview/facets.tsx';
 import { fullestLinkOf } from '../overview/fullest.tsx';

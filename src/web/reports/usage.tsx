@@ -1,5 +1,5 @@
 import type { UseOfGroup } from '../../client/client.ts';
-import { DAY_MS } from '../../time-units.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { counted, CurlCommand, Dropdown, Pending } from '../parts.tsx';

@@ -1,4 +1,4 @@
-import { utilizationOf } from '../../api/percent.ts';
+import { utilizationOf } from '../../api/wording/percent.ts';
 import type { UseOfNetwork } from '../../client/client.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';

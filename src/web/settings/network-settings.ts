@@ -1,4 +1,4 @@
-import { METADATA_FIELDS, type MetadataName, TIERS } from '../../api/metadata-fields.ts';
+import { METADATA_FIELDS, type MetadataName, TIERS } from '../../api/metadata/metadata-fields.ts';
 import type { FormSetting } from './setting.ts';
 
 // Every setting of a network, with the words that its forms and its page use.

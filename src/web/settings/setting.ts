@@ -1,5 +1,5 @@
 // Converts between the API's settings and the texts in a form's fields.
-import { DAY_SECONDS, HOUR_SECONDS } from '../../time-units.ts';
+import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
 
 export interface FormSetting {
   /** Its name in the API. */

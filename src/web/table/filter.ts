@@ -1,4 +1,4 @@
-import { TIERS } from '../../api/metadata-fields.ts';
+import { TIERS } from '../../api/metadata/metadata-fields.ts';
 
 /** One filter of a table. */
 export interface TableFilter {

@@ -1,4 +1,4 @@
-import { CONFIG_FORMATS, type ConfigFormat } from '../../api/config-formats.ts';
+import { CONFIG_FORMATS, type ConfigFormat } from '../../api/values/config-formats.ts';
 import type { Vm } from '../../client/client.ts';
 import { apiErrorOf, warningsOf } from '../../client/response.ts';
 import { useLoaded } from '../live.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, Vm } from '../../client/client.ts';
-import { shellQuoted } from '../../shell-quote.ts';
+import { shellQuoted } from '../../base/shell-quote.ts';
 import { useHosts } from '../hypervisors/use-hosts.ts';
 import { CommandLine, counted, CurlCommand, Dialog } from '../parts.tsx';
 import { consoleUrlOf } from '../root.ts';

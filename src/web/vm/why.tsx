@@ -1,7 +1,14 @@
 import { useEffect, useState } from 'preact/hooks';
-import { IN_ORDER, isGuestRunning, LINK_TITLES, nextStepOf, refusalTitleOf, verdictOf } from '../../api/chain-words.ts';
+import {
+  IN_ORDER,
+  isGuestRunning,
+  LINK_TITLES,
+  nextStepOf,
+  refusalTitleOf,
+  verdictOf,
+} from '../../api/wording/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { useLoaded } from '../live.ts';
 import { Panel } from '../overview/panels.tsx';
 import type { PageProps } from '../page.ts';

@@ -1,5 +1,5 @@
 import type { ListedVm } from '../../api/schemas/vms.ts';
-import { type VmCondition, vmConditionOf } from '../../api/vm-condition.ts';
+import { type VmCondition, vmConditionOf } from '../../api/wording/vm-condition.ts';
 import type { Host } from '../../client/client.ts';
 
 type State = readonly [title: string, look: '' | 'good' | 'warn' | 'alarm'];

@@ -7,7 +7,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { serveSocket } from '../../../src/agent/hooks/socket.ts';
 import { findLocalVms } from '../../../src/agent/vm-facts.ts';
-import { auditText } from '../../../src/api/audit-text.ts';
+import { auditText } from '../../../src/api/wording/audit-text.ts';
 import { eventually } from '../../support/until.ts';
 import { awaitHosts, startLan } from '../service.ts';
 import { Hypervisor } from '../site.ts';

@@ -6,7 +6,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
 import { ProxmoxHookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
 import { ProxmoxReconciler } from '../../../src/agent/proxmox/reconciler.ts';
-import { HOUR_MS } from '../../../src/time-units.ts';
+import { HOUR_MS } from '../../../src/base/time-units.ts';
 import { runAdvice } from '../../cli/remedies/advice.ts';
 import { startSite } from '../../service/hosts/site.ts';
 import { eventually } from '../../support/until.ts';

@@ -8,7 +8,7 @@ import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { deriveMac } from '../../../src/net/mac.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
-import { DAY_MS } from '../../../src/time-units.ts';
+import { DAY_MS } from '../../../src/base/time-units.ts';
 import { createTestApp } from '../../support/app.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { HOSTS, MACHINE } from './events.ts';

@@ -6,7 +6,7 @@ import { STORE_MS } from '../../../src/service/hosts/status.ts';
 import type { DomainEvent } from '../../../src/store/reducers.ts';
 import type { Store } from '../../../src/store/store.ts';
 import type { HostReported } from '../../../src/system/hosts/events.ts';
-import { DAY_MS } from '../../../src/time-units.ts';
+import { DAY_MS } from '../../../src/base/time-units.ts';
 
 export const NETWORK = 'net-0123abcd';
 export const HOSTS = 10;

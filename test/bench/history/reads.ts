@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
-import { DAY_MS } from '../../../src/time-units.ts';
+import { DAY_MS } from '../../../src/base/time-units.ts';
 import { createTestApp } from '../../support/app.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { type Spread, spreadOf } from '../spread.ts';

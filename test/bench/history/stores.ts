@@ -10,7 +10,7 @@ import type { Reducers } from '../../../src/store/reducers.ts';
 import type { Engine } from '../../../src/store/replicated/engine.ts';
 import { LogStore } from '../../../src/store/replicated/store.ts';
 import type { Store } from '../../../src/store/store.ts';
-import { DAY_MS } from '../../../src/time-units.ts';
+import { DAY_MS } from '../../../src/base/time-units.ts';
 import { startEtcd } from '../../support/programs/etcd.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
 

@@ -1,4 +1,4 @@
-import { DAY_MS } from '../../../src/time-units.ts';
+import { DAY_MS } from '../../../src/base/time-units.ts';
 import { Servers } from '../servers.ts';
 import { formatNumber, formatSpread } from '../spread.ts';
 import type { Suite } from '../suite.ts';

@@ -1,4 +1,4 @@
-import { PROPOSAL_LIMIT } from '../../../src/api/drift-words.ts';
+import { PROPOSAL_LIMIT } from '../../../src/api/wording/drift-words.ts';
 import type { Door } from '../connection.ts';
 import { call, list, type Part, untilResponse } from './calls.ts';
 import type { Fixture, Sample, Samples } from './sample.ts';

@@ -1,4 +1,4 @@
-import { openApiDocument } from '../../../src/api/openapi.ts';
+import { openApiDocument } from '../../../src/api/openapi/openapi.ts';
 import type { Door } from '../connection.ts';
 import type { SiteServer } from './site.ts';
 

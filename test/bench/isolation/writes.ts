@@ -1,4 +1,4 @@
-import { BULK_LIMIT, CARVE_LIMIT, MAX_NAMES, PLAN_LIMIT } from '../../../src/api/limits.ts';
+import { BULK_LIMIT, CARVE_LIMIT, MAX_NAMES, PLAN_LIMIT } from '../../../src/api/values/limits.ts';
 import { IMPORT_LIMIT, IMPORT_NETWORKS } from '../../../src/api/schemas/imports.ts';
 import { MAX_SIGHTINGS } from '../../../src/api/schemas/sightings.ts';
 import { formatAddress } from '../../../src/net/address.ts';

@@ -1,7 +1,7 @@
 import { Agent, request as httpRequest } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { readPlan } from '../../../src/cli/plan-file.ts';
+import { readPlan } from '../../../src/cli/input/plan-file.ts';
 import { Client } from '../../../src/client/client.ts';
 import type { Servers } from '../servers.ts';
 

@@ -7,7 +7,7 @@ import { connect } from 'node:tls';
 import type { Job } from '../../../src/api/schemas/jobs.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { CA_CERTIFICATE } from '../../../src/config/auto-tls.ts';
-import { DAY_MS } from '../../../src/time-units.ts';
+import { DAY_MS } from '../../../src/base/time-units.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { until } from '../../support/until.ts';
 import type { Options } from '../options.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { escapeFormula, unescapeFormula } from '../../../src/api/csv-cell.ts';
+import { escapeFormula, unescapeFormula } from '../../../src/api/values/csv-cell.ts';
 import { csvWriter } from '../../../src/cli/exchange/csv.ts';
 import { readCsv } from '../../../src/input/csv.ts';
 import { linesOfItems } from '../../../src/input/json.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { truncateSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { getHeapStatistics } from 'node:v8';
-import { readPlan } from '../../../src/cli/plan-file.ts';
+import { readPlan } from '../../../src/cli/input/plan-file.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { CONFIGURATIONS, SAVED } from '../../input/samples.ts';
 import { startSite } from './site.ts';

@@ -1,10 +1,10 @@
 // The situations in which a message advises a command that can release, move, or delete.
-import { parseJoinSecret } from '../../../src/api/join-secret.ts';
+import { parseJoinSecret } from '../../../src/api/joining/join-secret.ts';
 import { newSecret } from '../../../src/http/secret.ts';
 import { adoptionSteps } from '../../../src/cli/setup/addresses.ts';
 import type { SetupSegment } from '../../../src/cli/setup/record.ts';
 import { checkService } from '../../../src/cli/doctor/service.ts';
-import { revokeOrWarn } from '../../../src/cli/node-tokens.ts';
+import { revokeOrWarn } from '../../../src/cli/actions/node-tokens.ts';
 import { membersToJoin } from '../../../src/cli/setup/server/join/checks.ts';
 import type { Service } from '../../../src/cli/setup/service.ts';
 import { planHostRemoval, planRevocation, requireUnusedName } from '../../../src/cli/setup/host-registration.ts';
@@ -13,7 +13,7 @@ import type { MemberSettings } from '../../../src/config/member-settings.ts';
 import { lostDataError } from '../../../src/etcd-member/lost-data.ts';
 import type { Member } from '../../../src/store/membership.ts';
 import { disputeFor } from '../../../src/pool/reservation/disputes.ts';
-import { DAY_MS, HOUR_MS } from '../../../src/time-units.ts';
+import { DAY_MS, HOUR_MS } from '../../../src/base/time-units.ts';
 import { machineOf, macOf } from '../../service/hosts/site.ts';
 import { member } from '../../support/fake-membership.ts';
 import type { BusySite } from './site.ts';
@@ -119,7 +119,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: 'check finds a misspelled host',
-    advice: ['plan/check/unknown-hosts.ts: vm move'],
+    advice: ['health-checks/unknown-hosts.ts: vm move'],
     make: async (site) => {
       const { run } = site;
       await run(`vm set vm1 ${NICS} --host HV1`);
@@ -129,7 +129,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: 'a host without an agent is declared dead',
-    advice: ['cli/advice.ts: vm move'],
+    advice: ['cli/advice/advice.ts: vm move'],
     make: async ({ run, printedBy }) => {
       await run(`vm set vm1 ${NICS} --host old`);
       return once(await printedBy('host declare-dead old')());
@@ -317,7 +317,7 @@ const REPLACEMENTS: readonly Situation[] = [
   },
   {
     title: "an address is allocated to a VM's name",
-    advice: ['cli/namesakes.ts: allocation claim'],
+    advice: ['cli/find/namesakes.ts: allocation claim'],
     make: async ({ hv1, run }) => {
       await hv1.boot(UUID);
       return once(await run(`allocate -n office --vm web1 --ip ${FREE}`));
@@ -434,7 +434,7 @@ const RELEASES: readonly Situation[] = [
   },
   {
     title: 'an allocation has no lease',
-    advice: ['plan/check/allocations.ts: allocation renew'],
+    advice: ['health-checks/allocations.ts: allocation renew'],
     make: async (site) => {
       const { run } = site;
       await run(`vm set vm1 ${NICS}`);
@@ -448,7 +448,7 @@ const RELEASES: readonly Situation[] = [
 const DELETIONS: readonly Situation[] = [
   {
     title: 'a replaced address stays reserved',
-    advice: ['cli/vm-facts.ts: reservation delete'],
+    advice: ['cli/views/vm-facts.ts: reservation delete'],
     make: async ({ run }) => {
       await run(`vm set vm1 ${NICS}`);
       return once(await run(`vm set vm1 --ip ${FREE} --replace`));
@@ -457,7 +457,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'a deleted VM has left a former address',
-    advice: ['plan/check/former-addresses.ts: reservation delete'],
+    advice: ['health-checks/former-addresses.ts: reservation delete'],
     make: async (site) => {
       const { run } = site;
       await run(`vm set vm1 ${NICS}`);
@@ -469,7 +469,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'a reservation is unused',
-    advice: ['plan/check/networks.ts: reservation delete'],
+    advice: ['health-checks/networks.ts: reservation delete'],
     make: async (site) => {
       const { app, run } = site;
       await run(`reservation add ${FREE} -n twin`);
@@ -496,7 +496,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'a container is empty',
-    advice: ['plan/check/containers.ts: network delete'],
+    advice: ['health-checks/containers.ts: network delete'],
     make: async (site) => {
       const { app, admin, vrf } = site;
       await admin.networks.add({ kind: 'container', cidr: '10.6.0.0/16', name: 'spare', vrf });
@@ -507,7 +507,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'a network has long been deprecated',
-    advice: ['plan/check/networks.ts: network delete'],
+    advice: ['health-checks/networks.ts: network delete'],
     make: async (site) => {
       const { app, vrf, run } = site;
       await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
@@ -633,7 +633,7 @@ const HOSTS: readonly Situation[] = [
   },
   {
     title: 'a host is awaited after a restore',
-    advice: ['api/reconnect-words.ts: host declare-dead'],
+    advice: ['api/wording/reconnect-words.ts: host declare-dead'],
     make: async ({ app, hv1, printedBy, restore }) => {
       await hv1.boot();
       restore();
@@ -698,7 +698,7 @@ const TOKENS: readonly Situation[] = [
   },
   {
     title: 'the token of a removed node could not be revoked',
-    advice: ['cli/node-tokens.ts: token revoke'],
+    advice: ['cli/actions/node-tokens.ts: token revoke'],
     make: async ({ hv1, run }) => {
       for (const name of ['backup', 'backup-2']) await run(`token create ${name} --role admin`);
       const warnings: string[] = [];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { describe, it, type TestContext } from 'node:test';
-import { parseJoinSecret } from '../../../src/api/join-secret.ts';
+import { parseJoinSecret } from '../../../src/api/joining/join-secret.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import { Input } from '../../../src/cli/parse/input.ts';
 import { Adoption } from '../../../src/cli/setup/adoption/adoption.ts';

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import { formatJoinSecret, type JoinSecret, parseJoinSecret } from '../../../src/api/join-secret.ts';
+import { formatJoinSecret, type JoinSecret, parseJoinSecret } from '../../../src/api/joining/join-secret.ts';
 import { Input } from '../../../src/cli/parse/input.ts';
 import { readJoinSecret } from '../../../src/cli/setup/join/flags.ts';
 import { HostJoin } from '../../../src/cli/setup/join/join.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { describe, it } from 'node:test';
-import { formatJoinSecret, formatNodeSecret } from '../../../src/api/join-secret.ts';
+import { formatJoinSecret, formatNodeSecret } from '../../../src/api/joining/join-secret.ts';
 import { Input } from '../../../src/cli/parse/input.ts';
 import { readJoinSecret } from '../../../src/cli/setup/join/flags.ts';
 import { compareEtcd } from '../../../src/cli/setup/server/join/checks.ts';

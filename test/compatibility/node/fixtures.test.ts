@@ -7,7 +7,7 @@ import { createPrivateKey, hash, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { formatNodeSecret, parseNodeSecret } from '../../../src/api/join-secret.ts';
+import { formatNodeSecret, parseNodeSecret } from '../../../src/api/joining/join-secret.ts';
 import { readClusterFile } from '../../../src/config/cluster-file.ts';
 import { isSealedBy, type SealedKey, unsealKey } from '../../../src/process/sealed-key.ts';
 

@@ -12,7 +12,7 @@ const SOURCES = {
   command: ['cli/command.ts'],
   commands: ['cli/commands.ts'],
   exit: ['cli/exit.ts'],
-  serveFlags: ['cli/serve-flags.ts'],
+  serveFlags: ['cli/flags/serve-flags.ts', 'cli/serve-flags.ts'],
   clientErrors: ['client/errors.ts'],
   load: ['config/load.ts', 'config.ts'],
   settings: ['config/settings.ts', 'settings.ts'],
@@ -31,10 +31,7 @@ export async function importSource<Module>(root: string, name: keyof typeof SOUR
 async function bundleSources(root: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-sources-'));
   process.on('exit', () => rmSync(folder, { recursive: true }));
-  const entries = Object.entries(SOURCES).map(([name, paths]) => {
-    const path = paths.find((each) => hasSource(root, each)) ?? paths.join(' or ');
-    return [name, join(root, 'src', path)] as const;
-  });
+  const entries = Object.entries(SOURCES).map(([name, paths]) => [name, findSource(root, paths)] as const);
   await bundle(Object.fromEntries(entries), folder);
   // A release runs with its own packages.
   rmSync(join(folder, 'node_modules'), { force: true });
@@ -50,6 +47,11 @@ export function importExport<Module>(root: string, name: string): Promise<Module
 /** Whether a checkout has a file or a folder below `src/`. */
 export function hasSource(root: string, path: string): boolean {
   return existsSync(join(root, 'src', path));
+}
+
+/** The first of these files below `src/` that a checkout has. */
+export function findSource(root: string, paths: readonly string[]): string {
+  return join(root, 'src', paths.find((path) => hasSource(root, path)) ?? paths.join(' or '));
 }
 
 /** Runs the built server of a checkout until `use` has finished. */

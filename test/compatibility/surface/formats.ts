@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import type TypeScript from 'typescript';
-import { hasSource } from './checkout.ts';
+import { findSource, hasSource } from './checkout.ts';
 import { statementsOf, ts } from './syntax.ts';
 
 /** The name of a format, or an entry for each field of an object. */
@@ -43,24 +43,30 @@ const LATER_FILES = {
   'succession proof': { versions: 'succession/proof.ts', content: { 'succession/proof.ts': ['SuccessionStatement'] } },
   'successor.json': { versions: 'agent/successor.ts', content: { 'agent/successor.ts': [LITERAL] } },
   'cluster.json': { versions: 'config/cluster-file.ts', content: { 'config/cluster-file.ts': ['ClusterFile'] } },
-  secrets: { versions: 'api/join-secret.ts', content: { 'api/join-secret.ts': ['JoinSecret', 'NodeSecret'] } },
+  secrets: {
+    versions: 'api/joining/join-secret.ts',
+    content: { 'api/joining/join-secret.ts': ['JoinSecret', 'NodeSecret'] },
+  },
 };
 /** The current names of interfaces that had another name in earlier releases. The recorded fields keep the earlier name. */
 const RENAMED: Readonly<Record<string, string>> = { Owner: 'CacheOwner', Login: 'LoginDetails' };
+/** The paths that moved files have in earlier releases. */
+const MOVED: Readonly<Record<string, string>> = { 'api/joining/join-secret.ts': 'api/join-secret.ts' };
 
 /** Empty for a release without the table of formats. */
 export async function formatsOf(root: string): Promise<Partial<Formats>> {
   if (!hasSource(root, 'store/formats.ts')) return {};
   const tables = await tablesOf(root);
   const kinds = 'subnets' in tables.rows ? { ...FILES, ...LATER_FILES } : FILES;
+  const fileOf = (path: string) => findSource(root, [path, MOVED[path] ?? path]);
   const files = Object.entries(kinds).map(([name, { versions, content }]) => {
     const fields = Object.entries(content).flatMap(([path, names]) =>
       names.flatMap((each) => {
-        const file = join(root, 'src', path);
+        const file = fileOf(path);
         return each === LITERAL ? literalFieldsOf(file) : fieldsOf(file, each);
       }),
     );
-    return [name, { version: versionOf(join(root, 'src', versions)), fields }] as const;
+    return [name, { version: versionOf(fileOf(versions)), fields }] as const;
   });
   return { ...tables, files: Object.fromEntries(files) };
 }

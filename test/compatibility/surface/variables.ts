@@ -1,4 +1,4 @@
-import type * as ServeFlagsModule from '../../../src/cli/serve-flags.ts';
+import type * as ServeFlagsModule from '../../../src/cli/flags/serve-flags.ts';
 import type * as LoadModule from '../../../src/config/load.ts';
 import { importSource } from './checkout.ts';
 

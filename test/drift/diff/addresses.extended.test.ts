@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { rangesField } from '../../../src/api/fields.ts';
+import { rangesField } from '../../../src/api/validation/fields.ts';
 import type { Location, ObservedAddress } from '../../../src/drift/resource.ts';
 import { parseAddress } from '../../../src/net/address.ts';
 import { DAY, World } from './world.ts';

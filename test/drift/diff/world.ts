@@ -4,7 +4,7 @@ import type { Drift } from '../../../src/drift/diff/drift.ts';
 import type { DriftEvent } from '../../../src/drift/records/events.ts';
 import { DriftRecords } from '../../../src/drift/records/records.ts';
 import type { Observation, ObservedState, Resource } from '../../../src/drift/resource.ts';
-import { cidrField } from '../../../src/api/fields.ts';
+import { cidrField } from '../../../src/api/validation/fields.ts';
 import { decideAddContainer } from '../../../src/pool/decide/container.ts';
 import { decideAddNetwork, type NetworkSpec } from '../../../src/pool/decide/network.ts';
 import type { IpAllocated } from '../../../src/pool/events/events.ts';

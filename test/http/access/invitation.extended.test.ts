@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { OPERATIONS_BY_ID } from '../../../src/api/endpoints.ts';
-import { parseJoinSecret } from '../../../src/api/join-secret.ts';
+import { parseJoinSecret } from '../../../src/api/joining/join-secret.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { unsealKey } from '../../../src/process/sealed-key.ts';
 import { newSecret } from '../../../src/http/secret.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { HIDDEN_VM } from '../../../src/api/hidden-vm.ts';
-import { parseJoinSecret } from '../../../src/api/join-secret.ts';
+import { HIDDEN_VM } from '../../../src/api/values/hidden-vm.ts';
+import { parseJoinSecret } from '../../../src/api/joining/join-secret.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { newSecret } from '../../../src/http/secret.ts';
 import { startLan } from '../../agent/service.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { OPERATIONS_BY_ID } from '../../../src/api/endpoints.ts';
-import { parseJoinSecret } from '../../../src/api/join-secret.ts';
+import { parseJoinSecret } from '../../../src/api/joining/join-secret.ts';
 import { recordAddress } from '../../../src/cli/setup/outside-ranges.ts';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';

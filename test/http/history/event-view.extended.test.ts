@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { METADATA_FIELDS } from '../../../src/api/metadata-fields.ts';
+import { METADATA_FIELDS } from '../../../src/api/metadata/metadata-fields.ts';
 import { Network } from '../../../src/api/schemas/networks.ts';
 import { REALIZATION } from '../../../src/api/schemas/realization.ts';
 import { TenantRequest, TokenRequest } from '../../../src/api/schemas/tokens.ts';

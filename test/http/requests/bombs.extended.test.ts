@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { MAX_NAMES } from '../../../src/api/limits.ts';
+import { MAX_NAMES } from '../../../src/api/values/limits.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MAX_NAMES } from '../../../src/api/limits.ts';
+import { MAX_NAMES } from '../../../src/api/values/limits.ts';
 import { finish } from '../../../src/collections/steps.ts';
 import { hasDuplicateName, parseSafeJson } from '../../../src/http/requests/json.ts';
 import { parseStepwise } from '../../../src/http/requests/large-json.ts';

@@ -5,7 +5,7 @@ import { localCounter } from '../../../src/http/limits/counter.ts';
 import { RateLimits } from '../../../src/http/limits/rate-limits.ts';
 import { addressId, prefixId, rangeId, vrfId } from '../../../src/integration/netbox/ids.ts';
 import { NetboxPage } from '../../../src/integration/netbox/page.ts';
-import { TimeSlicer } from '../../../src/time-slicer.ts';
+import { TimeSlicer } from '../../../src/timing/time-slicer.ts';
 import { startNetbox } from './site.ts';
 
 const SCOPE = { actor: 'test', requestId: 'test' };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NetboxPage } from '../../../src/integration/netbox/page.ts';
-import { TimeSlicer } from '../../../src/time-slicer.ts';
+import { TimeSlicer } from '../../../src/timing/time-slicer.ts';
 import { startNetbox } from './site.ts';
 
 describe('the conventions of NetBox', () => {

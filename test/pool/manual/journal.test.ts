@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { Journal } from '../../../src/store/journal/journal.ts';
 import type { Reducers } from '../../../src/store/reducers.ts';
-import { DAY_MS } from '../../../src/time-units.ts';
+import { DAY_MS } from '../../../src/base/time-units.ts';
 import { ramdir } from '../../support/ramdir.ts';
 import { sized } from '../../support/size.ts';
 import { runSeed, seedsOf } from './run.ts';

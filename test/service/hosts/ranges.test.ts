@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { json } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { utilizationOf } from '../../../src/api/percent.ts';
+import { utilizationOf } from '../../../src/api/wording/percent.ts';
 import { startLan } from '../../agent/service.ts';
 import { machineOf, macOf, nicOf, startSite } from './site.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { shownVmIdOf } from '../../../src/cli/find-vm.ts';
+import { shownVmIdOf } from '../../../src/cli/find/find-vm.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { HostInventory } from '../../../src/system/hosts/inventory.ts';
 import { HostReducer } from '../../../src/system/hosts/reducer.ts';

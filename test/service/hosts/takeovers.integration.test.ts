@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../../../src/client/client.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
-import { TIME_LIMITS } from '../../../src/time-limits.ts';
+import { TIME_LIMITS } from '../../../src/timing/time-limits.ts';
 import { LIMIT_MS, timeScaleEnv } from '../../support/limit.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { startEtcd } from '../../support/programs/etcd.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { type CheckFinding, MAX_SUBJECTS } from '../../../src/plan/check/finding.ts';
-import { dnsNameOf, NameHashes } from '../../../src/plan/check/name-hashes.ts';
-import { type SurveyPart, Surveys } from '../../../src/plan/check/survey.ts';
+import { type CheckFinding, MAX_SUBJECTS } from '../../../src/health-checks/finding.ts';
+import { dnsNameOf, NameHashes } from '../../../src/health-checks/name-hashes.ts';
+import { type SurveyPart, Surveys } from '../../../src/health-checks/survey.ts';
 import type { Allocation } from '../../../src/pool/allocation/allocation.ts';
 import { RecordCursor } from '../../../src/pool/table/record-cursor.ts';
 import type { Network } from '../../../src/pool/network/network.ts';

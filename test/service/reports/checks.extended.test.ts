@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { dnsNameOf } from '../../../src/plan/check/name-hashes.ts';
+import { dnsNameOf } from '../../../src/health-checks/name-hashes.ts';
 import type { Allocation } from '../../../src/pool/allocation/allocation.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
 import type { IpAllocated } from '../../../src/pool/events/events.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import { TimeSlicer } from '../../../src/time-slicer.ts';
+import { TimeSlicer } from '../../../src/timing/time-slicer.ts';
 import { createTestApp } from '../../support/app.ts';
 import { ipOf, requestOf, SCOPE } from '../../support/service.ts';
 

@@ -6,7 +6,7 @@ import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import type { Store } from '../../../src/store/store.ts';
-import { TIME_LIMITS } from '../../../src/time-limits.ts';
+import { TIME_LIMITS } from '../../../src/timing/time-limits.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { until } from '../../support/until.ts';
 import { allocated } from '../replicated/events.ts';

@@ -3,7 +3,7 @@ import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import type { LogStore } from '../../../src/store/replicated/store.ts';
-import { TIME_LIMITS } from '../../../src/time-limits.ts';
+import { TIME_LIMITS } from '../../../src/timing/time-limits.ts';
 import { LIMIT_MS, RAISED_LIMITS } from '../../support/limit.ts';
 import { EtcdGateway } from '../../support/programs/etcd-gateway.ts';
 import { type Etcd, type EtcdOptions, startEtcd } from '../../support/programs/etcd.ts';

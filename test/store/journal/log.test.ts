@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { AppendFile } from '../../../src/store/journal/file.ts';
 import { JournalLog } from '../../../src/store/journal/log.ts';
-import { nextSlice } from '../../../src/time-slicer.ts';
+import { nextSlice } from '../../../src/timing/time-slicer.ts';
 import { Place } from './place.ts';
 
 describe('journal.Log', () => {

@@ -6,7 +6,7 @@ import type { PoolError } from '../../../src/errors.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { LogFollower } from '../../../src/store/replicated/follower.ts';
 import { EngineError } from '../../../src/store/replicated/engine.ts';
-import { TIME_LIMITS } from '../../../src/time-limits.ts';
+import { TIME_LIMITS } from '../../../src/timing/time-limits.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 
 /** A follower that is not open yet, and everything that it reports. */

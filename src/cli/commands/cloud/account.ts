@@ -1,10 +1,10 @@
 import type { Account, AccountRequest } from '../../../client/client.ts';
-import { plural } from '../../../plural.ts';
+import { plural } from '../../../base/plural.ts';
 import type { Command } from '../../command.ts';
 import { choicesOf, MAP_FLAG } from '../../exchange/read-flags.ts';
-import { METADATA_FLAGS, metadataIn } from '../../metadata.ts';
+import { METADATA_FLAGS, metadataIn } from '../../flags/metadata.ts';
 import { defined } from '../../parse/input.ts';
-import { IGNORE_FLAG, removeEach } from '../../remove.ts';
+import { IGNORE_FLAG, removeEach } from '../../actions/remove.ts';
 import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 

@@ -1,12 +1,12 @@
-import { DRIFT_ACTIONS } from '../../../api/drift-words.ts';
+import { DRIFT_ACTIONS } from '../../../api/wording/drift-words.ts';
 import type { DriftProposalReport } from '../../../client/client.ts';
-import { plural } from '../../../plural.ts';
+import { plural } from '../../../base/plural.ts';
 import type { Command } from '../../command.ts';
-import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
+import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../flags/drift-filter.ts';
 import { EXIT_REFUSED } from '../../exit.ts';
 import { defined } from '../../parse/input.ts';
 import type { Output } from '../../output/output.ts';
-import { APPLY_FLAGS, confirmProposals } from '../../realization.ts';
+import { APPLY_FLAGS, confirmProposals } from '../../flags/realization.ts';
 import { printable } from '../../output/printable.ts';
 
 const HELP: Readonly<Record<(typeof DRIFT_ACTIONS)[number], string>> = {

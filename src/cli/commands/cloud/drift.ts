@@ -1,8 +1,8 @@
-import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES, DRIFT_STATUSES, shownTagsOf } from '../../../api/drift-words.ts';
+import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES, DRIFT_STATUSES, shownTagsOf } from '../../../api/wording/drift-words.ts';
 import type { Drift } from '../../../client/client.ts';
-import { plural } from '../../../plural.ts';
+import { plural } from '../../../base/plural.ts';
 import type { Command } from '../../command.ts';
-import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
+import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../flags/drift-filter.ts';
 import { missingInputError } from '../../parse/input.ts';
 import type { Color, ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';

@@ -1,11 +1,11 @@
-import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES } from '../../../api/drift-words.ts';
+import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES } from '../../../api/wording/drift-words.ts';
 import type { DriftRule, Link, Mapping } from '../../../client/client.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../../command.ts';
 import { formatDetails } from '../../output/details.ts';
 import { defined, missingInputError } from '../../parse/input.ts';
 import type { ListLayout, OutputColumn } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
-import { futureProviderFlag } from '../../provider-flag.ts';
+import { futureProviderFlag } from '../../flags/provider-flag.ts';
 
 // The commands that relate discovered resources to ippool's networks: links, mappings to VRFs, and rules.
 

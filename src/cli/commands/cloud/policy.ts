@@ -1,12 +1,12 @@
-import { DRIFT_SEVERITIES } from '../../../api/drift-words.ts';
-import { ACTION_KINDS, APPROVAL_WORDS } from '../../../api/proposal-words.ts';
+import { DRIFT_SEVERITIES } from '../../../api/wording/drift-words.ts';
+import { ACTION_KINDS, APPROVAL_WORDS } from '../../../api/wording/proposal-words.ts';
 import type { Policy } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import { formatDetails } from '../../output/details.ts';
 import { defined, type Input, flagError } from '../../parse/input.ts';
 import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
-import { futureProviderFlag } from '../../provider-flag.ts';
+import { futureProviderFlag } from '../../flags/provider-flag.ts';
 
 const group = 'Discovery';
 

@@ -1,4 +1,4 @@
-import { ACTION_KINDS, PROPOSAL_STATUS_WORDS } from '../../../api/proposal-words.ts';
+import { ACTION_KINDS, PROPOSAL_STATUS_WORDS } from '../../../api/wording/proposal-words.ts';
 import type { Proposal, Proposed } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
@@ -7,7 +7,7 @@ import type { Output } from '../../output/output.ts';
 import { printable } from '../../output/printable.ts';
 import type { Color, ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
-import { providerFlag } from '../../provider-flag.ts';
+import { providerFlag } from '../../flags/provider-flag.ts';
 
 const group = 'Discovery';
 const PROPOSE: Flag = {

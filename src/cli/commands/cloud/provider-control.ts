@@ -1,5 +1,5 @@
 import type { Freeze, LimitsRequest } from '../../../client/client.ts';
-import { minuteOf } from '../../allocation.ts';
+import { minuteOf } from '../../views/allocation.ts';
 import type { Command } from '../../command.ts';
 import { defined, type Input, flagError } from '../../parse/input.ts';
 import type { ListLayout } from '../../output/table.ts';

@@ -1,8 +1,8 @@
-import { REMEDIES } from '../../../api/drift-words.ts';
+import { REMEDIES } from '../../../api/wording/drift-words.ts';
 import type { RemedyReport, RemedyResult } from '../../../client/client.ts';
-import { plural } from '../../../plural.ts';
+import { plural } from '../../../base/plural.ts';
 import type { Command } from '../../command.ts';
-import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
+import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../flags/drift-filter.ts';
 import { EXIT_REFUSED } from '../../exit.ts';
 import type { Color, ListLayout } from '../../output/table.ts';
 

@@ -1,9 +1,9 @@
 import type { DiscoveredResource, Resource } from '../../../client/client.ts';
-import { minuteOf } from '../../allocation.ts';
+import { minuteOf } from '../../views/allocation.ts';
 import type { Command } from '../../command.ts';
 import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
-import { providerFlag } from '../../provider-flag.ts';
+import { providerFlag } from '../../flags/provider-flag.ts';
 
 const KINDS: readonly Resource['kind'][] = ['network', 'subnet', 'address', 'vm'];
 

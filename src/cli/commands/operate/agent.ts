@@ -6,7 +6,7 @@ import { setIn } from '../../../config/environment.ts';
 import { PoolError } from '../../../errors.ts';
 import { type Command, type Context, SERVERS_FLAG } from '../../command.ts';
 import type { ListLayout } from '../../output/table.ts';
-import { stopProcess } from '../../stop.ts';
+import { stopProcess } from '../../process/stop.ts';
 import { defined } from '../../parse/input.ts';
 
 export const agent: Command = {

@@ -2,7 +2,7 @@ import { PoolError } from '../../../errors.ts';
 import type { WrittenBackup } from '../../backup/write.ts';
 import { readBackupLines } from '../../backup/source.ts';
 import type { Command, Context } from '../../command.ts';
-import { NODE_FLAGS } from '../../database.ts';
+import { NODE_FLAGS } from '../../flags/database.ts';
 import { flagError } from '../../parse/input.ts';
 import { sizeText } from '../../output/size.ts';
 import { summaryFactsOf } from '../../output/summary.ts';

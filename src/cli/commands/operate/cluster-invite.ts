@@ -1,6 +1,6 @@
-import { NODE_NAME, NODE_NAME_RULE } from '../../../api/join-secret.ts';
+import { NODE_NAME, NODE_NAME_RULE } from '../../../api/joining/join-secret.ts';
 import { PoolError } from '../../../errors.ts';
-import { shellWord } from '../../../shell-quote.ts';
+import { shellWord } from '../../../base/shell-quote.ts';
 import type { Command } from '../../command.ts';
 
 export const clusterInvite: Command = {

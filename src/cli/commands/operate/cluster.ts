@@ -1,9 +1,9 @@
-import { describeLostQuorum } from '../../../api/lost-quorum.ts';
+import { describeLostQuorum } from '../../../api/wording/lost-quorum.ts';
 import type { ClusterStatus } from '../../../client/client.ts';
 import { DEFAULT_FILE } from '../../../config/cluster-file.ts';
 import type { ConnectedNode } from '../../connect/cluster-node.ts';
 import type { Command, Context } from '../../command.ts';
-import { revokeOrWarn, tokensOfNode } from '../../node-tokens.ts';
+import { revokeOrWarn, tokensOfNode } from '../../actions/node-tokens.ts';
 import type { Flag } from '../../parse/flag.ts';
 
 const FLAGS: readonly Flag[] = [

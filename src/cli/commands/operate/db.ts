@@ -3,7 +3,7 @@ import { PoolError } from '../../../errors.ts';
 import type { Command, Context } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
 import { defined } from '../../parse/input.ts';
-import { settingFlags } from '../../setting-flags.ts';
+import { settingFlags } from '../../flags/setting-flags.ts';
 
 const FLAGS: readonly Flag[] = [
   { name: 'postgres', kind: 'text', help: 'URL of the database, postgresql://user@host/database' },

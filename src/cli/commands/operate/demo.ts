@@ -14,7 +14,7 @@ export const demo: Command = {
     const [{ startDemo }, { HINTS }, { serveUntilSignal }] = await Promise.all([
       import('../../demo/demo.ts'),
       import('../../demo/story.ts'),
-      import('../../server.ts'),
+      import('../../process/server.ts'),
     ]);
     return serveUntilSignal(context, async (fatal) => {
       const running = await startDemo(context.input.text('port') ?? PORT, fatal);

@@ -25,7 +25,7 @@ export const force: Command = {
         field: '--new-hardware',
       });
     if (process.getuid?.() !== 0) throw new PoolError('usage', 'Run ippool force as root, on the hypervisor of the VM');
-    const { acceptNewHardware, forceStart } = await import('../../force.ts');
+    const { acceptNewHardware, forceStart } = await import('../../actions/force.ts');
     await out.write(await (isNewHardware ? acceptNewHardware() : forceStart(vm, env)));
     return 0;
   },

@@ -1,4 +1,4 @@
-import { roundPercent, utilizationOf } from '../../../api/percent.ts';
+import { roundPercent, utilizationOf } from '../../../api/wording/percent.ts';
 import type { Job, UseOfNetwork } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import type { ListLayout, OutputColumn } from '../../output/table.ts';

@@ -1,7 +1,13 @@
 import { PoolError } from '../../../errors.ts';
 import type { ClusterState } from '../../../migration/cluster-state.ts';
 import type { Command } from '../../command.ts';
-import { databaseConfigOf, DATABASE_FLAGS, databaseNameOf, type DataLocation, locationsOf } from '../../database.ts';
+import {
+  databaseConfigOf,
+  DATABASE_FLAGS,
+  databaseNameOf,
+  type DataLocation,
+  locationsOf,
+} from '../../flags/database.ts';
 import type { Input } from '../../parse/input.ts';
 import { summaryFactsOf } from '../../output/summary.ts';
 

@@ -14,5 +14,5 @@ export const reinstate: Command = {
   ],
   examples: ['reinstate', 'reinstate --data /srv/ippool'],
   isLocal: true,
-  run: async (context) => (await import('../../reinstate.ts')).runReinstate(context),
+  run: async (context) => (await import('../../actions/reinstate.ts')).runReinstate(context),
 };

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { PoolError } from '../../../errors.ts';
-import { shellWord } from '../../../shell-quote.ts';
+import { shellWord } from '../../../base/shell-quote.ts';
 import { DATABASES } from '../../backup/source.ts';
 import type { Command } from '../../command.ts';
-import { databaseConfigOf, NODE_FLAGS, databaseNameOf, type DataLocation, locationsOf } from '../../database.ts';
+import { databaseConfigOf, NODE_FLAGS, databaseNameOf, type DataLocation, locationsOf } from '../../flags/database.ts';
 import { summaryFactsOf } from '../../output/summary.ts';
 
 export const restore: Command = {

@@ -1,7 +1,7 @@
 import type { Cidr } from '../../../net/cidr.ts';
 import type { Command, Context } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
-import { SETTING_FLAGS } from '../../setting-flags.ts';
+import { SETTING_FLAGS } from '../../flags/setting-flags.ts';
 
 /** The flags of `serve` that do not correspond to a setting of the same name. */
 const OTHER_FLAGS: readonly Flag[] = [
@@ -79,8 +79,8 @@ export const server: Command = {
 
 async function runWith(context: Context, initialNetwork: Cidr | undefined): Promise<number> {
   const [{ serveFlags }, { runServer }] = await Promise.all([
-    import('../../serve-flags.ts'),
-    import('../../server.ts'),
+    import('../../flags/serve-flags.ts'),
+    import('../../process/server.ts'),
   ]);
   const { config, ...settings } = serveFlags(context.input.flags, context.env);
   return runServer(context, settings, config, initialNetwork);

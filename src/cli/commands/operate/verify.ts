@@ -1,5 +1,5 @@
 import type { Conflict } from '../../../client/client.ts';
-import { plural } from '../../../plural.ts';
+import { plural } from '../../../base/plural.ts';
 import type { Command } from '../../command.ts';
 import { missingInputError } from '../../parse/input.ts';
 import type { Color, ListLayout } from '../../output/table.ts';

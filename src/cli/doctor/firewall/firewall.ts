@@ -1,7 +1,7 @@
 // Says what this host's firewall does to the guests of a bridge.
 import { restartLibvirtCommand } from '../../../agent/commands.ts';
 import { enclosingNetwork, formatCidr } from '../../../net/cidr.ts';
-import { shellWord } from '../../../shell-quote.ts';
+import { shellWord } from '../../../base/shell-quote.ts';
 import type { Programs } from '../../setup/programs.ts';
 import { dnsRule, firewallAdvice, isProxmoxFirewall } from '../../setup/proxmox/firewall.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from '../diagnosis.ts';

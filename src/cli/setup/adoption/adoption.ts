@@ -8,7 +8,7 @@
 import type { Binding } from '../../../agent/settings.ts';
 import { isInRanges } from '../../../net/range.ts';
 import type { Context } from '../../command.ts';
-import { confirm } from '../../confirm.ts';
+import { confirm } from '../../input/confirm.ts';
 import { printable } from '../../output/printable.ts';
 import type { LeaseFileEntry } from '../../observe/lease.ts';
 import { flagError } from '../../parse/input.ts';

@@ -1,6 +1,6 @@
 import { parseMac } from '../../../net/mac.ts';
 import { canonicalAddress } from '../../../provider/canonical.ts';
-import type { Warn } from '../../file.ts';
+import type { Warn } from '../../input/file.ts';
 import { readFiles } from '../../observe/files.ts';
 import type { LeaseFileEntry } from '../../observe/lease.ts';
 import { flagError } from '../../parse/input.ts';

@@ -1,5 +1,5 @@
 import { PoolError } from '../../../errors.ts';
-import { plural } from '../../../plural.ts';
+import { plural } from '../../../base/plural.ts';
 import type { Output } from '../../output/output.ts';
 import { printTable } from '../../output/print-table.ts';
 import type { ListLayout } from '../../output/table.ts';

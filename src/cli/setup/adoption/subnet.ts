@@ -1,6 +1,6 @@
-import { HIDDEN_VM } from '../../../api/hidden-vm.ts';
+import { HIDDEN_VM } from '../../../api/values/hidden-vm.ts';
 import type { Reservation } from '../../../api/schemas/reservations.ts';
-import { VM_ID } from '../../../api/vm-id.ts';
+import { VM_ID } from '../../../api/values/vm-id.ts';
 import type { Client, Network, NetworkAllocation, NetworkRequest } from '../../../client/client.ts';
 import { isInRanges } from '../../../net/range.ts';
 import { rangesOf } from '../../../pool/network/ranges.ts';

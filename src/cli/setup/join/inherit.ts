@@ -4,7 +4,7 @@ import type { AgentSettings } from '../../../agent/settings.ts';
 import type { HostSettings } from '../../../api/schemas/hosts.ts';
 import type { OtherHosts } from '../../../api/schemas/joining.ts';
 import type { Network } from '../../../client/client.ts';
-import { shellWord } from '../../../shell-quote.ts';
+import { shellWord } from '../../../base/shell-quote.ts';
 import type { Input } from '../../parse/input.ts';
 import { obstacleOn } from '../filter.ts';
 import type { Hypervisor } from '../hypervisor.ts';

@@ -1,10 +1,10 @@
-import type { JoinSecret } from '../../../api/join-secret.ts';
+import type { JoinSecret } from '../../../api/joining/join-secret.ts';
 import type { OtherHosts } from '../../../api/schemas/joining.ts';
 import { ApiError, Client, type Network } from '../../../client/client.ts';
 import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
 import { packageVersion } from '../../../process/version.ts';
 import { DEFAULT_VRF } from '../../../net/vrf.ts';
-import { shellWord } from '../../../shell-quote.ts';
+import { shellWord } from '../../../base/shell-quote.ts';
 import { findNetwork, STICKY_DAYS, withCurrentCidrs } from '../networks.ts';
 import { bindingLabelOf, type SetupSegment } from '../record.ts';
 import { setupRefusal, type SetupStep } from '../steps.ts';

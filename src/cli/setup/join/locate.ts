@@ -1,4 +1,4 @@
-import type { JoinSecret } from '../../../api/join-secret.ts';
+import type { JoinSecret } from '../../../api/joining/join-secret.ts';
 import { ApiError, Client, Unreachable } from '../../../client/client.ts';
 import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
 import { TlsError } from '../../../client/tls-error.ts';

@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../client/client.ts';
 import { formatCidr } from '../../../net/cidr.ts';
-import { plural } from '../../../plural.ts';
+import { plural } from '../../../base/plural.ts';
 import { parseNetworkXml } from '../../../provider/libvirt/definition.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { bridgeNotes, bridgeSegment, guestSettings } from '../bridge.ts';

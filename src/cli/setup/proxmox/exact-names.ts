@@ -3,7 +3,7 @@
 import { ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
 import { boundNics, guestLabelOf, isIgnored, isTemplate } from '../../../agent/proxmox/config.ts';
 import { DEFAULT_SETTINGS_FILE, readAgentSettingsFile, withDefaults } from '../../../agent/settings.ts';
-import { shellWord } from '../../../shell-quote.ts';
+import { shellWord } from '../../../base/shell-quote.ts';
 import { readAgentStatus } from '../agent-status.ts';
 import { jsonText, writeSteps } from '../files.ts';
 import { planOf, type StepPlan } from '../steps.ts';

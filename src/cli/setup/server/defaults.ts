@@ -4,7 +4,7 @@ import { CA_CERTIFICATE } from '../../../config/auto-tls.ts';
 import { setIn } from '../../../config/environment.ts';
 import type { Context } from '../../command.ts';
 import { isSameServer } from '../../connect/login.ts';
-import { readText } from '../../file.ts';
+import { readText } from '../../input/file.ts';
 import { Input } from '../../parse/input.ts';
 import { readTextIfExists } from '../files.ts';
 import { serviceUnit, tlsConfigOf } from '../local-service.ts';

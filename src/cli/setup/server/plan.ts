@@ -5,7 +5,7 @@ import { parseTlsNames, TLS_NAMES_RULE } from '../../../config/auto-tls.ts';
 import type { Config } from '../../../config/config.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';
 import type { Context } from '../../command.ts';
-import { readText } from '../../file.ts';
+import { readText } from '../../input/file.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { readTextIfExists, removeSteps, writeSetupFile } from '../files.ts';
 import { isOurService, planServiceLaunch, SERVICE_ENV_FILE, trialServerAt } from '../local-service.ts';

@@ -1,7 +1,7 @@
 import { DEFAULT_VRF } from '../../../net/vrf.ts';
 import { spanAt } from '../../../collections/span.ts';
 import { PoolError } from '../../../errors.ts';
-import { shellWord } from '../../../shell-quote.ts';
+import { shellWord } from '../../../base/shell-quote.ts';
 import type { Network } from '../../network/network.ts';
 import { describePin, rivalPinAt } from '../../network/pins.ts';
 import { isOnRequest } from '../../space/assignable.ts';

@@ -18,7 +18,7 @@ import { type AddressFilter, isAnyPlaced } from '../../../net/placement.ts';
 import { hasMetadata } from '../../../pool/network/metadata.ts';
 import { regionMatcherOf } from '../../core/network-filter.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
-import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
+import { nextSlice, TimeSlicer } from '../../../timing/time-slicer.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 
 /*

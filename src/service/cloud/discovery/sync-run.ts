@@ -6,7 +6,7 @@ import { PoolError } from '../../../errors.ts';
 import { isTemporary, ProviderError } from '../../../provider/error.ts';
 import { kindsOf, listPages } from '../../../provider/listing.ts';
 import type { Provider, ProviderAccount } from '../../../provider/provider.ts';
-import { TimeSlicer } from '../../../time-slicer.ts';
+import { TimeSlicer } from '../../../timing/time-slicer.ts';
 import type { SyncThrottle } from './sync-throttle.ts';
 import { Outages } from './outages.ts';
 import { PROGRESS_MS, type Recorder } from './recorder.ts';

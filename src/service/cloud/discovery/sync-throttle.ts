@@ -1,5 +1,5 @@
-import { sleep } from '../../../retry.ts';
-import { nextSlice } from '../../../time-slicer.ts';
+import { sleep } from '../../../timing/retry.ts';
+import { nextSlice } from '../../../timing/time-slicer.ts';
 
 /**
  * How long a sync pauses for each page and for each resource while addresses are being allocated, in milliseconds. The pauses are about

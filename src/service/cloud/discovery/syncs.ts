@@ -1,7 +1,7 @@
 import { decideBeginSync, decideCancelSync } from '../../../drift/observed/decide.ts';
 import { type ProviderSpec, PUSH } from '../../../drift/observed/events.ts';
 import { nextSyncAt, type ProviderSource, runningSync } from '../../../drift/observed/source.ts';
-import { sleep } from '../../../retry.ts';
+import { sleep } from '../../../timing/retry.ts';
 import type { Scope } from '../../core/scope.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 import { SyncRun, type SyncRunOptions } from './sync-run.ts';

@@ -1,4 +1,4 @@
-import { VM_ID } from '../../../api/vm-id.ts';
+import { VM_ID } from '../../../api/values/vm-id.ts';
 import { subtractSpans } from '../../../collections/span.ts';
 import type { Drift } from '../../../drift/diff/drift.ts';
 import { shortDigestOf } from '../../../drift/digest.ts';

@@ -5,7 +5,7 @@ import type { DriftIgnored } from '../../../drift/records/events.ts';
 import type { Observation } from '../../../drift/resource.ts';
 import { PoolError } from '../../../errors.ts';
 import { type AddressFilter, isAnyPlaced } from '../../../net/placement.ts';
-import { nextSlice } from '../../../time-slicer.ts';
+import { nextSlice } from '../../../timing/time-slicer.ts';
 import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../../core/network-filter.ts';
 import { isLimited, type Scope } from '../../core/scope.ts';
 import type { DriftOptions } from './options.ts';

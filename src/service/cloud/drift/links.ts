@@ -4,7 +4,7 @@ import type { ResourceLink } from '../../../drift/records/events.ts';
 import { PoolError } from '../../../errors.ts';
 import { parseCidr } from '../../../net/cidr.ts';
 import type { Block } from '../../../pool/tree/tree.ts';
-import { TimeSlicer } from '../../../time-slicer.ts';
+import { TimeSlicer } from '../../../timing/time-slicer.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import { decideLink, findLinkable, type Linkable, unlink } from './decide-link.ts';
 import { pausedSlicesOf } from './drifts.ts';

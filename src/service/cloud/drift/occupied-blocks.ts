@@ -8,7 +8,7 @@ import { type Cidr, contains, overlaps, parseCidr } from '../../../net/cidr.ts';
 import { cidrRangeOf } from '../../../net/placement.ts';
 import type { Range } from '../../../net/range.ts';
 import type { FindOccupied, Occupancy } from '../../core/occupied.ts';
-import { nextSlice } from '../../../time-slicer.ts';
+import { nextSlice } from '../../../timing/time-slicer.ts';
 
 /** An observed network, with the blocks that it uses. */
 interface Occupant {

@@ -7,7 +7,7 @@ import { formatAddress } from '../../../net/address.ts';
 import type { Origin, PoolEvent } from '../../../pool/events/events.ts';
 import { violation } from '../../../pool/rules/invariants.ts';
 import { AddressSpace } from '../../../pool/address-space.ts';
-import { nextSlice } from '../../../time-slicer.ts';
+import { nextSlice } from '../../../timing/time-slicer.ts';
 import { type Affected, type Decision, hasEvents } from '../../core/decision.ts';
 import { describeRelease, type Permit } from '../../access/destructions.ts';
 import { regionMatcherOf } from '../../core/network-filter.ts';

@@ -3,8 +3,8 @@ import { type Diff, diff } from '../../../drift/diff/diff.ts';
 import type { DiffInput, Drift } from '../../../drift/diff/drift.ts';
 import { DRIFT_SEVERITY_ORDER } from '../../../drift/kind.ts';
 import { enclosingNetwork } from '../../../net/cidr.ts';
-import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
-import { sleep } from '../../../retry.ts';
+import { nextSlice, TimeSlicer } from '../../../timing/time-slicer.ts';
+import { sleep } from '../../../timing/retry.ts';
 import type { Core } from '../../core/core.ts';
 import type { Scope } from '../../core/scope.ts';
 

@@ -14,7 +14,7 @@ import { isTemporary, ProviderError } from '../../../provider/error.ts';
 import type { ProviderCall } from '../../../provider/writer.ts';
 import type { ExecutionOptions } from './options.ts';
 import { type ExecutionFence, executionScopeOf, ProposalSender } from './sender.ts';
-import { backoffMs } from '../../../retry.ts';
+import { backoffMs } from '../../../timing/retry.ts';
 
 /** The next step, with the call to send for it. */
 interface Plan {

@@ -7,7 +7,7 @@ import { subnetKey } from '../../../drift/realizations/table.ts';
 import type { DriftEvent } from '../../../drift/records/events.ts';
 import { invalid, PoolError } from '../../../errors.ts';
 import { refuseRenumbering } from '../../../plan/renumbering/decide.ts';
-import { plural } from '../../../plural.ts';
+import { plural } from '../../../base/plural.ts';
 import { decideRemoveNetwork, decideUpdateNetwork, type NetworkSpec } from '../../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../../pool/events/events.ts';
 import type { Network } from '../../../pool/network/network.ts';

@@ -9,7 +9,7 @@ import { decideUpdateNetwork } from '../../../pool/decide/network.ts';
 import type { Origin } from '../../../pool/events/events.ts';
 import type { Network } from '../../../pool/network/network.ts';
 import { networkStatusOf } from '../../../pool/network/network-status.ts';
-import { DAY_MS } from '../../../time-units.ts';
+import { DAY_MS } from '../../../base/time-units.ts';
 import { findLinkable, unlink } from '../drift/decide-link.ts';
 import { intentOf, RealizationChange, type RealizationCommit } from './decide-change.ts';
 import { type RealizationOptions, SELF } from './options.ts';

@@ -2,7 +2,7 @@ import { SetMap } from '../../../collections/set-map.ts';
 import type { Steps } from '../../../collections/steps.ts';
 import type { PoolEvent } from '../../../pool/events/events.ts';
 import type { Network } from '../../../pool/network/network.ts';
-import type { Lane } from '../../../time-slicer.ts';
+import type { Lane } from '../../../timing/time-slicer.ts';
 import type { Transactions } from '../../core/transactions.ts';
 import { Directory } from './directory.ts';
 import type { FeedMessage } from './message.ts';

@@ -1,4 +1,4 @@
-import { type NameBlock, NameBlocks, type NamedAddress } from '../../../api/name-blocks.ts';
+import { type NameBlock, NameBlocks, type NamedAddress } from '../../../api/values/name-blocks.ts';
 import { SetMap } from '../../../collections/set-map.ts';
 import type { Steps } from '../../../collections/steps.ts';
 import { type Allocation, ownerOf } from '../../../pool/allocation/allocation.ts';

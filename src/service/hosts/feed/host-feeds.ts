@@ -10,7 +10,7 @@ import type { DomainEvent } from '../../../store/reducers.ts';
 import { isExemptionEvent } from '../../../system/hosts/filter.ts';
 import type { HostEvent } from '../../../system/hosts/events.ts';
 import { isHostEvent } from '../../../system/hosts/reducer.ts';
-import { Lane, TimeSlicer } from '../../../time-slicer.ts';
+import { Lane, TimeSlicer } from '../../../timing/time-slicer.ts';
 import type { FeedSubscription } from '../../core/feed.ts';
 import type { Scope } from '../../core/scope.ts';
 import { placedOn } from '../../holds/serving-hosts.ts';
@@ -54,7 +54,7 @@ export interface FeedRequest {
  *     network ──► Directory ─── names, for all hosts ───┘
  *
  * The messages of a directory are encoded once for all feeds. An agent that connects gets only the blocks of names that it lacks
- * (api/name-blocks.ts). All feeds share the time slicer, so any number of agents delays a VM's start no more than one long job does.
+ * (api/values/name-blocks.ts). All feeds share the time slicer, so any number of agents delays a VM's start no more than one long job does.
  */
 export class HostFeeds {
   readonly #options: HostOptions;

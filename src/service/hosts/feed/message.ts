@@ -1,4 +1,4 @@
-import type { NamedAddress } from '../../../api/name-blocks.ts';
+import type { NamedAddress } from '../../../api/values/name-blocks.ts';
 import type { VmOnHost } from '../local-vm.ts';
 
 /** The current state of some addresses and VMs. Feeds that send the same content share one object, so that it is encoded once. */

@@ -1,6 +1,6 @@
 import type { Steps } from '../../../collections/steps.ts';
 import { foldVm } from '../../../pool/owner/uuid.ts';
-import type { Lane } from '../../../time-slicer.ts';
+import type { Lane } from '../../../timing/time-slicer.ts';
 import type { LocalVms, VmOnHost } from '../local-vm.ts';
 import type { Directories, NameListener } from './directories.ts';
 import type { Directory } from './directory.ts';

@@ -1,5 +1,5 @@
 import type { FileHandle } from 'node:fs/promises';
-import { nextSlice } from '../../../time-slicer.ts';
+import { nextSlice } from '../../../timing/time-slicer.ts';
 import { FastDecoder } from '../codec/fast-decode.ts';
 import { isRecord, type JournalRecord, unseal } from '../codec/format.ts';
 import { FileLine, LineBlock } from '../codec/lines.ts';

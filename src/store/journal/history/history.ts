@@ -13,7 +13,7 @@ import {
   type Where,
 } from '../../history.ts';
 import { spellingsOf } from '../../../pool/owner/normalize.ts';
-import { type IsAbandoned, stopIfAbandoned } from '../../../time-slicer.ts';
+import { type IsAbandoned, stopIfAbandoned } from '../../../timing/time-slicer.ts';
 import { ioError, journalName, listFolder, segmentName } from '../folder.ts';
 import { type Needle, offsetOf, recordsBackwards } from './file.ts';
 import { commitsAfter, commitsIn } from './forwards.ts';

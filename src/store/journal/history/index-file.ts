@@ -1,7 +1,7 @@
 import { open, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StoredHours, StoredUse } from '../../../pool/network/use-by-hour.ts';
-import { nextSlice } from '../../../time-slicer.ts';
+import { nextSlice } from '../../../timing/time-slicer.ts';
 import { Bloom } from '../../history-index/bloom.ts';
 import { type CountedIndex, Indexer, mayHoldReshapes } from '../../history-index/history-index.ts';
 import { BlockIndex, type StoredPlaces, type StoredTypeBlocks } from '../../history-index/block-index.ts';

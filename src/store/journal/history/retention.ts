@@ -1,7 +1,7 @@
 import { open, rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../../errors.ts';
-import { DAY_MS } from '../../../time-units.ts';
+import { DAY_MS } from '../../../base/time-units.ts';
 import type { DomainEvent } from '../../reducers.ts';
 import { indexName, isOutOfDescriptors, listFolder, type Numbered, segmentName, syncDataFolder } from '../folder.ts';
 import { recordsBackwards } from './file.ts';

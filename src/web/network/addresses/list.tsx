@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { ADDRESS_STATES } from '../../../api/list-orders.ts';
+import { ADDRESS_STATES } from '../../../api/values/list-orders.ts';
 import type { ListedAddress, Network, NetworkAllocation, Reservation } from '../../../client/client.ts';
 import { AddTag, Release } from '../../allocations/forms.tsx';
 import type { PageProps } from '../../page.ts';

@@ -1,5 +1,5 @@
-import { type NodeSecret, parseJoinSecret, parseNodeSecret } from '../../../../api/join-secret.ts';
-import { readText } from '../../../file.ts';
+import { type NodeSecret, parseJoinSecret, parseNodeSecret } from '../../../../api/joining/join-secret.ts';
+import { readText } from '../../../input/file.ts';
 import { flagError, type Input } from '../../../parse/input.ts';
 
 /** Reads a node's secret from the flags. The text may be the whole command that `cluster invite` prints. @throws PoolError `usage` */

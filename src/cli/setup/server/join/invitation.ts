@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs';
-import type { NodeSecret } from '../../../../api/join-secret.ts';
+import type { NodeSecret } from '../../../../api/joining/join-secret.ts';
 import { ApiError, Client, type ClusterStatus } from '../../../../client/client.ts';
 import { nodeFetch } from '../../../../client/node-fetch.ts';
 import { unsealKey } from '../../../../process/sealed-key.ts';

@@ -2,7 +2,7 @@
 import { hash, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatNodeSecret } from '../../../../api/join-secret.ts';
+import { formatNodeSecret } from '../../../../api/joining/join-secret.ts';
 import type { NewInvitation } from '../../../../api/schemas/invitations.ts';
 import type { Client } from '../../../../client/client.ts';
 import { CA_CERTIFICATE, CA_KEY } from '../../../../config/auto-tls.ts';

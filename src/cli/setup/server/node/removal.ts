@@ -1,7 +1,7 @@
 import type { Client } from '../../../../client/client.ts';
 import type { ClusterFile } from '../../../../config/cluster-file.ts';
 import type { Context } from '../../../command.ts';
-import { revokeOrWarn, tokensOfNode } from '../../../node-tokens.ts';
+import { revokeOrWarn, tokensOfNode } from '../../../actions/node-tokens.ts';
 import type { SetupStep } from '../../steps.ts';
 
 /**

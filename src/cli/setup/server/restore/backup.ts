@@ -3,7 +3,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { type SiteFacts, siteFactsOf } from '../../../../compose/backup-facts.ts';
 import { emptyReducers } from '../../../../compose/offline.ts';
 import { loadBackup, type LoadedBackup } from '../../../../migration/restore.ts';
-import { plural } from '../../../../plural.ts';
+import { plural } from '../../../../base/plural.ts';
 import { BACKUP_FOLDER, isFolder, seriesIn } from '../../../backup/series.ts';
 import { shortAge } from '../../../output/age.ts';
 import { flagError } from '../../../parse/input.ts';

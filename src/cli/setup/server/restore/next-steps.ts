@@ -1,9 +1,9 @@
 // Tells the operator what to do about the other hosts after a recovery.
 import { BlockList, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { reconnectCommand } from '../../../../api/reconnect-words.ts';
+import { reconnectCommand } from '../../../../api/wording/reconnect-words.ts';
 import { machineAddresses } from '../../../../config/machine-names.ts';
-import { shellWord } from '../../../../shell-quote.ts';
+import { shellWord } from '../../../../base/shell-quote.ts';
 import { readAgentStatus } from '../../agent-status.ts';
 import { poll } from '../../poll.ts';
 import type { Programs } from '../../programs.ts';

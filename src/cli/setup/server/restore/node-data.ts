@@ -13,7 +13,7 @@ import type { Config } from '../../../../config/config.ts';
 import { PoolError } from '../../../../errors.ts';
 import { latestChangeIn } from '../../../../migration/restore.ts';
 import { certificatesIn } from '../../../../process/certificates.ts';
-import { shellWord } from '../../../../shell-quote.ts';
+import { shellWord } from '../../../../base/shell-quote.ts';
 import { readSuccession } from '../../../../succession/file.ts';
 import { writeBackup } from '../../../backup/write.ts';
 import { setupRefusal, type SetupStep, type StepPlan } from '../../steps.ts';

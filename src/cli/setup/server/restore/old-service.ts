@@ -1,7 +1,7 @@
 // Looks for the service that a recovery is about to replace.
 import { knownServers } from '../../../../agent/nodes.ts';
 import { type AgentSettings, serversOf } from '../../../../agent/settings.ts';
-import { RETIRE_COMMAND } from '../../../../api/succession.ts';
+import { RETIRE_COMMAND } from '../../../../api/values/succession.ts';
 import { type ClientTls, nodeFetch } from '../../../../client/node-fetch.ts';
 import { readSuccession } from '../../../../succession/file.ts';
 import { formerUrls } from '../../../../succession/recover.ts';

@@ -9,7 +9,7 @@ import { readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { forgetNodes } from '../../../../agent/nodes.ts';
 import { DEFAULT_SETTINGS_FILE } from '../../../../agent/settings.ts';
-import { RETIRE_COMMAND } from '../../../../api/succession.ts';
+import { RETIRE_COMMAND } from '../../../../api/values/succession.ts';
 import { offline } from '../../../../compose/offline.ts';
 import { clusterBackend } from '../../../../config/cluster-backend.ts';
 import { disarm, restoreFolder } from '../../../../migration/restore.ts';

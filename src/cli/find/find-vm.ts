@@ -1,0 +1,147 @@
+// Finds the ID of a VM by its host name or its VMID in Proxmox, because the API accepts only IDs for changes.
+import type { Client } from '../../client/client.ts';
+import { ApiError } from '../../client/errors.ts';
+import { PoolError } from '../../errors.ts';
+import type { Context } from '../command.ts';
+
+/** The maximum number of VMs that an error message lists. */
+const MAX_NAMED = 5;
+
+/**
+ * Resolves an ID or a host name to the ID of a VM. A match by ID takes precedence, even if that VM was deleted, so that rerunning a script
+ * never affects another VM. A text that matches nothing is returned unchanged, and the caller's request then fails as usual.
+ *
+ * @throws PoolError `allocation_not_found` if several VMs have that name
+ */
+export async function vmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
+  const lookup = await client.vms.get(text).catch(refusalOf);
+  if (!(lookup instanceof ApiError) || lookup.code !== 'allocation_not_found') return text;
+  const ids = await idsNamed(client, text, vrf);
+  const [id, second] = ids;
+  if (id === undefined || (await wasId(client, text))) return text;
+  if (second === undefined) return id;
+  throw ambiguousError(text, ids);
+}
+
+/**
+ * Like {@link vmIdOf}, but also matches a VMID, a DNS name, or the VM's name in its hypervisor. These can pass from one VM to another, so
+ * use this function only in commands that change nothing.
+ *
+ * @throws PoolError `allocation_not_found` if several guests have that VMID or name
+ */
+export async function shownVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
+  const id = await vmIdOf(client, text, vrf);
+  if (id !== text) return id;
+  if (!/^\d+$/.test(text)) return idKnownAs(client, text, vrf);
+  if (await wasId(client, text)) return id;
+  const found = await client.vms.getByVmid(text, { vrf }).catch(refusalOf);
+  if (!(found instanceof ApiError)) return found.vm_id;
+  const { vm_ids } = found.details;
+  if (vm_ids === undefined) return text;
+  throw new PoolError('allocation_not_found', found.message, { vm_ids });
+}
+
+/**
+ * Like {@link vmIdOf}, but also searches deleted VMs. Existing VMs still match, so that repeating a restore never affects a second VM.
+ *
+ * @throws PoolError `allocation_not_found` if several VMs have had that name
+ */
+export async function formerVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
+  if (await wasId(client, text)) return text;
+  const found = new Set<string>();
+  for await (const { vm_id, floating } of client.allocations.list({ hostname: text, vrf, all: true }))
+    if (vm_id && !floating && found.add(vm_id).size > MAX_NAMED) break;
+  const ids = [...found];
+  if (ids.length > 1) throw ambiguousError(text, ids);
+  return ids[0] ?? text;
+}
+
+/** Returns the only VM with this host name, unless an existing VM has the text as its ID. Unlike {@link vmIdOf}, it ignores deleted VMs. */
+export async function livingNamesakeOf(client: Client, text: string, vrf?: string): Promise<string | undefined> {
+  const [id, second] = await idsNamed(client, text, vrf);
+  if (id === undefined || second !== undefined) return undefined;
+  return (await client.vms.get(text, { vrf }).catch(refusalOf)) instanceof ApiError ? id : undefined;
+}
+
+/** Like {@link shownVmIdOf}, but falls back to a deleted VM with that name. */
+export async function anyVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
+  const id = await shownVmIdOf(client, text, vrf);
+  return id === text ? formerVmIdOf(client, text, vrf) : id;
+}
+
+/**
+ * Resolves the `--vm` filter of a list to an ID. An ambiguous name causes only a warning, because a list without matches is not an error.
+ * With `-o name`, only an ID matches: that output feeds commands such as `release`, which must not affect another VM.
+ */
+export async function vmFilterOf({ input, out, client }: Context, find = shownVmIdOf): Promise<string | undefined> {
+  const text = input.text('vm');
+  if (text === undefined) return undefined;
+  const id = await find(await client(), text, input.text('vrf')).catch((error: unknown) => {
+    if (!(error instanceof PoolError) || error.code !== 'allocation_not_found') throw error;
+    out.warn(error.message);
+    return text;
+  });
+  if (id === text || !out.isNames) return id;
+  const hint = /^\d+$/.test(text) ? `${text} stands for VM ${id}: use that ID` : hintOf(text, [id]);
+  out.warn(`With -o name, --vm matches only IDs. ${hint}`);
+  return text;
+}
+
+/** If the error is "VM not found" and the given ID is the host name of other VMs, appends their IDs to the message. */
+export async function withIdHint({ input, client }: Context, error: unknown): Promise<unknown> {
+  if (!(error instanceof ApiError || error instanceof PoolError)) return error;
+  const { vm_id } = error.details;
+  if (error.code !== 'allocation_not_found' || typeof vm_id !== 'string') return error;
+  const ids = await idsNamed(await client(), vm_id, input.text('vrf')).catch((): string[] => []);
+  if (ids.length > 0 && !ids.includes(vm_id)) error.message += `. ${hintOf(vm_id, ids)}`;
+  return error;
+}
+
+async function idKnownAs(client: Client, name: string, vrf?: string): Promise<string> {
+  const lookup = await client.vms.get(name).catch(refusalOf);
+  if (!(lookup instanceof ApiError)) return name;
+  const page = await client.vms.page({ name, vrf }, { limit: MAX_NAMED + 1 }).catch(refusalOf);
+  const ids = page instanceof ApiError ? [] : page.rows.map(({ vm_id }) => vm_id);
+  const [id, second] = ids;
+  // Status 400 means that the name, such as `Windows 11`, is not a valid ID, so no VM can have had it as its ID.
+  if (id === undefined || (lookup.status !== 400 && (await wasId(client, name)))) return name;
+  if (second === undefined) return id;
+  throw ambiguousError(name, ids);
+}
+
+/**
+ * Whether the service lists a current or past allocation for this VM ID. Returns true if the service refuses the lookup, so the text is
+ * still treated as an ID.
+ */
+export async function wasId(client: Client, text: string): Promise<boolean> {
+  const page = await client.allocations.page({ vm_id: text, all: true }, { limit: 1 }).catch(refusalOf);
+  return page instanceof ApiError || page.rows.length > 0;
+}
+
+/** Returns the IDs of the first few VMs with a host name. */
+export async function idsNamed(client: Client, hostname: string, vrf?: string): Promise<string[]> {
+  const page = await client.vms.page({ hostname, vrf }, { limit: MAX_NAMED + 1 }).catch(refusalOf);
+  return page instanceof ApiError ? [] : page.rows.map(({ vm_id }) => vm_id);
+}
+
+function ambiguousError(hostname: string, ids: readonly string[]): PoolError {
+  return new PoolError('allocation_not_found', hintOf(hostname, ids), { hostname, vm_ids: ids.slice(0, MAX_NAMED) });
+}
+
+function hintOf(name: string, ids: readonly string[]): string {
+  return `${hostNameFact(name, ids)}: use ${ids.length === 1 ? 'that ID' : 'the ID of one'}`;
+}
+
+export function hostNameFact(name: string, ids: readonly string[]): string {
+  const listed = `${ids.slice(0, MAX_NAMED).join(', ')}${ids.length > MAX_NAMED ? ', and more' : ''}`;
+  return `${name} is the host name of ${ids.length === 1 ? `VM ${listed}` : `several VMs (${listed})`}`;
+}
+
+/**
+ * Returns a 4xx error instead of throwing it, except for a rate limit. An older service may lack a lookup, and a token may lack the
+ * permission for it; neither must stop a command that was given an ID.
+ */
+function refusalOf(error: unknown): ApiError {
+  if (error instanceof ApiError && error.status < 500 && error.code !== 'rate_limited') return error;
+  throw error;
+}

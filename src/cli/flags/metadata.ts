@@ -1,0 +1,85 @@
+import { METADATA_FIELDS, type MetadataField } from '../../api/metadata/metadata-fields.ts';
+import { formatMetadata, parseMetadata } from '../../api/metadata/metadata-text.ts';
+import type { NetworkAllocation } from '../../client/client.ts';
+import type { Flag } from '../parse/flag.ts';
+import { defined, type Input, flagError } from '../parse/input.ts';
+
+// Reads the metadata of networks and allocations from flags, and formats it for display.
+
+/** Metadata values by their field name in the API. */
+export type MetadataValues = Readonly<Record<string, unknown>>;
+
+const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);
+
+export const METADATA_FLAGS: readonly Flag[] = FIELDS.map(([name, { kind, help, choices }]) => ({
+  name: flagOf(name),
+  ...(kind === 'flag' ? { kind: 'switch' } : { kind: 'text', allowsEmpty: true }),
+  help,
+  ...(choices && { choices: [...choices, 'none'] }),
+}));
+
+/** The metadata flags that also apply to an allocation. */
+export const ALLOCATION_METADATA_FLAGS: readonly Flag[] = METADATA_FLAGS.filter(({ name }) =>
+  ['role', 'purpose', 'environment', 'labels'].includes(name),
+);
+
+/** The flags for the additional DNS names of a VM or an allocation. */
+export const NAME_FLAGS: readonly Flag[] = [
+  { name: 'aliases', kind: 'list', allowsEmpty: true, help: "Further DNS names in the network's DNS domain, or none" },
+  { name: 'ptr', kind: 'text', allowsEmpty: true, help: "Name for the PTR record in the site's DNS, or none" },
+];
+
+/** Reads the values of {@link NAME_FLAGS}. */
+export function readNameFlags(input: Input) {
+  return defined({ aliases: input.clearableList('aliases'), ptr: input.clearable('ptr') });
+}
+
+export function nameFacts({
+  aliases,
+  ptr,
+}: Pick<NetworkAllocation, 'aliases' | 'ptr'>): [string, string | undefined][] {
+  return [
+    ['Aliases', aliases?.join(', ')],
+    ['PTR', ptr],
+  ];
+}
+
+/** Reads the values of the {@link METADATA_FLAGS} that the user has set. @throws PoolError `usage` */
+export function metadataIn(input: Input): MetadataValues {
+  const set = FIELDS.flatMap(([name, field]) => {
+    const text = field.kind === 'flag' ? input.switch(flagOf(name)) : input.clearable(flagOf(name));
+    if (text === undefined) return [];
+    const value = typeof text === 'string' ? parseMetadata(field, text) : text;
+    const rule = field.kind === 'macs' ? 'a list of IP=MAC that has each address once' : field.rule;
+    if (value === undefined) throw flagError(flagOf(name), `must be ${rule}, not ${String(text)}`);
+    return [[name, value] as const];
+  });
+  return Object.fromEntries(set);
+}
+
+/** Returns a title and a formatted value for each metadata field. `Output.value` leaves out the fields that are not set. */
+export function metadataFacts(network: object): [string, string][] {
+  const values = network as MetadataValues;
+  return FIELDS.map(([name, { kind }]) => [
+    NAMES[name] ?? capital(name),
+    values[name] === true ? 'yes' : formatMetadata(kind, values[name], ', '),
+  ]);
+}
+
+const NAMES: Readonly<Record<string, string>> = {
+  vlan: 'VLAN',
+  mtu: 'MTU',
+  dns_servers: 'DNS servers',
+  fixed_macs: 'Fixed MACs',
+  ntp_servers: 'NTP servers',
+  dhcp_lease_seconds: 'DHCP lease (s)',
+  boot_file_uefi: 'UEFI boot file',
+};
+
+function flagOf(name: string): string {
+  return name.replaceAll('_', '-');
+}
+
+function capital(name: string): string {
+  return name.charAt(0).toUpperCase() + name.slice(1).replaceAll('_', ' ');
+}

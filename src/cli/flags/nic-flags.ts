@@ -1,0 +1,42 @@
+// Reads the NICs of a declaration from the flags of `vm set`.
+import type { VmRequest } from '../../client/client.ts';
+import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
+
+type NicRequest = VmRequest['nics'][number];
+
+const NIC_KEYS = ['network', 'mac', 'ip', 'pool', 'vrf', 'primary'] as const;
+
+export function nicsOf(input: Input): NicRequest[] {
+  const [networks, parts] = [input.list('network'), input.list('nic')];
+  const details = defined({ mac: input.text('mac'), ips: input.list('ip'), pool: input.text('pool') });
+  if (networks && parts) throw flagError('nic', 'cannot be combined with --network');
+  if (networks) return [{ name: 'eth0', networks, ...details }];
+  if (!parts && input.list('ip')) throw flagError('ip', 'needs --network, or --replace to change the address of a VM');
+  if (!parts) throw missingInputError('the NICs of the VM', 'vm set web1 --network lan');
+  if (Object.keys(details).length > 0) throw flagError('nic', 'cannot be combined with --mac, --ip, or --pool');
+  return parseNics(parts);
+}
+
+/** @param parts the values of all --nic flags, split at commas. A part without `=` is a name, and begins the next NIC. */
+function parseNics(parts: readonly string[]): NicRequest[] {
+  const nics: NicRequest[] = [];
+  for (const part of parts) {
+    const [, key, value = ''] = /^([^=]*)=(.*)$/.exec(part) ?? [];
+    const nic = nics.at(-1);
+    if (key === undefined) nics.push({ name: part, networks: [] });
+    else if (!nic) throw flagError('nic', 'must begin with the name of the NIC, such as eth0,network=lan');
+    else if (value === '') throw flagError('nic', `has no value for ${key}`);
+    else if (key === 'network') nic.networks.push(value);
+    else if (key === 'ip') nic.ips = [...(nic.ips ?? []), value];
+    else if (key === 'primary' && /^(?:yes|no|true|false)$/.test(value))
+      nic.primary = value === 'yes' || value === 'true';
+    else if (key === 'primary') nic.primary_networks = [...(nic.primary_networks ?? []), value];
+    else if (key !== 'mac' && key !== 'pool' && key !== 'vrf')
+      throw flagError('nic', `has the unknown key ${key}: use ${NIC_KEYS.join(', ')}`);
+    else if (key in nic) throw flagError('nic', `has ${key} twice for ${nic.name}`);
+    else nic[key] = value;
+  }
+  const bare = nics.find(({ networks }) => networks.length === 0);
+  if (bare) throw flagError('nic', `needs a network for ${bare.name}, such as ${bare.name},network=lan`);
+  return nics;
+}

@@ -1,0 +1,109 @@
+// Reads what the list of problems needs from the service. `status`, `status --check`, and `doctor` share it.
+import { describeLostQuorum, lostQuorumIn } from '../../api/wording/lost-quorum.ts';
+import { type Attention, causesOf, type SiteState, type StrandedHost } from '../../client/attention.ts';
+import { ApiError, type Client, type HealthReport, type Host, type Summary } from '../../client/client.ts';
+
+export type ServiceHealth = Pick<HealthReport, 'status' | 'reason'> & Partial<HealthReport>;
+
+interface SiteReading {
+  readonly health: ServiceHealth;
+  /** Undefined if the service has refused the summary. */
+  readonly site: SiteState | undefined;
+  readonly refusal: ApiError | undefined;
+  /** Whether the token may see neither the hosts nor the cluster. */
+  readonly isLimited: boolean;
+}
+
+/** @param hasAgents false for a data folder, in which every host would seem offline @throws Unreachable */
+export async function readSite(service: Client, env: NodeJS.ProcessEnv, hasAgents = true): Promise<SiteReading> {
+  // The summary request waits until the server has loaded its data, so read the health afterwards.
+  const found = await service.summary({ include: 'cluster' }).catch((error: unknown) => {
+    if (error instanceof ApiError) return error;
+    throw error;
+  });
+  const own = await healthOf(service);
+  const [summary, refusal] = found instanceof ApiError ? [undefined, found] : [found, undefined];
+  const ready = own.status === 'healthy';
+  const reported = summary?.lost_quorum ?? lostQuorumIn(refusal) ?? own.lost_quorum;
+  const lost =
+    reported && !ready && (await import('../connect/node-names.ts')).withLocalNames(reported, service.server, env);
+  const health = lost ? { ...own, reason: describeLostQuorum(lost), lost_quorum: lost } : own;
+  const visible = summary && hasAgents && !lost ? await hostsOf(service) : [];
+  const hosts = visible ?? [];
+  const stranded = [...(await deadHostsWithVms(service, hosts)), ...(await unknownHosts(service, hosts))];
+  return {
+    health,
+    refusal,
+    isLimited: !visible,
+    site: summary && { health, summary, hosts, stranded },
+  };
+}
+
+/** Returns the errors and warnings of a site. */
+export function alarmsOf({ site, isLimited }: SiteReading, ignored: readonly string[] = []): Attention[] {
+  const all = site ? causesOf(site, isLimited ? [...ignored, 'cluster_unknown'] : ignored) : [];
+  return all.filter(({ severity }) => severity !== 'note');
+}
+
+/**
+ * Fetches the health, and turns a 503 into the status `unavailable`. A service responds with 503 while it shuts down or after it has been
+ * replaced, and so does a proxy without a backend.
+ */
+async function healthOf(client: Client): Promise<ServiceHealth> {
+  try {
+    return await client.health();
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 503) throw error;
+    if (error.code === 'service_replaced')
+      return { status: 'unavailable', reason: `replaced by ${String(error.details.successor)}` };
+    return { status: 'unavailable', reason: 'shutting down, or unavailable behind a proxy' };
+  }
+}
+
+/** Returns undefined if the token is not allowed to list hosts, or if the service is too old to have that route. */
+async function hostsOf(client: Client): Promise<Host[] | undefined> {
+  try {
+    return await client.hosts.list();
+  } catch (error) {
+    if (error instanceof ApiError && (error.code === 'forbidden' || error.code === 'route_not_found')) return undefined;
+    throw error;
+  }
+}
+
+/** Asks for the VMs of each dead host, because a large site has no counts of VMs until its first count has ended. */
+async function deadHostsWithVms({ vms }: Client, hosts: readonly Host[]): Promise<StrandedHost[]> {
+  const found: StrandedHost[] = [];
+  for (const { name, status } of hosts) {
+    if (status === 'dead' && (await vms.page({ host: name }, { limit: 1 })).rows.length > 0)
+      found.push({ name, isDead: true });
+  }
+  return found;
+}
+
+/** Finds the hosts without an agent, such as misspelled ones, that have VMs in a network which agents serve. Elsewhere, they are normal. */
+async function unknownHosts(client: Client, hosts: readonly Host[]): Promise<StrandedHost[]> {
+  const living = hosts.filter(({ status }) => status !== 'dead');
+  const served = new Set(living.flatMap(({ networks }) => networks.map(({ id }) => id)));
+  const hasServedVm = async (host: string) => {
+    const { rows } = await client.vms.page({ host }, { limit: 100 });
+    const addresses = rows.flatMap(({ nics }) => nics.flatMap((nic) => nic.addresses));
+    return addresses.some(({ network_id }) => served.has(network_id));
+  };
+  const found: StrandedHost[] = [];
+  for (const { name, in_served_network } of served.size > 0 ? await hostsWithoutAgent(client) : []) {
+    // An older service does not send this field.
+    if (in_served_network ?? (await hasServedVm(name))) found.push({ name, isDead: false });
+  }
+  return found;
+}
+
+/** Returns the hosts that VMs are assigned to, but that have no agent and run no scripts. An older service refuses the query, which gives an empty list. */
+async function hostsWithoutAgent(client: Client): Promise<NonNullable<Summary['vms']>['hosts']> {
+  try {
+    const { vms } = await client.summary({ vms: true });
+    return vms?.hosts.filter(({ status, runs_scripts }) => status === null && !runs_scripts) ?? [];
+  } catch (error) {
+    if (error instanceof ApiError && error.code === 'invalid_request') return [];
+    throw error;
+  }
+}

@@ -1,0 +1,130 @@
+import { describeDifference, hostDifferencesOf } from '../../api/wording/host-settings.ts';
+import { roundPercent } from '../../api/wording/percent.ts';
+import { describeSurvival, SINGLE_SERVER, survivalOf } from '../../api/wording/survival.ts';
+import { attentionOf, causesOf } from '../../client/attention.ts';
+import { type ApiError, type ClusterStatus, type Summary } from '../../client/client.ts';
+import { plural } from '../../base/plural.ts';
+import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
+import { AdvisedNames } from '../advice/advised-names.ts';
+import type { Context } from '../command.ts';
+import { targetOf } from '../connect/target.ts';
+import { EXIT_TRY_AGAIN } from '../exit.ts';
+import { wrap } from '../help/wrap.ts';
+import { readableCount, shortCount } from '../output/count.ts';
+import { printable } from '../output/printable.ts';
+import { readSite, type ServiceHealth } from './site-state.ts';
+
+type Fact = readonly [name: string, text: string | undefined];
+
+/**
+ * Prints the state of the service. Items that need attention do not change the exit code: a service with a full network is ready.
+ *
+ * @throws Unreachable; ApiError `unauthorized`, after printing the parts that need no token
+ */
+export async function showStatus({ input, out, env, client }: Context): Promise<number> {
+  const service = await client();
+  const { db } = targetOf(input.flags, env);
+  const { health, site, refusal } = await readSite(service, env, db === undefined);
+  const { summary, hosts = [] } = site ?? {};
+  const ready = health.status === 'healthy';
+  const isForPeople = out.stdout.isTTY === true && !out.isJson;
+  const attention = site ? (isForPeople ? causesOf(site) : attentionOf(site)) : [];
+  const place = db === undefined ? { server: service.server } : { folder: db };
+  // The settings of hosts may differ on purpose, so differences are shown but not listed under "Needs attention".
+  const host_differences = hostDifferencesOf(hosts);
+  // Say that a single server cannot survive a failure only if it serves several hosts. At a site with one host, a failure stops the VMs
+  // together with the service.
+  const isSingleForMany = health.cluster_mode === false && hosts.filter(({ status }) => status !== 'dead').length > 1;
+  const survival = summary?.cluster ? survivalOf(summary.cluster) : isSingleForMany ? SINGLE_SERVER : undefined;
+  const report = {
+    ...place,
+    ready,
+    ...health,
+    ...(survival && { survives_node_loss: survival.survives }),
+    summary: summary ?? null,
+    attention: attention.map(({ kind, severity, problem, remedy, command }) => ({
+      kind,
+      problem,
+      command,
+      severity,
+      remedy,
+    })),
+    host_differences,
+  };
+  const state = ready ? 'ready' : `not ready (${health.reason ?? health.status})`;
+  await out.value(report, db === undefined ? `ippool is ${state}` : `Data folder ${db}`, [
+    ...(db === undefined ? serviceFacts(service.server, health, summary?.cluster) : []),
+    ['Node loss', survival && !health.lost_quorum ? describeSurvival(survival) : undefined],
+    ...(summary
+      ? networkFacts(summary, isForPeople ? readableCount : shortCount)
+      : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
+    ...host_differences.map((each): Fact => ['Hosts differ', describeDifference(each)]),
+  ]);
+  if (summary && !out.isJson && (ready || attention.length > 0)) {
+    await out.line(attention.length === 0 ? '\nNothing needs attention.' : '\nNeeds attention:');
+    const names = new AdvisedNames(service);
+    for (const { severity, problem, remedy, command } of attention) {
+      const text = `${isForPeople ? `${severity}: ` : ''}${problem}${remedy === undefined ? '' : `. ${remedy}`}`;
+      await out.line(
+        `  ${wrap(printable(text), 2, out.columns)}\n    → ${isForPeople ? await names.apply(command) : command}`,
+      );
+    }
+  }
+  if (!ready) return EXIT_TRY_AGAIN;
+  // The token of an auditor or of a hypervisor is not allowed to read the summary, which is not an error.
+  if (refusal && refusal.code !== 'forbidden') throw refusal;
+  return 0;
+}
+
+function whyHidden(refusal: ApiError | undefined): string {
+  if (refusal?.code === 'forbidden') return 'this token may not read their utilization';
+  return refusal?.code === 'unauthorized' ? 'a valid token is required' : 'the service did not report them';
+}
+
+function serviceFacts(server: string, health: ServiceHealth, cluster: ClusterStatus | undefined): Fact[] {
+  const { version, uptime_seconds, cluster_mode } = health;
+  const mode = cluster ? clusterText(cluster) : cluster_mode === true ? 'cluster' : 'single node';
+  return [
+    ['Server', server],
+    ['Version', version],
+    ['Uptime', uptime_seconds === undefined ? undefined : durationText(uptime_seconds)],
+    ['Store', cluster_mode === undefined ? undefined : mode],
+  ];
+}
+
+function clusterText({ node_id, role, members, clients }: ClusterStatus): string {
+  const healthy = members.filter((member) => member.healthy).length;
+  return `cluster (node ${node_id} of ${(role === 'client' ? clients : members).length}), ${healthy} of ${plural(members.length, 'database member')} healthy`;
+}
+
+function durationText(seconds: number): string {
+  if (seconds < 120) return `${seconds} s`;
+  if (seconds < 2 * HOUR_SECONDS) return `${Math.floor(seconds / 60)} min`;
+  return seconds < 2 * DAY_SECONDS
+    ? `${Math.floor(seconds / HOUR_SECONDS)} h`
+    : `${Math.floor(seconds / DAY_SECONDS)} days`;
+}
+
+function networkFacts(
+  { networks, addresses, fullest: [fullest], expiring }: Summary,
+  countText: (count: number) => string,
+): Fact[] {
+  const name =
+    fullest && [fullest.name, fullest.vrf === 'default' ? '' : `VRF ${fullest.vrf}`].filter(Boolean).join(', ');
+  return [
+    ['Networks', networks === 0 ? 'none; add one with ippool network add' : String(networks)],
+    ...addresses.map(({ family, allocated, available }): Fact => [
+      `IPv${family}`,
+      `${countText(allocated)} allocated, ${countText(available)} available`,
+    ]),
+    [
+      'Fullest',
+      fullest &&
+        `${fullest.stats.cidr}${name === '' ? '' : ` (${name})`}, ${roundPercent(fullest.stats.utilization_percent)}%`,
+    ],
+    [
+      'Expiring',
+      expiring === 0 ? undefined : `${expiring >= 1000 ? 'at least ' : ''}${plural(expiring, 'lease')} within 24 hours`,
+    ],
+  ];
+}

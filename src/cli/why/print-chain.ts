@@ -1,0 +1,102 @@
+// Prints the result of `ippool why`.
+import colors from 'picocolors';
+import {
+  IN_ORDER,
+  isGuestRunning,
+  LINK_TITLES,
+  nextStepOf,
+  refusalTitleOf,
+  verdictOf,
+} from '../../api/wording/chain-words.ts';
+import type { Chain } from '../../api/schemas/why.ts';
+import type { Client, Vm } from '../../client/client.ts';
+import { isUuid } from '../../pool/owner/uuid.ts';
+import { shellWord } from '../../base/shell-quote.ts';
+import { AdvisedNames } from '../advice/advised-names.ts';
+import type { VmProbe } from '../doctor/vm-probes.ts';
+import { wrapAdvice } from '../help/wrap.ts';
+import type { Output } from '../output/output.ts';
+import { oneLine, printable } from '../output/printable.ts';
+
+const STATUS_WIDTH = 'unknown'.length;
+const TITLE_WIDTH = 'Allocation'.length;
+const INDENT = STATUS_WIDTH + TITLE_WIDTH + 6;
+const TARGET_TITLES = { guest: 'Guest', gateway: 'Gateway' } as const;
+/** An unanswered probe does not count as a broken link, because ippool cannot tell whether the silence is intended. */
+const PROBE_STATUSES = {
+  answered: 'ok',
+  silent: 'unknown',
+  paused: 'unknown',
+  taken: 'broken',
+  skipped: 'skipped',
+} as const;
+/** These links bring an allocated address to its guest. */
+const DELIVERY: readonly Chain['broken'][] = ['mac', 'host', 'agent', 'dnsmasq'];
+
+interface Result {
+  readonly chain: Chain;
+  /** Undefined if the VM has no address. */
+  readonly vm: Vm | undefined;
+  /** Undefined unless the command runs on the host of the VM, and the guest is running. */
+  readonly probes: readonly VmProbe[] | undefined;
+}
+
+type Row = Omit<Chain['links'][number], 'link'>;
+
+/** Prints one line for each link, with its remedy below it. Host names replace IDs only in a terminal. */
+export async function printChain(out: Output, client: Client, { chain, vm, probes }: Result): Promise<void> {
+  const { vm_id, links, refused_start: refused } = chain;
+  const isForPeople = out.stdout.isTTY === true;
+  const color = colors.createColors(isForPeople && colors.isColorSupported);
+  const paint = { ok: color.green, broken: color.red, unknown: color.yellow, skipped: color.dim };
+  const fit = (text: string, indent = 0) => wrapAdvice(printable(text), indent, out.columns);
+  const names = new AdvisedNames(client);
+  const named = (text: string) => (isForPeople ? names.apply(text) : Promise.resolve(text));
+  const printLine = (text: string): unknown => out.line(text);
+  const printRow = async (title: string, { status, text, remedy }: Row, print = printLine) => {
+    await print(`  ${paint[status](status.padEnd(STATUS_WIDTH))}  ${title.padEnd(TITLE_WIDTH)}  ${fit(text, INDENT)}`);
+    if (remedy !== null) await print(`${' '.repeat(INDENT)}→ ${fit(await named(remedy), INDENT + 2)}`);
+  };
+  const name = isForPeople && isUuid(vm_id) ? vm?.hostname : undefined;
+  await out.line(fit(name ? `VM ${name} (${vm_id}):` : `VM ${vm_id}:`));
+  for (const row of links) await printRow(LINK_TITLES[row.link], row);
+  const shown = probes?.filter(({ result }) => result !== 'taken') ?? [];
+  // In a pipe, the results of the probes go to standard error, because scripts may search standard output for a status.
+  const printAnswer = isForPeople ? printLine : (text: string) => out.note(text);
+  if (shown.length > 0) await printAnswer('\nAsked from this host:');
+  for (const each of shown)
+    await printRow(TARGET_TITLES[each.target], { ...each, status: PROBE_STATUSES[each.result] }, printAnswer);
+  if (refused && !links.some(({ remedy }) => remedy === refused.text)) {
+    const where = refused.host === null ? '' : ` on ${refused.host}`;
+    await out.line(`\n${fit(`${refusalTitleOf(refused)}, at ${refused.at}${where}: ${refused.text}`)}`);
+  }
+  const isElsewhere = chain.broken === null && isGuestRunning(chain) && !probes;
+  const nextStep = isElsewhere ? await named(nextStepOf(shellWord(vm_id), vm?.host ?? undefined)) : undefined;
+  if (isForPeople) {
+    await out.line(`\n${fit(isElsewhere ? verdictOf(chain, IN_ORDER) : verdictWith(chain, probes))}`);
+    if (nextStep !== undefined) await out.line(fit(nextStep));
+  } else {
+    await out.line(`\n${pipedVerdictOf(chain)}`);
+    if (nextStep !== undefined) out.note(oneLine(`${IN_ORDER}. ${nextStep}`));
+  }
+}
+
+function verdictWith(chain: Chain, probes: readonly VmProbe[] = []): string {
+  const faults = probes.flatMap(({ result, target, ip }) => {
+    if (result === 'paused') return 'the guest is paused';
+    if (result !== 'silent') return [];
+    return target === 'guest' ? `the guest does not answer at ${ip}` : `the gateway ${ip} does not answer`;
+  });
+  if (chain.broken !== null) {
+    const effect = DELIVERY.includes(chain.broken) ? ' The address is allocated, but may not reach the guest.' : '';
+    return `First problem: ${LINK_TITLES[chain.broken]}.${effect}`;
+  }
+  if (faults.length === 0) return verdictOf(chain);
+  return `${IN_ORDER}, but ${[...new Set(faults)].join(', and ')}.`;
+}
+
+/** Returns the verdict for piped output. Keep its wording, because scripts may compare it. */
+function pipedVerdictOf(chain: Chain): string {
+  const hasUnknown = chain.links.some(({ status }) => status === 'unknown');
+  return verdictOf(chain, hasUnknown ? 'No broken link found' : 'No link is broken');
+}

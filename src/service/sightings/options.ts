@@ -1,0 +1,13 @@
+import type { Observed } from '../../drift/observed/observed.ts';
+import type { DriftRecords } from '../../drift/records/records.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import type { OwnerChanges } from './owner-changes.ts';
+import type { Core } from '../core/core.ts';
+
+/** The dependencies that the use cases of sightings share. */
+export interface SightingOptions extends Pick<Core, 'pool' | 'changes' | 'now'> {
+  readonly hosts: HostTable;
+  readonly observed: Observed;
+  readonly records: DriftRecords;
+  readonly ownerChanges: OwnerChanges;
+}

@@ -1,0 +1,113 @@
+import type { DesiredBlock } from '../../drift/diff/desired.ts';
+import type { WireFinding, WireState } from '../../drift/diff/drift.ts';
+import { hostOfGuest, LAPSE_MS } from '../../drift/observed/agents.ts';
+import type { AgentSighting } from '../../drift/observed/observed.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { describeVm, vmWithMac } from '../core/vm-words.ts';
+import { isLeftToRouter } from '../holds/idle-addresses.ts';
+import { type Contradiction, findDoubted } from './doubt.ts';
+import type { SightingOptions } from './options.ts';
+import { findSpot, isManaged, spotAt } from './spot.ts';
+
+/**
+ * Reads the devices that agents have seen on their segments (agent/wire/). These sightings are stored as the resources of one provider.
+ * They steer the choice of an address through pool/network/strangers.ts, but are not part of the pool's state.
+ *
+ * A stranger is an unexpected device at a free address, and a conflict is one at an allocated address. `SightingReports` receives the
+ * agents' reports, and `Intake` decides which sightings to store. `ObservedStrangers` answers the allocator's questions, and doubt.ts
+ * discounts implausible sightings.
+ *
+ * This class takes no scope: a caller that may see an address may also see its sightings.
+ */
+export class Sightings implements WireState {
+  readonly #options: SightingOptions;
+
+  constructor(options: SightingOptions) {
+    this.#options = options;
+  }
+
+  /** The last sighting of an address since it changed its owner. */
+  last(network: Network, offset: bigint): AgentSighting | undefined {
+    if (!this.#options.observed.hasAddresses) return undefined;
+    return this.#sinceChange(network, offset).at(-1);
+  }
+
+  /** The MAC of another device that uses an allocated address, even if its owner was seen more recently. */
+  conflictAt(network: Network, offset: bigint): string | undefined {
+    return this.rivalAt(network, offset)?.resource.mac;
+  }
+
+  /** The last sighting of a device other than the owner at an allocated address. */
+  rivalAt(network: Network, offset: bigint): AgentSighting | undefined {
+    const rival = this.#rivalsAt(network, offset).at(-1);
+    return rival && network.byOffset(offset) ? rival : undefined;
+  }
+
+  /** Returns the sightings of a MAC at addresses that are free or belong to other owners, newest first. */
+  straysOf(network: Network, mac: string): AgentSighting[] {
+    const all = [...this.#options.observed.unexpected].flatMap(({ region, resource }) => {
+      const offset = resource.mac === mac && region === network.vrf ? network.offsetOf(resource.ip) : undefined;
+      return offset === undefined ? [] : this.#rivalsAt(network, offset).filter((each) => each.resource.mac === mac);
+    });
+    return all.sort((a, b) => b.seen_at - a.seen_at);
+  }
+
+  /** See {@link hostOfGuest}. */
+  readonly lastHostOf = (network: Network, mac: string): string | undefined =>
+    hostOfGuest(this.#options.observed, network, mac, this.#options.now());
+
+  lastSeen({ id }: DesiredBlock, ip: string): number {
+    const network = this.#options.pool.find(id);
+    const offset = network?.offsetOf(ip);
+    return network && offset !== undefined ? (this.last(network, offset)?.seen_at ?? 0) : 0;
+  }
+
+  /** Returns the current strangers and conflicts in one network, or in all networks if `network` is undefined. */
+  contradictions(network?: Network): Contradiction[] {
+    const { pool, hosts, observed, now } = this.#options;
+    const lapsed = now() - LAPSE_MS;
+    return [...observed.unexpected].flatMap((observation) => {
+      const { region, resource, seen_at } = observation;
+      const spot = seen_at > lapsed ? findSpot(pool, region, resource.ip) : undefined;
+      if (spot?.tenure !== resource.tags.tenure || spot.network !== (network ?? spot.network)) return [];
+      if (spot.allocation && isLeftToRouter(hosts, spot.network, spot.allocation)) return [];
+      return isManaged(spot) ? [{ observation, spot }] : [];
+    });
+  }
+
+  /** The unallocated offsets at which a device is seen, in order. */
+  strangersIn(network: Network): bigint[] {
+    const offsets = this.contradictions(network).flatMap(({ spot }) => (spot.allocation ? [] : spot.offset));
+    return offsets.sort((a, b) => Number(a - b));
+  }
+
+  *findings(): Iterable<WireFinding> {
+    const all = this.contradictions();
+    const doubted = findDoubted(all);
+    const lapsed = this.#options.now() - LAPSE_MS;
+    for (const { observation, spot } of all) {
+      const isOwnerSeen = this.#sinceChange(spot.network, spot.offset).some(
+        ({ resource, seen_at }) => resource.tags.expected === 'yes' && seen_at > lapsed,
+      );
+      const user = vmWithMac(spot.network, observation.resource.mac ?? '');
+      const vms = user === undefined ? undefined : { user, owner: spot.allocation && describeVm(spot.allocation) };
+      yield { observation, vms, block: spot.network, isDoubted: doubted.has(observation.key), isOwnerSeen };
+    }
+  }
+
+  /** Returns the recent sightings of unexpected devices at an address, oldest first. */
+  #rivalsAt(network: Network, offset: bigint): AgentSighting[] {
+    const { now } = this.#options;
+    return this.#sinceChange(network, offset).filter(
+      ({ resource, seen_at }) => resource.tags.expected === 'no' && seen_at > now() - LAPSE_MS,
+    );
+  }
+
+  /** Returns the sightings of an address since it last changed its owner, oldest first. */
+  #sinceChange(network: Network, offset: bigint): AgentSighting[] {
+    const all = this.#options.observed.sightedAt(network.vrf, network.ipAt(offset));
+    if (all.length === 0) return all;
+    const { tenure } = spotAt(network, offset);
+    return all.filter(({ resource }) => resource.tags.tenure === tenure);
+  }
+}

@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { macOf } from '../hosts/site.ts';
+import { HOUR_MS, seen, startObservedSite } from './site.ts';
+
+const ip = (host: number) => `10.9.0.${host}`;
+/** A report that pins each 10.9.0.HOST to the MAC of `vmMAC`. */
+const pinning = (...pins: [host: number, mac?: number][]) => ({
+  pins: [{ binding: 0, addresses: pins.map(([host, mac]) => ({ ip: ip(host), ...(mac && { mac: macOf(mac) }) })) }],
+});
+
+async function start(t: TestContext) {
+  const site = await startObservedSite(t);
+  const started = async (vm: number, more?: object) => (await site.hv1.declare(vm, more)).dhcp[0]?.ip;
+  const released = async (host: number, settings: object) => {
+    await site.admin.networks.update('lan', settings);
+    await site.admin.allocations.release((await site.allocate({ vm_id: 'former', ip: ip(host) })).id);
+  };
+  const shortCall = (body: object) => site.admin.ip.allocate(body);
+  return { ...site, started, released, shortCall };
+}
+type Site = Awaited<ReturnType<typeof start>>;
+
+describe('a pinned address', () => {
+  it('goes to a new NIC with its MAC through each door, and to no other VM', async (t) => {
+    const { hv1, hv2, admin, allocate, started, fill, drift } = await start(t);
+    await hv1.report(pinning([2, 1], [3, 2], [4, 3], [5]));
+    assert.deepEqual(await fill(), [6]);
+    await assert.rejects(hv2.declare(4), { code: 'pool_exhausted', message: /on hv1.* delete ip-dhcp-host/ });
+    assert.equal((await allocate({ mac: macOf(3) })).ip, ip(4));
+    const { nics } = await admin.vms.set('web', { nics: [{ name: 'eth0', mac: macOf(2), networks: ['lan'] }] });
+    assert.equal(nics[0]?.addresses[0]?.ip, ip(3));
+    assert.equal(await started(1), ip(2));
+    assert.deepEqual([await admin.networks.reservations('lan'), await drift()], [[], []]);
+  });
+
+  it('is given on demand, but overrules a wish', async (t) => {
+    const { hv1, allocate, shortCall } = await start(t);
+    await hv1.report(pinning([2, 1], [4, 2]));
+    const other = await shortCall({ vm_id: 'other', ip: ip(2) });
+    const own = await shortCall({ vm_id: 'own', ip: ip(6), mac: macOf(2) });
+    assert.deepEqual([other.ip, own.ip], [ip(3), ip(4)]);
+    for (const { warnings } of [other, own]) assert.match(String(warnings), /pinned/);
+    assert.equal((await allocate({ ip: ip(2) })).ip, ip(2));
+  });
+
+  it('does not reveal its MAC, with which another host could take over the VM', async (t) => {
+    const { hv1, hv2 } = await start(t);
+    await hv1.report(pinning([2, 1]));
+    const warnings = String((await hv2.client.ip.allocate({ vm_id: 'other', ip: ip(2) })).warnings);
+    assert.match(warnings, /pinned .* on hv1/);
+    assert.ok(!warnings.includes(macOf(1)), warnings);
+  });
+
+  it('no longer returns to its previous owner', async (t) => {
+    const { hv1, released, allocate } = await start(t);
+    await released(4, { sticky_seconds: 600 });
+    await hv1.report(pinning([4, 1]));
+    assert.equal((await allocate({ vm_id: 'former' })).ip, ip(2));
+  });
+
+  for (const [state, prepare] of Object.entries({
+    'sticky for another VM': (site: Site) => site.released(4, { sticky_seconds: 600 }),
+    'outside the ranges': (site: Site) => site.admin.networks.update('lan', { ranges: [`${ip(2)}-${ip(3)}`] }),
+  })) {
+    it(`is given although it is ${state}`, async (t) => {
+      const site = await start(t);
+      await prepare(site);
+      await site.hv1.report(pinning([4, 1]));
+      assert.equal(await site.started(1), ip(4));
+    });
+  }
+
+  for (const [state, prepare] of Object.entries({
+    allocated: (site: Site) => site.allocate({ ip: ip(2) }),
+    held: (site: Site) => site.hv2.declare(2).then(() => site.admin.vms.delete('vm2')),
+    cooling: (site: Site) => site.released(2, { cooldown_seconds: 600 }),
+    reserved: (site: Site) => site.admin.networks.reserve('lan', { range: ip(2), reason: 'printer' }),
+    'used by another device': (site: Site) => site.hv1.see(seen(2, 9)),
+  })) {
+    it(`is not taken while it is ${state}, and only a forced start allocates another`, async (t) => {
+      const site = await start(t);
+      await prepare(site);
+      await site.hv1.report(pinning([2, 1]));
+      await assert.rejects(site.started(1), { code: 'address_mismatch' });
+      await assert.rejects(site.admin.vms.get('vm1'), { code: 'allocation_not_found' });
+      assert.equal(await site.started(1, { force: true }), ip(3));
+    });
+  }
+
+  it('renumbers no NIC', async (t) => {
+    const { hv1, started } = await start(t);
+    await started(1);
+    await hv1.report(pinning([4, 1]));
+    assert.equal(await started(1), ip(2));
+  });
+
+  it('stays until its own host removes it, or is declared dead', async (t) => {
+    const { hv1, hv2, admin, fill } = await start(t);
+    await hv1.report(pinning([2, 1], [3, 2]));
+    await hv2.report(pinning([3, 2]));
+    await hv1.report();
+    assert.deepEqual(await fill(), [4, 5, 6]);
+    await hv1.report(pinning());
+    assert.deepEqual(await fill(), [2]);
+    await admin.hosts.declareDead('hv2', { force: true });
+    assert.deepEqual(await fill(), [3]);
+  });
+
+  it('also lapses outside the ranges, so that a sticky address returns to its owner', async (t) => {
+    const { app, admin, hv1, allocate } = await start(t);
+    await admin.networks.update('lan', { ranges: [`${ip(2)}-${ip(3)}`], sticky_seconds: 7 * 86_400 });
+    await admin.allocations.release((await allocate({ vm_id: 'former', ip: ip(4), outside_ranges: true })).id);
+    await hv1.report(pinning([4, 1]));
+    app.pass(25 * HOUR_MS);
+    await app.sightingReports.expire(true);
+    assert.equal((await allocate({ vm_id: 'former' })).ip, ip(4));
+  });
+
+  it('lapses after a day without a report', async (t) => {
+    const { app, hv1, hv2, fill } = await start(t);
+    await hv2.report(pinning([3, 2]));
+    for (let reports = 0; reports < 3; reports++) {
+      await hv1.report(pinning([2, 1]));
+      app.pass(9 * HOUR_MS);
+    }
+    await app.sightingReports.expire(true);
+    assert.deepEqual(await fill(), [3, 4, 5, 6]);
+  });
+});

@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { macOf, nicOf } from '../hosts/site.ts';
+import { device, HOUR_MS, seen, startObservedSite } from './site.ts';
+
+describe('the sightings of agents', () => {
+  it('are stored when they change and once an hour, and cause no comparison if they are expected', async (t) => {
+    const { app, hv1, hv2 } = await startObservedSite(t);
+    await hv1.declare(1);
+    await hv1.see(seen(2, 1));
+    const [{ position }, { version }] = [app.feed, app.observed];
+    for (const host of [hv1, hv2]) await host.see(seen(2, 1));
+    assert.equal(app.feed.position, position);
+    app.pass(HOUR_MS);
+    await hv1.see(seen(2, 1));
+    assert.equal(app.observed.sightedAt('default', '10.9.0.2')[0]?.seen_at, app.clock.now);
+    assert.equal(app.observed.version, version);
+  });
+
+  it('make another MAC a conflict, with an event for its beginning and its end', async (t) => {
+    const { app, hv1, drift } = await startObservedSite(t);
+    const announced = async () => {
+      for (let round = 0; round < 2; round++) await app.announcer.run(() => true);
+      return app.feed.last?.events.map(({ type }) => type);
+    };
+    await hv1.declare(1);
+    await hv1.see(seen(2, 9));
+    await hv1.see(seen(2, 1));
+    assert.deepEqual(await announced(), ['drift_found']);
+    assert.deepEqual(await drift(), ['critical mac_mismatch 10.9.0.2']);
+    await hv1.tell({ gone: [device(2, 9)] });
+    assert.deepEqual(await announced(), ['drift_resolved']);
+  });
+
+  it('raise no alarm for a migration, a floating address, a second NIC, a hold, or the gateway', async (t) => {
+    const { admin, hv1, hv2, allocate, drift } = await startObservedSite(t);
+    const nics = [nicOf(1), nicOf(2)];
+    await hv1.declare(1, { nics });
+    await allocate({ ip: '10.9.0.6', floating: true, nic: 'vip', mac: macOf(5) });
+    await hv2.declare(1, { nics, reason: 'migrate' });
+    await hv1.see(seen(1, 9), seen(2, 1), seen(3, 1), seen(6, 6));
+    await hv2.update(1, { migration: 'completed' });
+    assert.deepEqual(await hv2.see(seen(2, 1), seen(6, 7)), []);
+    assert.deepEqual(await drift(), []);
+    await admin.vms.delete('vm1');
+    await hv2.see(seen(2, 1));
+    for (const host of [hv1, hv2]) await host.confirm(1);
+    assert.deepEqual(await drift(), []);
+  });
+
+  it('count only since the address has changed its owner', async (t) => {
+    const { app, admin, hv1, allocate, drift } = await startObservedSite(t);
+    const [released, changed] = [await allocate({ mac: macOf(1) }), await allocate({ mac: macOf(2) })];
+    app.pass(60_000);
+    await hv1.see(seen(2, 1), seen(3, 9));
+    await admin.allocations.release(released.id);
+    await admin.allocations.update(changed.id, { mac: macOf(3) });
+    await allocate({ ip: '10.9.0.4', mac: macOf(4) });
+    assert.deepEqual(await hv1.tell({ gone: [] }), [device(3, 9), device(2, 1)], 'both may still be there');
+    const check = await hv1.see(seen(2, 1, 30), seen(3, 2, 30), seen(4, 8, 30));
+    assert.deepEqual(check.slice(0, 3), [device(2, 1), device(3, 2), device(4, 8)]);
+    assert.deepEqual(await drift(), []);
+    await hv1.see(seen(2, 1), seen(3, 2));
+    assert.deepEqual(await drift(), ['critical in_use_but_free 10.9.0.2', 'critical mac_mismatch 10.9.0.3']);
+  });
+
+  it('tell on which host a MAC is a guest, and not merely a neighbor', async (t) => {
+    const { app, hv1, hv2 } = await startObservedSite(t);
+    const hosts = () => [1, 2, 3].map((vm) => app.sightings.lastHostOf(app.pool.labelled('lan')[0]!, macOf(vm)));
+    await hv1.tell({ guests: [{ vrf: 'default', mac: macOf(1) }] });
+    await hv2.see(seen(2, 1), { ...seen(3, 2), source: 'lease' }, seen(4, 3));
+    assert.deepEqual(hosts(), ['hv1', 'hv2', undefined]);
+    app.pass(24 * HOUR_MS);
+    assert.deepEqual(hosts(), [undefined, undefined, undefined]);
+  });
+
+  it('neither add nor remove a guest in a network that their host does not serve', async (t) => {
+    const { app, admin, hv1, hv2 } = await startObservedSite(t);
+    await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
+    await hv2.report({ bindings: [{ networks: ['other'] }] });
+    await hv2.declare(1, { nics: [{ ...nicOf(1), networks: ['other'] }] });
+    const guests = [1, 2].map((vm) => ({ vrf: 'default', mac: macOf(vm) }));
+    await hv1.tell({ guests: guests.slice(0, 1) });
+    await hv2.tell({ guests });
+    const hostsIn = (name: string) =>
+      guests.map(({ mac }) => app.sightings.lastHostOf(app.pool.labelled(name)[0]!, mac));
+    assert.deepEqual(hostsIn('lan'), ['hv1', undefined]);
+    assert.deepEqual(hostsIn('other'), [undefined, 'hv2']);
+  });
+
+  it('are refused or ignored if they are invalid, or not for the networks of their host', async (t) => {
+    const { app, admin, hv1 } = await startObservedSite(t);
+    await admin.networks.add({ cidr: '10.8.0.0/24' });
+    await hv1.tell({
+      seen: [
+        { ...seen(2, 9), ip: '10.8.0.2' },
+        { ...seen(2, 9), vrf: 'blue' },
+      ],
+      guests: [{ vrf: 'blue', mac: macOf(1) }],
+    });
+    for (const fault of [{ ip: '10.9.0' }, { mac: 'ff:ff:ff:ff:ff:ff' }, { age: -1 }])
+      await assert.rejects(hv1.see(seen(2, 9), { ...seen(3, 9), ...fault }), { status: 400 });
+    await assert.rejects(hv1.client.hosts.reportSightings('hv2', {}), { code: 'forbidden' });
+    const listings = [{ kind: 'vm', complete: true, resources: [] }] as const;
+    await assert.rejects(admin.discovery.push({ provider: 'ippool-agents', listings }), { code: 'provider_conflict' });
+    assert.equal(app.observed.sources.size, 0);
+  });
+
+  it('are limited for one address', async (t) => {
+    const { app, hv1 } = await startObservedSite(t);
+    await hv1.see(...[1, 2, 3, 4, 5].map((mac) => seen(2, mac)));
+    await hv1.see(seen(2, 6));
+    assert.equal(app.observed.unexpected.size, 4);
+  });
+
+  it('are limited for one MAC, and are all forgotten with their provider', async (t) => {
+    const { app, admin, hv1 } = await startObservedSite(t);
+    await admin.networks.add({ name: 'six', cidr: 'fd00::/64', unique_mac: true });
+    await hv1.report({ bindings: [{ networks: ['six'] }] });
+    await hv1.see(...Array.from({ length: 300 }, (_, at) => ({ ...seen(2, 9), ip: `fd00::1:${at}` })));
+    assert.equal(app.observed.unexpected.size, 256);
+    await admin.providers.remove('ippool-agents');
+    assert.deepEqual([app.observed.unexpected.size, app.observed.hasAddresses], [0, false]);
+  });
+});

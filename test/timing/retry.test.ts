@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { backoffMs, retry, sleep, within } from '../../src/timing/retry.ts';
+
+describe('retry', () => {
+  it('repeats a call until it succeeds', async () => {
+    let calls = 0;
+    const call = () => (++calls < 3 ? Promise.reject(new Error('not yet')) : Promise.resolve('done'));
+    assert.equal(await retry(call, () => 0), 'done');
+    assert.equal(calls, 3);
+  });
+
+  it('throws the last error when the policy gives up', async () => {
+    let calls = 0;
+    const call = () => Promise.reject(new Error(`attempt ${++calls}`));
+    await assert.rejects(
+      retry(call, (_error, attempt) => (attempt < 2 ? 0 : undefined)),
+      { message: 'attempt 2' },
+    );
+  });
+});
+
+describe('sleep', () => {
+  it('ends when its signal is aborted', async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const abort = new AbortController();
+    const sleeping = sleep(1000, abort.signal).then(() => 'ended');
+    const state = () => Promise.race([sleeping, new Promise((resolve) => setImmediate(resolve, 'sleeping'))]);
+    assert.equal(await state(), 'sleeping');
+    abort.abort();
+    assert.equal(await state(), 'ended');
+  });
+});
+
+describe('backoffMs', () => {
+  it('doubles up to the maximum', () => {
+    assert.deepEqual(
+      [1, 2, 3, 4, 5000].map((attempt) => backoffMs(attempt, 100, 500)),
+      [100, 200, 400, 500, 500],
+    );
+  });
+});
+
+describe('within', () => {
+  it('returns the result of work that ends in time', async () => {
+    const work = () => Promise.resolve('done');
+    assert.equal(await within(60_000, work, () => 'late'), 'done');
+  });
+
+  it('stops waiting for work that takes too long, and tells the work', async () => {
+    let isLate = () => false;
+    const work = (given: () => boolean) => new Promise(() => (isLate = given));
+    assert.equal(await within(0, work, () => 'late'), 'late');
+    assert.equal(isLate(), true);
+    await assert.rejects(
+      within(0, work, () => assert.fail('too late')),
+      { message: 'too late' },
+    );
+  });
+});
