@@ -65,7 +65,7 @@ describe('when its client leaves', () => {
     '/netbox/api/ipam/ip-addresses/?status=active',
     '/netbox/api/ipam/ip-addresses/2/',
   ]) {
-    it(`GET ${path} stops at its next pause`, async (t) => {
+    it(`GET ${path} stops at its next pause when the client disconnects`, async (t) => {
       const app = await start();
       assert.deepEqual(await leaveDuring(t, app, call('GET', path)), ['stopped']);
       assert.deepEqual(
@@ -82,7 +82,7 @@ describe('when its client leaves', () => {
     ['/api/v1/import?dry_run=true', { allocations }],
     ['/api/v1/plans', plan],
   ] as const) {
-    it(`POST ${path} stops too, and holds nothing back`, async (t) => {
+    it(`POST ${path} stops when the client disconnects, and holds no address back`, async (t) => {
       const app = await start();
       const outcomes = await leaveDuring(t, app, post(path, body));
       assert.equal(outcomes.indexOf('stopped'), outcomes.length - 1);
@@ -100,12 +100,12 @@ describe('when its client leaves', () => {
     ['/api/v1/import', { allocations }],
     ['/api/v1/plans?save=true', plan],
   ] as const) {
-    it(`POST ${path} continues`, async (t) => {
+    it(`POST ${path} continues when the client disconnects`, async (t) => {
       assert.deepEqual([...new Set(await leaveDuring(t, await start(), post(path, body)))], ['continued']);
     });
   }
 
-  it('a change is made whole', async (t) => {
+  it('a change is applied completely even if the client disconnects', async (t) => {
     const app = await start();
     const body = [{ address: '10.1.0.8' }, { address: '10.1.0.9' }];
     const outcomes = await leaveDuring(t, app, post('/netbox/api/ipam/ip-addresses/', body));

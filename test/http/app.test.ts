@@ -18,14 +18,14 @@ const OWN_ID = /^[0-9a-f]{16}$/;
 describe('X-Request-Id', () => {
   const calls = ['/livez', '/api/v1/ip/stats', '/api/v1/ip/vm-1', '/nowhere', '/api/v1/ip/allocate'];
 
-  it('is in every response, and unique', async () => {
+  it('every response has a unique X-Request-Id', async () => {
     const { api } = await start();
     const ids = await Promise.all(calls.map(async (path) => (await api.get(path)).get('X-Request-Id') ?? ''));
     for (const id of ids) assert.match(id, OWN_ID);
     assert.equal(new Set(ids).size, calls.length);
   });
 
-  it('is that of the request if it is a word of at most 128 characters', async () => {
+  it("the request's X-Request-Id is reused if it is one word of at most 128 characters", async () => {
     const { api } = await start();
     for (const id of ['a', 'trace:1.2-3_4', 'x'.repeat(128)]) {
       for (const path of calls) await api.get(path).set('X-Request-Id', id).expect('X-Request-Id', id);
@@ -37,7 +37,7 @@ describe('X-Request-Id', () => {
     }
   });
 
-  it('is generated if the header traceparent is empty', async () => {
+  it('X-Request-Id is generated if the traceparent header is empty', async () => {
     const { api } = await start();
     await api.get('/livez').set('traceparent', '').expect('X-Request-Id', OWN_ID);
   });
@@ -45,13 +45,13 @@ describe('X-Request-Id', () => {
 
 describe('an unknown route', () => {
   for (const path of ['/api', '/api/v1', '/api/v1/ip', '/api/v2/ip/stats', '/api/v1/ip/release/a/b', '//livez']) {
-    it(`${path} is 404`, async () => {
+    it(`the unknown route ${path} gets 404`, async () => {
       const { api } = await start();
       assertError(await api.get(path), 404, 'route_not_found');
     });
   }
 
-  it('includes known routes in another case', async () => {
+  it('routes are case-sensitive: a known path in another case gets 404', async () => {
     const { api } = await start();
     for (const path of ['/API/v1/ip/stats', '/Livez', '/api/v1/IP/stats']) {
       assertError(await api.get(path), 404, 'route_not_found');
@@ -86,7 +86,7 @@ describe('a wrong method', () => {
 });
 
 describe('HEAD', () => {
-  it('has the headers of GET, without the body', async () => {
+  it('HEAD returns the headers of GET, without the body', async () => {
     const { api } = await start();
     await api.post(ALLOCATE).send({ vm_id: 'vm-1' }).expect(201);
     for (const path of ['/livez', '/readyz', '/api/v1/health', '/api/v1/ip/stats', '/api/v1/ip/vm-1']) {
@@ -101,7 +101,7 @@ describe('HEAD', () => {
 });
 
 describe('a body', () => {
-  it('of another type is 415', async () => {
+  it('a body with an unsupported content type gets 415', async () => {
     const { api } = await start();
     for (const type of ['text/plain', 'application/x-www-form-urlencoded', 'text/json', 'application/jsonx', 'json']) {
       const answer = await api.post(ALLOCATE).set('Content-Type', type).send('{"vm_id":"vm-1"}');
@@ -109,14 +109,14 @@ describe('a body', () => {
     }
   });
 
-  it('may have 64 KiB; one byte more is 413', async () => {
+  it('a body may have 64 KiB; one byte more gets 413', async () => {
     const { api } = await start();
     const padded = (bytes: number) => `{"vm_id":"vm-1"${' '.repeat(bytes - 16)}}`;
     await api.post(ALLOCATE).type('json').send(padded(65_536)).expect(201);
     assertError(await api.post(ALLOCATE).type('json').send(padded(65_537)), 413, 'payload_too_large', 'body');
   });
 
-  it('that is no JSON object is 400', async () => {
+  it('a body that is not a JSON object gets 400', async () => {
     const { api } = await start();
     for (const text of ['', ' ', '[]', '{}', '[{"vm_id":"a"}]']) {
       const answer = await api.post(ALLOCATE).type('json').send(text);
@@ -127,7 +127,7 @@ describe('a body', () => {
     }
   });
 
-  it('that parsers could interpret differently is 400', async () => {
+  it('a body that parsers could interpret differently gets 400', async () => {
     const { api } = await start();
     const twice = ['{"vm_id":"a","vm_id":"b"}', '{"vm_id":"a","\\u0076m_id":"b"}', '{"vm_id":"a","x":[{"y":1,"y":2}]}'];
     for (const text of twice) {
@@ -144,7 +144,7 @@ describe('an unexpected error', () => {
     }
   }
 
-  it('is 500, reveals no internals, and is logged with its cause and the request id', async () => {
+  it('an unexpected error gets 500 without internals, and is logged with its cause and request ID', async () => {
     const { api, log } = await start({ store: new BrokenStore() });
     const answer = await api.post(ALLOCATE).send({ vm_id: 'vm-1' });
     assertError(answer, 500, 'internal');
@@ -163,7 +163,7 @@ describe('a full disk', () => {
     }
   }
 
-  it('is 507 with Retry-After, reads continue, and only the store logs it', async () => {
+  it('on a full disk, writes get 507 with Retry-After, reads continue, and only the store logs it', async () => {
     const { api, log } = await start({ store: new FullStore() });
     const answer = await api.post(ALLOCATE).send({ vm_id: 'vm-1' });
     assertError(answer, 507, 'storage_full');
@@ -175,7 +175,7 @@ describe('a full disk', () => {
 });
 
 describe('the request log', () => {
-  it('has every request, without its query, if it is enabled', async () => {
+  it('the request log, if enabled, records every request without its query string', async () => {
     const { api, log } = await start({ logRequests: true });
     await api.get('/api/v1/ip/allocations?vm_id_prefix=vm');
     const answer = await api.get('/nowhere');

@@ -5,22 +5,27 @@ import { startSite } from '../support/site.ts';
 
 describe('the message of an error has the problem and the remedy, for', () => {
   const wrong: readonly [what: string, path: string, ...says: RegExp[]][] = [
-    ['a list by what is no address', '/allocations?ip=172.16.0.999', /"172\.16\.0\.999" is not an IP address/],
-    ['a list of the sidecar by the same', '/ip/allocations?ip=x', /"x" is not an IP address/, /10\.0\.0\.1/],
-    ['a list by an address of another network', '/ip/allocations?ip=10.0.0.1', /10\.0\.0\.1 /, /172\.16\.0\.0\/24/],
-    ['a history of what is no address', '/history?ip=bad', /"bad" is not an IP address/],
-    ['a network that nobody knows', '/networks/nowhere', /nowhere: see GET \/api\/v1\/networks .*ippool network list/],
-    ['what has ended, of what is no address', '/allocations?all=true&ip=bad', /"bad" is not an IP address/],
+    ['a list filtered by an invalid address', '/allocations?ip=172.16.0.999', /"172\.16\.0\.999" is not an IP address/],
+    ['an /ip list filtered by an invalid address', '/ip/allocations?ip=x', /"x" is not an IP address/, /10\.0\.0\.1/],
+    [
+      'a list filtered by an address of another network',
+      '/ip/allocations?ip=10.0.0.1',
+      /10\.0\.0\.1 /,
+      /172\.16\.0\.0\/24/,
+    ],
+    ['the history of an invalid address', '/history?ip=bad', /"bad" is not an IP address/],
+    ['an unknown network', '/networks/nowhere', /nowhere: see GET \/api\/v1\/networks .*ippool network list/],
+    ['past allocations of an invalid address', '/allocations?all=true&ip=bad', /"bad" is not an IP address/],
   ];
   for (const [what, path, ...says] of wrong) {
-    it(what, async () => {
+    it(`the error for ${what} states the problem and the remedy`, async () => {
       const { api } = await startSite();
       const { error } = (await api.get(`/api/v1${path}`)).body as ErrorBody;
       for (const said of says) assert.match(error, said);
     });
   }
 
-  it('a release by address, in the details: the text is that of the Rust ippool', async () => {
+  it("a failed release by address keeps the Rust ippool's message, and explains in the details", async () => {
     const { remove } = await startSite();
     const reason = async (path: string) => ((await remove(path)).body as ErrorBody).details.reason as string;
     assert.match(await reason('/ip/release-by-ip/172.16.0.999'), /"172\.16\.0\.999" is not an IP address/);
@@ -28,13 +33,13 @@ describe('the message of an error has the problem and the remedy, for', () => {
     assert.match(await reason('/ip/release-by-ip/10.9.0.1?network=default'), /10\.9\.0\.1 is not in network default/);
   });
 
-  it('the network default that was removed', async () => {
+  it('the error for a removed default network states the problem and the remedy', async () => {
     const { remove, get } = await startSite();
     assert.equal((await remove('/networks/default')).status, 204);
     assert.match((await get<ErrorBody>('/ip/stats')).body.error, /default: .*--network .*\?network=/);
   });
 
-  it('a network with allocations: their number, and how to remove it by API and CLI', async () => {
+  it('the error for a network in use counts its allocations, and gives the API and CLI remedy', async () => {
     const { add, give, patch, remove } = await startSite();
     const { id } = await add('10.9.0.0/24');
     await give({ network: id, vm_id: 'a' });
@@ -48,14 +53,14 @@ describe('the message of an error has the problem and the remedy, for', () => {
     assert.equal((await remove(`/networks/${id}?force=true`)).status, 204);
   });
 
-  it('an unsafe reconciliation: how to force it by API and CLI', async () => {
+  it('the error for an unsafe reconciliation says how to force it by API and CLI', async () => {
     const { post, give } = await startSite();
     const error = async (live: string[]) => (await post<ErrorBody>('/reconcile', { live, dry_run: false })).body.error;
     await give({ network: 'default', vm_id: 'a' });
     for (const live of [[], ['b']]) assert.match(await error(live), /--force.*"force":true/);
   });
 
-  it('an import: the number of refused rows', async () => {
+  it('the error for an import gives the number of refused rows', async () => {
     const { post } = await startSite();
     const error = async (rows: object[]) => (await post<ErrorBody>('/import', { allocations: rows })).body.error;
     assert.match(await error([{ ip: '10.9.0.1' }]), /1 row is refused/);

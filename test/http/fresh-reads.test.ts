@@ -52,7 +52,7 @@ async function start(t: TestContext) {
 const fail = () => Promise.reject(new EngineError('unknown', 'no leader'));
 
 describe('a read on a node that lags', () => {
-  it('sees every write that another node has acknowledged', async (t) => {
+  it('a read on a lagging node sees every write that another node has acknowledged', async (t) => {
     const { allocate, list } = await start(t);
     for (let count = 1; count <= 10; count++) {
       await allocate(`vm${count}`);
@@ -60,7 +60,7 @@ describe('a read on a node that lags', () => {
     }
   });
 
-  it('is current for a limited token, and refused as soon as that token is revoked', async (t) => {
+  it('a lagging node gives a limited token current data, and refuses it as soon as it is revoked', async (t) => {
     const { writer, reader } = await start(t);
     const bearer = ({ body }) => ({ Authorization: `Bearer ${body.secret}` });
     const admin = bearer(await writer.post('/api/v1/tokens').send({ name: 'root', role: 'admin' }));
@@ -79,7 +79,7 @@ describe('a read on a node that lags', () => {
     }
   });
 
-  it('gets a list with a warning, or a 503 for a lookup, after one failed attempt to catch up', async (t) => {
+  it('a node that fails to catch up serves a list with a warning, and a lookup with 503', async (t) => {
     const { reader, list, query } = await start(t);
     query.mockImplementation(fail);
     assert.deepEqual(await list(), [0, STALE]);
@@ -89,7 +89,7 @@ describe('a read on a node that lags', () => {
     assert.deepEqual(await list(), [0, undefined]);
   });
 
-  it('does not wait during a known outage', async (t) => {
+  it('a read does not wait to catch up during a known outage of the store', async (t) => {
     const { list, time, query } = await start(t);
     query.mockImplementation(fail);
     await list();
@@ -100,7 +100,7 @@ describe('a read on a node that lags', () => {
     assert.deepEqual(await list(), [0, STALE]);
   });
 
-  it('catches up after a long pause of its node', async (t) => {
+  it('a node catches up before a read after it was paused for long', async (t) => {
     const { allocate, list, time } = await start(t);
     await allocate('vm1');
     time.elapsed += RAISED_LIMITS.commitMs + 1;

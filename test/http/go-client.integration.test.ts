@@ -22,7 +22,7 @@ describe('a client of go-ipam, written in Go', { skip: missingTools({ go: 'golan
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('decodes every response into its structs', async (t) => {
+  it('a go-ipam client written in Go decodes every response into its structs', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.kill('SIGKILL'));
     const { stdout } = await run(program, [server.url]);

@@ -28,7 +28,7 @@ describe('the quick start of go-ipam, by curl', { skip: missingTools({ curl: 'cu
     return stdout;
   };
 
-  it('works line by line', async () => {
+  it("the curl commands of go-ipam's quick start work line by line", async () => {
     const network = JSON.parse(
       await sh(`curl -s -X POST http://localhost:8080/api/v1/networks \\
   -H "Content-Type: application/json" \\

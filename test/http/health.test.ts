@@ -23,7 +23,7 @@ async function start() {
 const READY = { loaded: 'ok', accepting: 'ok', store: 'ok' };
 
 describe('GET /api/v1/health', () => {
-  it('has the response of the Rust ippool, with the version and the uptime in whole seconds', async () => {
+  it('/health responds like the Rust ippool, with the version and the uptime in whole seconds', async () => {
     const { api, clock } = await start();
     clock.now += 61_999;
     const answer = await api.get('/api/v1/health').expect(200);
@@ -36,7 +36,7 @@ describe('GET /api/v1/health', () => {
     });
   });
 
-  it('reports the true status, and is 503 only while the service shuts down', async () => {
+  it('/health reports the true status, and is 503 only while the service shuts down', async () => {
     const { api, health, store } = await start();
     const report = async () => {
       const response = await api.get('/api/v1/health');
@@ -51,7 +51,7 @@ describe('GET /api/v1/health', () => {
     assert.deepEqual(await report(), [503, 'draining', 'shutting down']);
   });
 
-  it('has an uptime of 0 if the clock was set back', async () => {
+  it('/health reports an uptime of 0 if the clock was set back', async () => {
     const { api, clock } = await start();
     clock.now -= 60_000;
     assert.equal(((await api.get('/api/v1/health')).body as { uptime_seconds: number }).uptime_seconds, 0);
@@ -59,7 +59,7 @@ describe('GET /api/v1/health', () => {
 });
 
 describe('GET /livez', () => {
-  it('is 200 in every phase and in every state of the store', async () => {
+  it('/livez returns 200 in every phase and in every state of the store', async () => {
     const { api, health, store } = await start();
     store.mood = { writable: false, reason: 'the disk failed' };
     for (const phase of ['loading', 'ready', 'draining'] as const) {
@@ -71,7 +71,7 @@ describe('GET /livez', () => {
 
 for (const path of ['/readyz', '/healthz']) {
   describe(`GET ${path}`, () => {
-    it('is 200 with all checks if the service can allocate, even if the pool is exhausted', async () => {
+    it('readiness is 200 with all checks if the service can allocate, even if the pool is exhausted', async () => {
       const { api } = await start();
       await api.get(path).expect(200, { status: 'ready', checks: READY });
       const full = await createTestApp({ cidr: '10.0.0.0/30' });
@@ -79,7 +79,7 @@ for (const path of ['/readyz', '/healthz']) {
       await request(full.handler).get(path).expect(200);
     });
 
-    it('is 503 with the failed check while loading, draining, or unable to write', async () => {
+    it('readiness is 503 with the failed check while loading, draining, or unable to write', async () => {
       const { api, health, store } = await start();
       const failing = async () => {
         const answer = await api.get(path).expect(503).expect('Retry-After', /^\d+$/);
@@ -101,7 +101,7 @@ for (const path of ['/readyz', '/healthz']) {
 }
 
 describe('GET /readyz while a data folder is being read', () => {
-  it('reports the progress, as does the error of every other request', async () => {
+  it('while data loads, /readyz and the errors of other requests report the progress', async () => {
     const { api, health, store } = await start();
     health.phase = 'loading';
     store.mood = { writable: false, reason: 'not open', progress: { done: 439, total: 1000 } };
@@ -117,7 +117,7 @@ describe('GET /readyz while a data folder is being read', () => {
 });
 
 describe('the phases of the service', () => {
-  it('loading: every request except probes is 503 with Retry-After', async () => {
+  it('while loading, every request except probes gets 503 with Retry-After', async () => {
     const { api, health } = await start();
     health.phase = 'loading';
     const calls = [
@@ -135,13 +135,13 @@ describe('the phases of the service', () => {
     await api.get('/api/v1/health').expect(200);
   });
 
-  it('draining: requests are served, and their connections closed', async () => {
+  it('while draining, requests are served and their connections are closed', async () => {
     const { api, health } = await start();
     health.phase = 'draining';
     await api.post('/api/v1/ip/allocate').send({ vm_id: 'vm-1' }).expect(201).expect('Connection', 'close');
   });
 
-  it('closed store: changes are 503 with Retry-After, and have no effect', async () => {
+  it('after the store has closed, changes get 503 with Retry-After and have no effect', async () => {
     const { api, store, pool } = await start();
     await store.close();
     const answer = await api.post('/api/v1/ip/allocate').send({ vm_id: 'vm-1' });

@@ -28,7 +28,7 @@ async function start() {
 }
 
 describe('an ETag', () => {
-  it('is strong, and the same in every response with the same object', async () => {
+  it('an ETag is strong, and the same in every response with the same object', async () => {
     const { api, post, etag, describeAs, reserve } = await start();
     const added = await post<Network>('/networks', { cidr: '10.0.0.0/24' });
     assert.match(added.get('ETag') ?? '', /^"[0-9a-f]{32}"$/);
@@ -40,7 +40,7 @@ describe('an ETag', () => {
     assert.deepEqual((await api.get(reservation.path)).body, reservation.added.body);
   });
 
-  it('differs after every change, and stays when nothing changes', async () => {
+  it('an ETag differs after every change, and stays the same otherwise', async () => {
     const { api, etag, describeAs, give } = await start();
     const seen = [await etag()];
     for (const text of ['a', 'b', 'a']) seen.push((await describeAs(text)).get('ETag') ?? '');
@@ -50,7 +50,7 @@ describe('an ETag', () => {
     assert.equal(await etag(), seen[3]);
   });
 
-  it('is the same after a restart, and on another node', async () => {
+  it('an ETag is the same after a restart, and on another node', async () => {
     const { pool, etag, describeAs, reserve } = await start();
     await describeAs('a').expect(200);
     const { path } = await reserve();
@@ -68,7 +68,7 @@ describe('an ETag', () => {
 });
 
 describe('If-Match', () => {
-  it('lets only one of two operators change what both have read', async () => {
+  it('If-Match lets only one of two operators change an object that both have read', async () => {
     const { api, etag, describeAs } = await start();
     const read = await etag();
     const responses = await Promise.all([describeAs('one', read), describeAs('two', read)]);
@@ -80,7 +80,7 @@ describe('If-Match', () => {
     await describeAs('three', await etag()).expect(200);
   });
 
-  it('accepts *, and a list with the current ETag', async () => {
+  it('If-Match accepts *, and a list with the current ETag', async () => {
     const { etag, describeAs } = await start();
     await describeAs('a', '*').expect(200);
     await describeAs('b', `"x,y", ${await etag()}`).expect(200);
@@ -88,14 +88,14 @@ describe('If-Match', () => {
     assertError(await describeAs('d', '"x", "y"'), 412, 'precondition_failed', 'If-Match');
   });
 
-  it('never matches a weak ETag, and says so', async () => {
+  it('If-Match never matches a weak ETag, and says so', async () => {
     const { etag, describeAs } = await start();
     const response = await describeAs('a', `W/${await etag()}`);
     assertError(response, 412, 'precondition_failed', 'If-Match');
     assert.match((response.body as { error: string }).error, /weak/);
   });
 
-  it('is 400 if it is malformed', async () => {
+  it('a malformed If-Match gets 400', async () => {
     const { api, describeAs, etag } = await start();
     const before = await etag();
     for (const text of ['', 'abc', '"a', '"a" "b"', '"a"b', '*, "a"', ', ,', 'w/"a"']) {
@@ -105,7 +105,7 @@ describe('If-Match', () => {
     assert.equal(await etag(), before);
   });
 
-  it('is refused where nothing has an ETag, rather than ignored', async () => {
+  it('If-Match is refused, not ignored, on a route that has no ETag', async () => {
     const { api } = await start();
     const { id } = (await api.post('/api/v1/allocations').send({ network: 'default' })).body as { id: string };
     const change = () => api.patch(`/api/v1/allocations/${id}`).send({ description: 'a' });
@@ -113,13 +113,13 @@ describe('If-Match', () => {
     await change().set('If-Match', '*').expect(200);
   });
 
-  it('does not keep a client that always sends it from reading', async () => {
+  it('If-Match does not keep a client from reading', async () => {
     const { api, etag } = await start();
     const current = await etag();
     for (const path of [DEFAULT, `${DEFAULT}/reservations`]) await api.get(path).set('If-Match', current).expect(200);
   });
 
-  it('guards a deletion', async () => {
+  it('If-Match guards a deletion', async () => {
     const { api, etag, describeAs, reserve } = await start();
     const old = await etag();
     await describeAs('a');
@@ -138,13 +138,13 @@ describe('If-Match', () => {
     assertError(await api.delete(DEFAULT).set('If-Match', old), 404, 'network_not_found');
   });
 
-  it('takes precedence over what else is wrong with the change', async () => {
+  it('a failed If-Match takes precedence over other errors in the change', async () => {
     const { api, give } = await start();
     await give({ network: 'default', vm_id: 'vm-1' });
     assertError(await api.delete(DEFAULT).set('If-Match', '"old"'), 412, 'precondition_failed', 'If-Match');
   });
 
-  it('accepts the repetition of a change whose response was lost', async () => {
+  it('If-Match accepts the retry of a change whose response was lost', async () => {
     const { api, etag, describeAs } = await start();
     const read = await etag();
     await describeAs('a', read).expect(200);

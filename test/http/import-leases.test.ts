@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { startSite } from '../support/site.ts';
 
-it('an imported lease with both an end and a length keeps its end, also in a second import', async () => {
+it('an imported lease with both an expiry and a duration keeps its expiry, also if imported again', async () => {
   const { clock, get, pass, post } = await startSite();
   const expires_at = new Date(clock.now + 600_000).toISOString();
   const allocations = [{ ip: '172.16.0.9', vm_id: 'a', expires_at, ttl: 3600 }];

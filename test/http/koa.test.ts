@@ -32,7 +32,7 @@ describe('the Koa application, with koa-static', () => {
   writeFileSync(join(folder, 'index.html'), '<h1>console</h1>');
   after(() => rmSync(folder, { recursive: true }));
 
-  it('serves files, and our own routes beside them', async () => {
+  it("koa-static serves files beside ippool's own routes", async () => {
     const { api } = await start([serve(folder)]);
     await api.get('/').expect(200, '<h1>console</h1>').expect('Content-Type', 'text/html; charset=utf-8');
     await api.head('/index.html').expect(200).expect('Content-Length', '16');
@@ -40,7 +40,7 @@ describe('the Koa application, with koa-static', () => {
     await api.get('/api/v1/ip/stats').expect(200);
   });
 
-  it('reports a file that does not exist in our error format', async () => {
+  it("with koa-static, a missing file is reported in ippool's error format", async () => {
     const { api } = await start([serve(folder)]);
     assertError(await api.get('/missing.html'), 404, 'route_not_found');
     assertError(await api.post('/index.html'), 404, 'route_not_found');
@@ -50,7 +50,7 @@ describe('the Koa application, with koa-static', () => {
 });
 
 describe('the Koa application, with a router', () => {
-  it('calls every handler of a route, in order', async () => {
+  it('a Koa router calls every handler of a route, in order', async () => {
     const { api } = await start(
       routesOf((router) => {
         router.get(
@@ -69,7 +69,7 @@ describe('the Koa application, with a router', () => {
     await api.get('/two').expect(200, ['first', 'second', 'first again']);
   });
 
-  it('calls router.param before the handler', async () => {
+  it('a Koa router calls router.param before the handler', async () => {
     const { api } = await start(
       routesOf((router) => {
         router.param('user', (name, ctx, next) => {
@@ -86,7 +86,7 @@ describe('the Koa application, with a router', () => {
     assertError(await api.get('/users/nobody'), 404, 'route_not_found');
   });
 
-  it('leaves 405 and OPTIONS of its routes to allowedMethods', async () => {
+  it("a Koa router's allowedMethods handles 405 and OPTIONS for its routes", async () => {
     const { api } = await start(
       routesOf((router) => {
         router.get('/things', (ctx) => {
@@ -109,7 +109,7 @@ describe('the Koa application, with a middleware that sets ctx.body', () => {
     ['an object', { a: 1 }, 'application/json; charset=utf-8', '{"a":1}', '7'],
   ];
   for (const [name, body, type, text, length] of bodies) {
-    it(`sends ${name}`, async () => {
+    it(`a Koa middleware can send ${name} as ctx.body`, async () => {
       const { api } = await respond((ctx) => {
         ctx.body = body ?? Readable.from(['str', 'eamed']);
       });
@@ -121,7 +121,7 @@ describe('the Koa application, with a middleware that sets ctx.body', () => {
     });
   }
 
-  it('responds with 204 to null, with the status that is set, and with a redirect', async () => {
+  it('a Koa middleware can respond with 204 for a null body, a status of its own, or a redirect', async () => {
     const { api } = await respond((ctx) => {
       if (ctx.path === '/null') ctx.body = null;
       if (ctx.path === '/teapot') Object.assign(ctx, { status: 418, body: 'short and stout' });
@@ -132,7 +132,7 @@ describe('the Koa application, with a middleware that sets ctx.body', () => {
     await api.get('/old').expect(302).expect('Location', '/new');
   });
 
-  it('reports what it throws: exposed errors with their status, all others as internal', async () => {
+  it("a middleware's exposed errors keep their status, and all others are reported as internal", async () => {
     const { api, log } = await respond((ctx) => {
       if (ctx.path === '/own') throw new PoolError('network_not_found', 'none');
       if (ctx.path === '/closed') ctx.throw(403, 'members only', { headers: { 'X-Reason': 'closed' } });
@@ -146,7 +146,7 @@ describe('the Koa application, with a middleware that sets ctx.body', () => {
     assert.match(String(log[0]?.facts.err), /secret/);
   });
 
-  it('closes the connection if a stream fails, and logs the error', async () => {
+  it('closes the connection if a response stream fails, and logs the error', async () => {
     const { api, log } = await respond((ctx) => {
       ctx.body = Readable.from(failing());
     });
@@ -176,7 +176,7 @@ describe('the Koa application, with an API that has an error format of its own',
     },
   };
 
-  it('gets its own responses and its own errors', async () => {
+  it('a mounted API sends its own responses and its own error format', async () => {
     const { api } = await start([], { apis: [other] });
     await api.get('/Driver/plain').expect(200, 'ok').expect('X-Request-Id', /./);
     await api.get('/Driver/fail').expect(400, { Err: 'broken' });
@@ -184,7 +184,7 @@ describe('the Koa application, with an API that has an error format of its own',
     await api.get('/Driver/bare').expect(409, '');
   });
 
-  it('is protected by our checks, in its format', async () => {
+  it("a mounted API is protected by ippool's checks, and gets their errors in its own format", async () => {
     const { api, health } = await start([], { apis: [other] });
     const refused = await api.post('/Driver/plain').set('Origin', 'http://evil.example').expect(500);
     assert.match((refused.body as { Err: string }).Err, /^Origin /);
@@ -193,7 +193,7 @@ describe('the Koa application, with an API that has an error format of its own',
     assert.deepEqual(Object.keys(early.body as object), ['Err']);
   });
 
-  it('leaves other paths to us', async () => {
+  it('a mounted API leaves other paths to ippool', async () => {
     const { api } = await start([], { apis: [other] });
     assertError(await api.get('/Driver.fail'), 404, 'route_not_found');
     assertError(await api.get('/Drivers'), 404, 'route_not_found');

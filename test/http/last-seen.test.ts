@@ -4,7 +4,7 @@ import { seen, startObservedSite } from '../service/sightings/site.ts';
 import { macOf } from '../service/hosts/site.ts';
 
 describe('last_seen', () => {
-  it('describes an allocation until it changes its owner', async (t) => {
+  it('last_seen is shown for an allocation until its owner changes', async (t) => {
     const { app, admin, hv1, allocate } = await startObservedSite(t);
     const { id } = await allocate({ mac: macOf(1) });
     await hv1.see(seen(2, 1));
@@ -19,7 +19,7 @@ describe('last_seen', () => {
     assert.equal((await admin.allocations.update(id, { mac: macOf(2) })).last_seen, undefined);
   });
 
-  it('sets a stranger apart from the free addresses', async (t) => {
+  it('an address where an unknown device was seen is listed apart from the free addresses', async (t) => {
     const { admin, hv1 } = await startObservedSite(t);
     await hv1.see(seen(4, 9));
     const { available, last_seen, alternatives } = await admin.networks.address('lan', '10.9.0.4');

@@ -8,7 +8,7 @@ import { serve } from './serve-handler.ts';
 const LINES = 'application/x-ndjson';
 
 describe('a client that reads a list', () => {
-  it('and pauses, pauses the list without losing entries', async (t) => {
+  it('a client that stops reading pauses the list without losing entries', async (t) => {
     const store = new LongStore();
     const { handler } = await createTestApp({ store });
     const { url } = await serve(t, handler);
@@ -23,7 +23,7 @@ describe('a client that reads a list', () => {
     assert.equal((await answer.text()).split('\n').length - 1, MANY);
   });
 
-  it('does not block other requests, however fast it reads', async (t) => {
+  it('a client that reads a long list does not block other requests, however fast it reads', async (t) => {
     const { handler } = await createTestApp({ store: new LongStore() });
     const { url } = await serve(t, handler);
     let others = 0;

@@ -9,7 +9,7 @@ function samples(text: string, name: string): string[] {
 }
 
 describe('GET /metrics', () => {
-  it('counts the addresses of each network by state', async () => {
+  it('/metrics counts the addresses of each network by state', async () => {
     const { api, post } = await startSite({ cidr: '10.1.0.0/29' });
     await post('/ip/allocate', { vm_id: 'a' });
     const { text, headers } = await api.get('/metrics').expect(200);
@@ -23,7 +23,7 @@ describe('GET /metrics', () => {
     ]);
   });
 
-  it('counts requested addresses by outcome, whichever call requested them', async () => {
+  it('/metrics counts requested addresses by outcome, whichever call requested them', async () => {
     const { api, post } = await startSite({ cidr: '10.1.0.0/29' });
     await post('/ip/allocate', { vm_id: 'a' });
     await post('/ip/allocate', { vm_id: 'a' });
@@ -39,7 +39,7 @@ describe('GET /metrics', () => {
     ]);
   });
 
-  it('times requests by route and status, on the hot path and on the regular one', async () => {
+  it('/metrics times requests by route and status, on the hot path and on the regular one', async () => {
     const { api, post } = await startSite();
     await post('/ip/allocate', { vm_id: 'a' });
     await api.get('/api/v1/ip/a');
@@ -57,7 +57,7 @@ describe('GET /metrics', () => {
     assert.deepEqual(samples(text, 'ippool_http_requests_active'), [' 1'], 'this one');
   });
 
-  it('counts more than 1,000 networks by tenant, and serves others meanwhile', async () => {
+  it('/metrics groups more than 1,000 networks by tenant, without blocking other requests', async () => {
     const site = await startSite({ cidr: '192.168.0.0/24' });
     const origin = { at: NOW, actor: 'test', request_id: 'r' };
     const settings = { excluded: [], strategy: 'lowest', ...origin } as const;

@@ -18,7 +18,7 @@ async function start() {
 }
 
 describe('warnings about names', () => {
-  it('say what DNS makes of a host name', async () => {
+  it('a warning says how a host name will appear in DNS', async () => {
     const { warningFor, patch } = await start();
     for (const hostname of ['web', 'Web.VM.test.', 'a.b.vm.test', 'vm.test'])
       assert.equal(await warningFor({ hostname }), '');
@@ -32,7 +32,7 @@ describe('warnings about names', () => {
     assert.match(await warningFor({ network: 'wan', hostname: 'mx.example.org' }), /give that network a DNS domain/);
   });
 
-  it('come from every route that sets a host name, and not from other changes', async () => {
+  it('name warnings come from every route that sets a host name, and not from other changes', async () => {
     const { api, post, patch, put, give } = await start();
     const hostname = 'my_vm';
     const { id } = await give({ network: 'lan' });
@@ -52,13 +52,13 @@ describe('warnings about names', () => {
     assert.equal(warningIn(await patch(`/allocations/${id}`, { role: 'db' })), '');
   });
 
-  it('are limited in number', async () => {
+  it('a response has a limited number of name warnings', async () => {
     const { post } = await start();
     const requests = Array.from({ length: 10 }, (_, index) => ({ network: 'lan', hostname: `vm_${index}` }));
     assert.match(warningIn(await post('/allocations/bulk', { requests })), /vm_2[^_]*: 7"$/);
   });
 
-  it('name the VM that displaces an alias, if the caller may see it', async () => {
+  it('a warning names the VM that displaces an alias, if the caller may see that VM', async () => {
     const { warningFor, patch, limit, wan } = await start();
     await patch('/networks/wan', { domain: 'vm.test' });
     assert.equal(await warningFor({ vm_id: 'a', hostname: 'www', aliases: ['www', 'shop'] }), '');
@@ -70,14 +70,14 @@ describe('warnings about names', () => {
     assert.equal(await warningFor({ network: 'wan', vm_id: 'c', aliases: ['www'] }), '');
   });
 
-  it('cover a host name that is the domain of another network', async () => {
+  it('warns about a host name that is the DNS domain of another network', async () => {
     const { warningFor, patch } = await start();
     for (const hostname of ['Lab', 'lab.vm.test']) assert.match(await warningFor({ hostname }), /another network/);
     await patch('/networks/lan6', { domain: null });
     assert.equal(await warningFor({ hostname: 'lab' }), '');
   });
 
-  it('cover the existing names that get no record with a new domain', async () => {
+  it('warns about existing names that get no DNS record under a new domain', async () => {
     const { give, patch, post } = await start();
     await give({ network: 'wan', hostname: 'my_vm' });
     await give({ network: 'wan', hostname: 'db.dev', aliases: ['dev'] });
@@ -87,7 +87,7 @@ describe('warnings about names', () => {
     assert.deepEqual(warningIn(added).match(/'.*?'/g), ["'db.dev'", "'dev'"]);
   });
 
-  it('cover a PTR name without a zone, and aliases on an old agent', async () => {
+  it('warns about a PTR name without a zone, and about aliases on an old agent', async () => {
     const { api, patch, warningFor, limit } = await start();
     assert.match(await warningFor({ ptr: 'mx.example.org' }), /--dns-zones/);
     await patch('/networks/lan', { unique_mac: true });
@@ -100,7 +100,7 @@ describe('warnings about names', () => {
     assert.match(await warningFor({ aliases: ['www'] }), /on a host is too old/);
   });
 
-  it("cover a further address that lacks its VM's names", async () => {
+  it("warns about an additional address that lacks its VM's names", async () => {
     const { declare, post, patch, get, warningFor } = await start();
     await declare('a', [nic('eth0')], { hostname: 'a', aliases: ['www'], ptr: 'mx.example.org' });
     const added = await post('/ip/allocate?network=lan6', { vm_id: 'a', hostname: 'a' });
@@ -110,7 +110,7 @@ describe('warnings about names', () => {
     assert.equal((await get('/allocations?q=www')).body.length, 2);
   });
 
-  it('give no wrong advice about an alias that resolves', async () => {
+  it('name warnings give no wrong advice about an alias that resolves', async () => {
     const { put, declare, warningFor } = await start();
     assert.match(await warningFor({ aliases: ['api.n4'] }), /resolves as .* their network"$/);
     const nics = [nic('san', { networks: ['wan'] }), nic('eth0')];
@@ -120,7 +120,7 @@ describe('warnings about names', () => {
     assert.equal(warningIn(await put('b', { nics })), '');
   });
 
-  it('find the host name that displaces an alias without checking all others', async (t) => {
+  it('finds the host name that displaces an alias without checking all other names', async (t) => {
     const { post, give, warningFor } = await start();
     const requests = Array.from({ length: 100 }, (_, index) => ({ network: 'lan', hostname: `vm${index}` }));
     await post('/allocations/bulk', { requests });

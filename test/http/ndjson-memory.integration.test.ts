@@ -30,7 +30,7 @@ function resident(): number {
 }
 
 describe(`a stream of ${ROWS} rows`, () => {
-  it('does not buffer what a slow client has not read, and is complete in the end', async () => {
+  it('an NDJSON stream does not buffer rows for a slow client, and still delivers them all', async () => {
     const headers = { Accept: 'application/x-ndjson' };
     const [answer] = (await once(get(`${server.url}/api/v1/allocations`, { headers }), 'response')) as [
       IncomingMessage,

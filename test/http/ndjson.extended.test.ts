@@ -77,7 +77,7 @@ describe('a list as application/x-ndjson', () => {
     ['/audit?details=object&action=ip_released', 6],
   ];
   for (const [path, rows] of paged) {
-    it(`is all that the pages of ${path} hold, in their order`, async () => {
+    it(`the NDJSON form of ${path} holds the entries of all pages, in order`, async () => {
       const site = await shared();
       const lines = await site.lines(path);
       assert.equal(lines.length, rows);
@@ -86,7 +86,7 @@ describe('a list as application/x-ndjson', () => {
   }
 
   for (const path of ['/networks', '/networks/ten/reservations', '/history?ip=172.16.0.99', '/history?vm_id=vm-0']) {
-    it(`holds what the array of ${path} holds`, async () => {
+    it(`the NDJSON form of ${path} holds the same entries as the JSON array`, async () => {
       const site = await shared();
       const lines = await site.lines(path);
       assert.ok(lines.length >= 3);
@@ -94,7 +94,7 @@ describe('a list as application/x-ndjson', () => {
     });
   }
 
-  it('has no pages: limit applies to the whole list, which begins after the cursor', async () => {
+  it('an NDJSON list has no pages: it begins after the cursor, and limit applies to all of it', async () => {
     const site = await shared();
     for (const path of ['/allocations?all=true', '/audit', '/history?ip=172.16.0.99']) {
       const all = await site.lines(path);
@@ -109,7 +109,7 @@ describe('a list as application/x-ndjson', () => {
     assert.deepEqual(await site.lines(`/allocations?all=true&${cursor}`), all.slice(9));
   });
 
-  it('has no default limit', async () => {
+  it('an NDJSON list has no default limit', async () => {
     const site = await start();
     for (let n = 0; n < 120; n++) await site.give({ network: 'six' });
     assert.equal((await site.get<object[]>('/audit')).body.length, 100);
@@ -130,7 +130,7 @@ describe('a list as application/x-ndjson', () => {
     ['text/html', false],
   ];
   for (const [accept, isLines] of accepts) {
-    it(`is ${isLines ? '' : 'not '}what Accept: ${accept} requests`, async () => {
+    it(`Accept: ${accept} ${isLines ? 'selects' : 'does not select'} NDJSON`, async () => {
       const { api } = await shared();
       for (const path of ['/networks', '/allocations?limit=2', '/allocations', '/audit']) {
         const answer = await api
@@ -143,7 +143,7 @@ describe('a list as application/x-ndjson', () => {
     });
   }
 
-  it('has the same errors as other lists', async () => {
+  it('an NDJSON list has the same errors as other lists', async () => {
     const { api } = await shared();
     const ask = (path: string) => api.get(V1 + path).set('Accept', LINES);
     assertError(await ask('/allocations?network=nowhere'), 404, 'network_not_found');
@@ -153,13 +153,13 @@ describe('a list as application/x-ndjson', () => {
     assertError(await ask('/history?ip=x'), 400, 'invalid_address', 'ip');
   });
 
-  it('has only headers for HEAD', async () => {
+  it('HEAD of an NDJSON list returns only headers', async () => {
     const { api } = await shared();
     const answer = await api.head(`${V1}/allocations`).set('Accept', LINES).expect(200);
     assert.equal(answer.get('Content-Type'), `${LINES}; charset=utf-8`);
   });
 
-  it('is an array for HTTP/1.0, which cannot detect an interrupted stream', async (t) => {
+  it('HTTP/1.0 gets an array instead of NDJSON, because it cannot detect an interrupted stream', async (t) => {
     const { url } = await serve(t, (await shared()).handler);
     const ask = call('GET', `${V1}/networks`, `Accept: ${LINES}\r\n`);
     const { headers, body } = await sendRaw(url, ask.replace('HTTP/1.1', 'HTTP/1.0'));

@@ -26,12 +26,12 @@ describe('the links in responses', () => {
     openapi: '/api/v1/openapi.json',
   };
 
-  it('begin at the root without a prefix, also behind a proxy', async () => {
+  it('links in responses begin at the root if no prefix is given, also behind a proxy', async () => {
     assert.deepEqual(await linksFor({}), plain);
     assert.deepEqual(await linksFor({ 'X-Forwarded-For': '192.0.2.1', 'X-Forwarded-Prefix': '/' }), plain);
   });
 
-  it('stay below the prefix that a proxy names', async () => {
+  it('links in responses stay below the path prefix that a proxy names', async () => {
     const { location, link, openapi } = await linksFor(PREFIX);
     assert.equal(location, '/tools/ippool/api/v1/networks/ID');
     assert.equal(openapi, '/tools/ippool/api/v1/openapi.json');
@@ -40,7 +40,7 @@ describe('the links in responses', () => {
     assert.equal(nextOf(link)?.pathname, '/api/v1/networks', 'our client appends it to the URL of the server');
   });
 
-  it('ignore a prefix that is not a plain path', async () => {
+  it("links in responses ignore a proxy's prefix that is not a plain path", async () => {
     const api = request((await createTestApp()).handler);
     const invalid = [
       'ippool',
@@ -60,7 +60,7 @@ describe('the links in responses', () => {
 });
 
 describe('GET /', () => {
-  it('names the service, and links to routes that exist', async () => {
+  it('GET / names the service, and links to routes that exist', async () => {
     const api = request((await createTestApp()).handler);
     const { body } = await api.get('/').expect(200);
     assert.equal(body.name, 'ippool');

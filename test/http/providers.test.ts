@@ -15,7 +15,7 @@ const PUSH = '/discovery/observations';
 const timeAt = (ms: number) => new Date(NOW + ms).toISOString();
 
 describe('providers over HTTP', () => {
-  it('have a readable state', async () => {
+  it('the API shows the state of a provider', async () => {
     const { get, settled } = await startLab({ request: { interval_seconds: 60 } });
     await settled();
     const { accounts, resources, sync_state } = (await get<Provider>('/providers/lab')).body;
@@ -26,7 +26,7 @@ describe('providers over HTTP', () => {
     );
   });
 
-  it('are tested without a change', async () => {
+  it('testing a provider changes nothing', async () => {
     const { post, fake, store } = await startLab();
     assert.equal((await post<ProviderTest>('/providers/lab/test')).body.ok, true);
     fake.faults.intercept = () => 'denied';
@@ -42,7 +42,7 @@ describe('providers over HTTP', () => {
     [{ type: 'push', interval_seconds: 60 }, 'interval_seconds'],
     [{ reclaim: { hosts: [] } }, 'reclaim.hosts'],
   ];
-  it('refuse what is invalid, and change nothing', async () => {
+  it('the provider routes refuse invalid input, and change nothing', async () => {
     const { post, store } = await startLab();
     for (const [body, field] of invalid) {
       const response = await post('/providers', { name: 'new', type: 'fake', ...body });
@@ -52,7 +52,7 @@ describe('providers over HTTP', () => {
     assert.equal(store.commits.length, 1);
   });
 
-  it('put only news into the audit log and the events', async () => {
+  it('a provider sync appears in the audit log and events only if it found changes', async () => {
     const { sync, get, fake, remove } = await startLab();
     await sync();
     await sync();
@@ -76,7 +76,7 @@ describe('providers over HTTP', () => {
     assert.deepEqual((await get<AuditEntry[]>('/audit')).body.map(({ action }) => action).reverse(), expected);
   });
 
-  it('show nothing to a limited scope', async () => {
+  it('providers are hidden from a limited caller', async () => {
     const { providers, discovery } = await startLab();
     for (const limit of [{ tenant: 'acme' }, { networks: new Set(['default']) }, { host: 'hv-1' }]) {
       const scope = { ...SCOPE, ...limit };
@@ -105,7 +105,7 @@ describe('discovered resources', () => {
     return lab;
   }
 
-  it('are filtered', async () => {
+  it('discovered resources can be filtered', async () => {
     const { get } = await start();
     for (const [query, expected] of Object.entries({
       'provider=lab': 'n s1 s2 s3 s4 ü€ s5',
@@ -127,7 +127,7 @@ describe('discovered resources', () => {
     }
   });
 
-  it('are paged', async () => {
+  it('discovered resources are listed in pages', async () => {
     const { get } = await start();
     const pages: string[] = [];
     for (let path: string | undefined = `${RESOURCES}?limit=2`; path !== undefined;) {
@@ -138,7 +138,7 @@ describe('discovered resources', () => {
     assert.deepEqual(pages, ['n s1', 's2 s3', 's4 ü€', 's5']);
   });
 
-  it('say when they were seen', async () => {
+  it('discovered resources show when they were seen', async () => {
     const { get } = await start();
     const [stale] = (await get<DiscoveredResource[]>(`${RESOURCES}?status=stale`)).body;
     assert.deepEqual([stale?.first_seen, stale?.last_seen, stale?.stale_since], [timeAt(0), timeAt(0), timeAt(1000)]);
@@ -152,7 +152,7 @@ describe('pushed observations', () => {
     return { provider: 'hv', listings: [{ kind: 'address', complete: true, resources, ...more }] };
   };
 
-  it('are kept in canonical text, and become stale by a complete listing only', async () => {
+  it('pushed observations are normalized, and only a complete listing makes them stale', async () => {
     const { post, ids, observed } = await startLab();
     const push = async (body: object) => (await post<Sync>(PUSH, body)).body.counts;
     assert.equal((await push(pushOf([address]))).created, 1);
@@ -165,7 +165,7 @@ describe('pushed observations', () => {
     assert.equal(ids(), '(a)');
   });
 
-  it('are refused as a whole, with the field', async () => {
+  it('an invalid push of observations is refused as a whole, and the error names the field', async () => {
     const { post, store } = await startLab();
     const second = (more: object) => pushOf([address, { ...address, id: 'b', ...more }]);
     const at = 'listings[0].resources[1]';
@@ -188,7 +188,7 @@ describe('pushed observations', () => {
     assert.equal(store.commits.length, 1);
   });
 
-  it('end as cancelled if the store fails midway', async () => {
+  it('a push of observations ends as cancelled if the store fails midway', async () => {
     const { post, store, pass, syncs, observed } = await startLab();
     store.capacity = store.commits.length + 2;
     assertError(await post(PUSH, pushOf([address])), 503, 'store_unavailable');

@@ -13,7 +13,7 @@ describe('clients get the responses that an earlier build gave them', () => {
   const seen = new Set<string>();
 
   for (const session of readRecording()) {
-    it(session.client, async (t) => {
+    it(`${session.client} gets the responses that an earlier build gave it`, async (t) => {
       const data = mkdtempSync(join(tmpdir(), 'ippool-replay-'));
       t.after(() => rmSync(data, { recursive: true }));
       const server = await startServer({ args: ['--data', data, ...session.args] });
@@ -33,7 +33,7 @@ describe('clients get the responses that an earlier build gave them', () => {
     });
   }
 
-  it('except for the deliberate changes, which all occur', () => {
+  it('every listed deliberate change from earlier responses occurs in the replay', () => {
     assert.deepEqual([...seen].sort(), CHANGES.map(({ summary }) => summary).sort());
   });
 });

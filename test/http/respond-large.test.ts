@@ -11,7 +11,7 @@ async function partsOf(value: object): Promise<Buffer[]> {
 }
 
 describe('respondLarge', () => {
-  it('writes what JSON.stringify writes', async () => {
+  it('respondLarge writes the same text as JSON.stringify', async () => {
     const value = {
       gone: undefined,
       'a"b': [undefined, null, 'ü', { x: [1] }],
@@ -22,7 +22,7 @@ describe('respondLarge', () => {
     assert.equal(Buffer.concat(await partsOf(value)).toString(), JSON.stringify(value));
   });
 
-  it('encodes a long list in several turns', async () => {
+  it('respondLarge encodes a long list over several turns of the event loop', async () => {
     const inTurn = new Map<number, number>();
     let turn = 0;
     const toJSON = () => {

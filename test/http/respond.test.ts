@@ -7,7 +7,7 @@ const WATCHING = `process.on('exit', () => console.error('fetch: ' + process.mod
 
 describe('a response that is a stream', () => {
   // Koa needs it for `instanceof Response`, and loading it takes 40 ms, in which no VM gets an address.
-  it('does not load fetch', async (t) => {
+  it("sending a stream as a response does not load Node's fetch implementation", async (t) => {
     const hook = `data:text/javascript,${encodeURIComponent(WATCHING)}`;
     const server = await startServer({ args: ['--memory'], command: [process.execPath, '--import', hook, MAIN] });
     t.after(() => server.kill('SIGKILL'));

@@ -85,7 +85,7 @@ const OF_THE_WHOLE_SITE: readonly OperationId[] = [
 ];
 
 describe('the role of a token', () => {
-  it('has a rule for every operation of the OpenAPI document', async () => {
+  it('every operation of the OpenAPI document has an access rule', async () => {
     const { handler } = await startSite();
     const operations = operationsOf(await documentOf(handler)).map(
       ({ method, path }) => `${method.toUpperCase()} ${path}`,
@@ -93,7 +93,7 @@ describe('the role of a token', () => {
     assert.deepEqual(Object.keys(OPERATIONS_BY_ID).sort(), operations.sort());
   });
 
-  it('decides about every operation, before the request is read, also for those of a tenant', async () => {
+  it("a token's role is checked for every operation before the request is read, also for tenants", async () => {
     const { create, send, root } = await start();
     assert.equal((await send('post', '/api/v1/tenants', root, { name: 'acme', vrfs: ['blue'] })).status, 200);
     const callers: { name: string; role: Role; secret: string }[] = [];
@@ -125,7 +125,7 @@ describe('the role of a token', () => {
 });
 
 describe('a token', () => {
-  it('is required as soon as there is one, also for what exists', async () => {
+  it('authentication is required as soon as a token exists, also for existing resources', async () => {
     const { send, root, get, post } = await start();
     assertError(await get('/networks'), 401, 'unauthorized');
     assertError(await post('/ip/allocate', { vm_id: 'a' }), 401, 'unauthorized');
@@ -135,7 +135,7 @@ describe('a token', () => {
     assert.equal((await send('post', '/api/v1/ip/allocate', root, { vm_id: 'a' })).status, 201);
   });
 
-  it('is accepted as Bearer and as Token, and from no other place', async () => {
+  it('a token is accepted only with the Bearer or the Token scheme', async () => {
     const { api, root } = await start();
     const status = async (header: string, value: string) =>
       (await api.get('/api/v1/networks').set(header, value)).status;
@@ -150,7 +150,7 @@ describe('a token', () => {
     }
   });
 
-  it('is the actor of its changes, whatever X-Actor says', async () => {
+  it('a token is recorded as the actor of its changes, whatever X-Actor says', async () => {
     const { api, root, create } = await start();
     const secret = await create('hv-7', 'allocator');
     const allocate = api.post('/api/v1/ip/allocate').set('Authorization', `Bearer ${secret}`).set('X-Actor', 'root');
@@ -160,7 +160,7 @@ describe('a token', () => {
     assert.equal(last?.user, 'hv-7');
   });
 
-  it('sees and changes only the networks that it is limited to', async () => {
+  it('a limited token sees and changes only its own networks', async () => {
     const { send, root, create } = await start();
     await send('post', '/api/v1/networks', root, { cidr: '10.1.0.0/24', name: 'ten' });
     const secret = await create('hv-7', 'allocator', { networks: ['ten'] });
@@ -173,7 +173,7 @@ describe('a token', () => {
     assertError(await send('post', '/api/v1/ip/allocate', secret, { vm_id: 'a' }), 404, 'network_not_found');
   });
 
-  it('never appears again: neither in a list, nor in the audit log, nor in an event', async () => {
+  it("a token's secret never appears in a list, the audit log, or an event", async () => {
     const { send, root, reducers } = await start();
     const pages = await Promise.all(
       ['tokens', 'audit?details=object', 'audit', 'export'].map((page) => send('get', `/api/v1/${page}`, root)),
@@ -186,7 +186,7 @@ describe('a token', () => {
     assert.ok(!JSON.stringify([...reducers.snapshot().events]).includes(root));
   });
 
-  it('ends with its expiry, its revocation, and its rotation', async () => {
+  it('a token stops working when it expires, is revoked, or is rotated', async () => {
     const { send, root, create, pass } = await start();
     const status = async (secret: string) => (await send('get', '/api/v1/networks', secret)).status;
     const brief = await create('brief', 'viewer', { expires_at: '2026-01-02T04:00:00Z' });
@@ -201,7 +201,7 @@ describe('a token', () => {
     assert.deepEqual([await status(brief), await status(rotated), await status(secret)], [401, 401, 200]);
   });
 
-  it('cannot be taken from the last admin, also when two remove each other', async () => {
+  it('the last admin token cannot be removed, even when two admins remove each other', async () => {
     const { create, tokens } = await start();
     await create('other', 'admin');
     const scope = (actor: string) => ({ actor, requestId: 'r-1', role: 'admin' as const });
@@ -212,7 +212,7 @@ describe('a token', () => {
     assert.deepEqual(both.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
   });
 
-  it('is looked for again when another node may have created it a moment ago, but not if it is known', async () => {
+  it('an unknown token is looked up again in case another node just created it; a known one is not', async () => {
     const tokens = new TokenTable();
     const add = (name: string, secret: string) =>
       tokens.apply({
@@ -238,7 +238,7 @@ describe('a token', () => {
     assert.equal(asked, 2);
   });
 
-  it('is looked for again if it is a join secret, which another node may have replaced a moment ago', async () => {
+  it('a join secret is looked up again, because another node may have just replaced it', async () => {
     const tokens = new TokenTable();
     const token = { token: 'token-join', name: 'join:hv2', at: 0, actor: 'root', request_id: 'r-0' };
     tokens.apply({

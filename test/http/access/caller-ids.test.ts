@@ -36,7 +36,7 @@ async function start(options: AppOptions = {}) {
 }
 
 describe('the ids of events', () => {
-  it('do not tell a limited caller how much others change, and lead on from anywhere', async () => {
+  it('event IDs hide from a limited caller how much others change, and still work as cursors', async () => {
     const { list } = await start();
     const all = (await list('root', '/events')).entries;
     for (const name of ['acme', 'guest']) {
@@ -60,7 +60,7 @@ describe('the ids of events', () => {
     }
   });
 
-  it('of one caller mean nothing to another one, nor do plain numbers', async () => {
+  it("a limited caller cannot use another caller's event IDs, or plain numbers, as a cursor", async () => {
     const { list, send } = await start();
     const [ofAcme, ofRoot] = [
       (await list('acme', '/events')).entries[0]?.id,
@@ -75,7 +75,7 @@ describe('the ids of events', () => {
       assert.equal((await send(name, `/events?after=${id ?? ''}`)).status, 400, `${name} ${id ?? ''}`);
   });
 
-  it('are the same on every node, and a position is new each time', async () => {
+  it("a caller's event IDs are the same on every node, but a position is encoded anew each time", async () => {
     const site = await start();
     const acme = { actor: 'acme', requestId: 'r', tenant: 'acme' };
     const [one, other] = [new CallerIds(site), new CallerIds(site)];
@@ -87,7 +87,7 @@ describe('the ids of events', () => {
 });
 
 describe('a response', () => {
-  it('has no number from which a limited caller could tell what others do, and waits for none', async () => {
+  it("a limited caller neither sees the store's revision nor can wait for a revision", async () => {
     const waited: number[] = [];
     const reached = (revision: number) => Promise.resolve(void waited.push(revision));
     const { api, send } = await start({

@@ -40,7 +40,7 @@ describe('the token of a host, and a VM that is not on that host', () => {
     'a declaration': ['put', `/vms/${vm_id}`, { nics: [{ name: 'x', networks: ['san'] }] }],
   };
   for (const host of ['hv1', undefined]) {
-    it(`cannot give an address to a VM of ${host ?? 'no host'}`, async () => {
+    it(`a host's token cannot give an address to a VM that runs on ${host ?? 'no host'}`, async () => {
       const { give, send, ips } = await start();
       await give({ network: 'lan', vm_id, host });
       await give({ network: 'lan', vm_id: 'own', nic: 'x', ip: '10.1.0.99', floating: true, host: 'hv2' });
@@ -60,13 +60,13 @@ describe('the token of a host, and a VM that is not on that host', () => {
     });
   }
 
-  it('cannot evade that by spelling a UUID in capitals', async () => {
+  it("a host's token cannot reach another host's VM by spelling the UUID in capitals", async () => {
     const { give, allocate } = await start();
     await give({ network: 'lan', vm_id: UUID, host: 'hv1' });
     assert.equal((await allocate('hv2', { vm_id: UUID.toUpperCase() })).status, 409);
   });
 
-  it('can add to a VM once it has been handed over, even if one of its addresses names no host', async () => {
+  it("a host's token can add to a VM that was handed over to it, even if an address names no host", async () => {
     const { give, allocate } = await start();
     await give({ network: 'lan', vm_id, host: 'hv1' });
     await give({ network: 'lan', vm_id, nic: 'vip', ip: '10.1.0.99', floating: true });
@@ -75,7 +75,7 @@ describe('the token of a host, and a VM that is not on that host', () => {
     assert.equal((await allocate('hv2', { vm_id, nic: 'y' })).status, 201);
   });
 
-  it('is not stopped by the same ID in another VRF or tenant, or by an expired lease', async () => {
+  it("a host's token is not blocked by the same VM ID in another VRF or tenant, or an expired lease", async () => {
     const { add, give, post, pass, allocate } = await start();
     await add('10.3.0.0/24', { name: 'other', vrf: 'blue' });
     await add('10.4.0.0/24', { name: 'delegated' });
@@ -86,14 +86,14 @@ describe('the token of a host, and a VM that is not on that host', () => {
     assert.equal((await allocate('hv2', { vm_id })).status, 201);
   });
 
-  it('does not learn that the VM has an address in a network that it cannot see', async () => {
+  it("a host's token does not learn that a VM has an address in a network that it cannot see", async () => {
     const { give, lan, limits, allocate } = await start();
     await give({ network: 'san', vm_id, host: 'hv1' });
     limits.networks = new Set([lan.id]);
     assert.equal((await allocate('hv2', { network: 'lan', vm_id })).status, 201);
   });
 
-  it("can begin an agent's migration that adds an address, if it knows a MAC of the VM", async () => {
+  it("a host's token can begin a migration that adds an address if it knows a MAC of the VM", async () => {
     const { send, ips } = await start();
     for (const host of ['hv1', 'hv2']) {
       const { status, text } = await send(host, 'put', `/hosts/${host}`, { bindings: [{}] });

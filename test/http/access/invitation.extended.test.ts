@@ -46,7 +46,7 @@ async function statusOf(url: string, route: string, secret: string): Promise<num
 }
 
 describe("a new node's secret", () => {
-  it('is refused on every route that setup does not need, and on all routes once it is used', async (t) => {
+  it("a new node's secret is refused on routes that setup does not need, and everywhere once used", async (t) => {
     const { url, invite } = await start(t);
     const routes = [
       ...Object.keys(OPERATIONS_BY_ID).filter((id) => OPERATIONS_BY_ID[id].permission !== 'public'),
@@ -69,7 +69,7 @@ describe("a new node's secret", () => {
     for (const route of NETBOX) assert.equal(await statusOf(url, route, secret), 403);
   });
 
-  it("gives one machine the CA's key and an admin token, and a dry run nothing", async (t) => {
+  it("a new node's secret gives the CA's key and an admin token to one machine, but not in a dry run", async (t) => {
     const { invite, key, clientWith, keyFiles, tokenNames } = await start(t);
     const { claim, password, secret } = await invite();
     assert.equal(await claim(newSecret(), { dryRun: true }), undefined);
@@ -91,7 +91,7 @@ describe("a new node's secret", () => {
     await assert.rejects(claim(), refusedAs('used'));
   });
 
-  it("needs an admin token and the signature of the CA's key, for that name", async (t) => {
+  it("inviting a node needs an admin token and a signature of the node's name by the CA's key", async (t) => {
     const { admin, seal, clientWith, waiting, tokenNames } = await start(t);
     const { request } = seal('hv2');
     const operator = clientWith((await admin.tokens.create({ name: 'op', role: 'operator' })).secret);
@@ -106,7 +106,7 @@ describe("a new node's secret", () => {
     assert.deepEqual([await waiting(), await tokenNames()], [0, ['root', 'op']]);
   });
 
-  it("cannot be claimed by an admin, under another name, or with a host's join secret", async (t) => {
+  it("a node's invitation cannot be claimed by an admin, under another name, or with a join secret", async (t) => {
     const { admin, invite, clientWith } = await start(t);
     const { secret, claim } = await invite();
     const added = await admin.hosts.add('hv2', { networks: ['lan'], urls: ['https://ippool.test'] });
@@ -122,7 +122,7 @@ describe("a new node's secret", () => {
     assert.ok(await claim());
   });
 
-  it('ends after an hour, when it is revoked, and when it is replaced, and its file is deleted', async (t) => {
+  it("a node's invitation and its file are gone after an hour, a revocation, or a replacement", async (t) => {
     const { admin, app, invite, waiting } = await start(t);
     const replaced = await invite();
     const expiring = await invite();
@@ -136,7 +136,7 @@ describe("a new node's secret", () => {
     assert.equal(await waiting(), 0);
   });
 
-  it('keeps the sealed key in one private file, and out of the store, the backup, and the log', async (t) => {
+  it('an invitation keeps the sealed key in a private file, out of the store, backup, and log', async (t) => {
     const { url, admin, app, dir, invite } = await start(t);
     const { request, secret } = await invite();
     const [name] = readdirSync(join(dir, 'invitations'));
@@ -152,7 +152,7 @@ describe("a new node's secret", () => {
       for (const hidden of [request.sealed_key, secret]) assert.ok(!text.includes(hidden));
   });
 
-  it('is not used up by a node that lacks its key', async (t) => {
+  it("an invitation is not used up by a node that lacks the invitation's key", async (t) => {
     const { invite, keyFiles, tokenNames } = await start(t);
     const { claim } = await invite();
     await keyFiles.remove((await keyFiles.ids())[0]);
@@ -160,7 +160,7 @@ describe("a new node's secret", () => {
     assert.deepEqual(await tokenNames(), ['root', 'invite:hv2']);
   });
 
-  it('revokes the token of the machine that had the name before', async (t) => {
+  it('claiming an invitation revokes the token of the previous machine with the same name', async (t) => {
     const { invite, clientWith } = await start(t);
     const [former, current] = [newSecret(), newSecret()];
     await (await invite()).claim(former);
@@ -169,7 +169,7 @@ describe("a new node's secret", () => {
     await clientWith(current).tokens.list();
   });
 
-  it('is refused for the name of a node, and while a node is down, but not after a failed join', async (t) => {
+  it('an invitation is refused for an existing node or while one is down, but not after a failed join', async (t) => {
     const down = { state: undefined };
     const broken = await start(t, [member('hv1'), member('hv2'), member('hv3', down)]);
     await assert.rejects(broken.invite('hv3'), { code: 'node_exists', message: /remove-node hv3/ });

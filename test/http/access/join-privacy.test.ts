@@ -42,7 +42,7 @@ async function start(t: TestContext) {
 }
 
 describe('a join secret in a network that another host serves', () => {
-  it('learns which addresses are taken, but not by whom', async (t) => {
+  it("a join secret reveals which addresses of another host's network are taken, but not by whom", async (t) => {
     const { setup, list } = await start(t);
     const rows = await list();
     assert.deepEqual(
@@ -62,7 +62,7 @@ describe('a join secret in a network that another host serves', () => {
     assert.doesNotMatch(JSON.stringify([rows, reservations]), SECRETS);
   });
 
-  it('finds such a VM with no filter, unless it knows both its ID and its MAC', async (t) => {
+  it("a join secret finds another host's VM only when given both the VM's ID and its MAC", async (t) => {
     const { list } = await start(t);
     for (const query of [`vm_id=${UUID}`, 'vm_id_prefix=0', `mac=${MAC}`, 'hostname=payroll', 'q=pay', 'host=hv1'])
       assert.deepEqual(await list(query), [], query);
@@ -71,7 +71,7 @@ describe('a join secret in a network that another host serves', () => {
     assert.deepEqual([address, vm_id, mac, host, hostname], [ip(100), UUID, MAC, 'hv1', '']);
   });
 
-  it('learns nothing from the history, from a refusal, or from a request that changes nothing', async (t) => {
+  it('a join secret reveals no foreign VM through the history, a refusal, or a no-op request', async (t) => {
     const { send, list } = await start(t);
     const [{ id }, , , own] = await list();
     const network = 'wide';
@@ -100,7 +100,7 @@ describe('a join secret in a network that another host serves', () => {
     }
   });
 
-  it('cannot narrow it, but lets the setup of an earlier release prepare it', async (t) => {
+  it("a join secret cannot narrow another host's network, but an older setup can still prepare it", async (t) => {
     const { networks } = (await start(t)).setup;
     for (const change of [
       { excluded: ['10.8.0.120-10.8.0.199'] },

@@ -45,7 +45,7 @@ async function statusOf(url: string, route: string, secret: string): Promise<num
 }
 
 describe('a join secret', () => {
-  it('is refused on every route that setup does not need, and on all routes once it is used', async (t) => {
+  it('a join secret is refused on routes that setup does not need, and everywhere once used', async (t) => {
     const cluster = new Cluster({
       membership: new FakeMembership([]),
       node: '1',
@@ -89,7 +89,7 @@ describe('a join secret', () => {
     await assert.rejects(setup.networks.list(), { code: 'unauthorized' });
   });
 
-  it('needs an admin token to exist, and is refused by the console and the APIs of other products', async (t) => {
+  it('a join secret requires that an admin token exists; the console and third-party APIs refuse it', async (t) => {
     const { url, stop } = await startService({ memory: true, netbox: true });
     t.after(stop);
     const clientWith = (token?: string) => new Client({ server: url, token, fetch: nodeFetch() });
@@ -108,7 +108,7 @@ describe('a join secret', () => {
       assert.equal(await statusOf(url, route, setup_secret), 403, route);
   });
 
-  it('gives one machine the usual token of a host, and is stored only as a hash', async (t) => {
+  it('a join secret gives one machine a host token, and is stored only as a hash', async (t) => {
     const { admin, add, claim, state } = await start(t);
     const secret = await add();
     const before = state();
@@ -129,7 +129,7 @@ describe('a join secret', () => {
     for (const each of [secret, setup_secret, host_secret]) assert.ok(!(before + state()).includes(each));
   });
 
-  it('ends after an hour, when it is revoked, and when it is replaced', async (t) => {
+  it('a join secret stops working after an hour, or when it is revoked or replaced', async (t) => {
     const { app, admin, add, claim } = await start(t);
     const [replaced, revoked] = [await add(), await add()];
     await assert.rejects(admin.tokens.rotate('join:hv2'), { code: 'invalid_request' });
@@ -147,7 +147,7 @@ describe('a join secret', () => {
     );
   });
 
-  it("replaces only a host's token, and keeps its quota", async (t) => {
+  it("a join secret replaces only a host's token, and keeps that token's quota", async (t) => {
     const { admin, add, claim, clientWith } = await start(t);
     await assert.rejects(add('root'), { code: 'token_exists' });
     const former = clientWith(
@@ -160,7 +160,7 @@ describe('a join secret', () => {
     assert.equal((await admin.tokens.list()).find(({ name }) => name === 'hv2').addresses, 3);
   });
 
-  it("joins under a known name only from that host's machine, or after host replace", async (t) => {
+  it('a join secret accepts a known host name only from the same machine, or after host replace', async (t) => {
     const { app, admin, add, claim, register } = await start(t);
     await register('hv2', OLD);
     await claim(await add('hv2', { urls: REQUEST.urls }), { machine: OLD });
@@ -181,7 +181,7 @@ describe('a join secret', () => {
     await claim(await add('unmarked'), { host: 'unmarked', is_set_up: true });
   });
 
-  it('adopts VMs, and changes nothing that belongs to another host or to a user', async (t) => {
+  it('a join secret can adopt VMs, but changes nothing that belongs to another host or a user', async (t) => {
     const { admin, add, claim, register, state } = await start(t);
     await register('hv1');
     const network = 'wide';

@@ -35,7 +35,7 @@ describe('attacks on people who sign in', () => {
   const statusWith = async (headers: Record<string, string>) =>
     (await fetch(`${server.url}/api/v1/networks`, { headers })).status;
 
-  it('find no secret in the log, or in the URL that ends a session', async () => {
+  it('sign-in leaks no secret into the log or the sign-out URL', async () => {
     const { browser, response } = await signInAt(server.url, 'alice');
     const { csrf_token } = (await response.json()) as { csrf_token: string };
     const session = browser.cookiesOf(server.url).get(SESSION) ?? '';
@@ -51,11 +51,11 @@ describe('attacks on people who sign in', () => {
     assert.doesNotMatch(server.stdout(), /eyJ|code=|state=|__Host|ipp_/);
   });
 
-  it('leave no program without a token in, which the log says at the start', () => {
+  it('with sign-in but no API token, the startup log advises --admin-token-file', () => {
     assert.match(server.stdout(), /no token.*--admin-token-file/);
   });
 
-  it('gain nothing from a token that was made for something else', async () => {
+  it('sign-in rejects a token that was issued for another purpose', async () => {
     const { browser } = await signInAt(server.url, 'alice');
     const idToken = browser.cookiesOf(server.url).get(SESSION) ?? '';
     const accessToken = await provider.accessToken({ roles: 'admin' });
@@ -65,7 +65,7 @@ describe('attacks on people who sign in', () => {
     assert.equal(await statusWith({ Cookie: `${SESSION}=${idToken}`, Authorization: 'Bearer wrong' }), 401);
   });
 
-  it('do not lock a browser out by many attempts', async () => {
+  it('many sign-in attempts do not lock a browser out', async () => {
     const browser = new Browser();
     browser.avoids = provider.issuer;
     for (let n = 0; n < 40; n++) await browser.open(`${server.url}/login?next=/${'x'.repeat(n * 20)}`);
@@ -73,7 +73,7 @@ describe('attacks on people who sign in', () => {
     assert.equal((await signInAt(server.url, 'alice', '/login/session', browser)).response.status, 200);
   });
 
-  it('are not to blame for a wrong secret of the client, which the log names', async () => {
+  it('a wrong OIDC client secret makes sign-in fail with 503, and the log names the cause', async () => {
     await server.stop();
     server = await start('--oidc-client-secret', 'wrong');
     await untilLoginWorks(server.url);

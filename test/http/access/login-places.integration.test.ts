@@ -41,7 +41,7 @@ describe('people who use a service', () => {
   /** Waits until a server has found the provider. Until then, it responds to the provider's tokens with 503. */
   const untilFound = (to: object) => until(async () => (await send(to, await bearer('viewer'))) !== 503);
 
-  it('at a Unix socket need a token too', async (t) => {
+  it('with sign-in enabled, callers on a Unix socket need a token too', async (t) => {
     const socketPath = join(folder, 'socket');
     const server = await startServer({ args: ['--memory', '--socket', socketPath, ...flags()] });
     t.after(() => server.stop());
@@ -51,7 +51,7 @@ describe('people who use a service', () => {
     assert.equal(await send({ socketPath }, await bearer('viewer')), 200);
   });
 
-  it('that only reads from a PostgreSQL need a token too', { skip: missingPostgres() }, async (t) => {
+  it('with sign-in, a read-only PostgreSQL node needs a token too', { skip: missingPostgres() }, async (t) => {
     const postgres = await Postgres.start();
     t.after(() => postgres.stop());
     const network = ['--network', '10.1.0.0/24'];
@@ -66,7 +66,7 @@ describe('people who use a service', () => {
     assert.equal(await send({ host, port }, await bearer('viewer')), 200);
   });
 
-  it('behind a proxy that ends TLS make changes from its pages, and from no others', async (t) => {
+  it("behind a TLS proxy, signed-in users can make changes only from the service's own pages", async (t) => {
     const args = ['--memory', '--public-url', `https://${NAME}`, '--oidc-client-id', provider.clientId, ...flags()];
     const server = await startServer({ args, env: { IPPOOL_OIDC_CLIENT_SECRET: provider.clientSecret } });
     t.after(() => server.stop());

@@ -51,7 +51,7 @@ describe('people who sign in with a browser', () => {
 
   const signIn = (account: string, next?: string, browser?: Browser) => signInAt(server.url, account, next, browser);
 
-  it('may do what their role permits, until they sign out', async () => {
+  it('signed-in users may do what their role permits, until they sign out', async () => {
     const { browser, response } = await signIn('alice');
     const session = (await response.json()) as { actor: string; role: string; csrf_token: string };
     assert.deepEqual([session.actor, session.role], ['oidc:alice', 'operator']);
@@ -75,7 +75,7 @@ describe('people who sign in with a browser', () => {
     assert.equal((await browser.open(`${server.url}/api/v1/networks`)).status, 401);
   });
 
-  it('are refused what their role does not permit, and everything without one', async () => {
+  it('a signed-in user is refused what the role does not permit, and everything without a role', async () => {
     const bob = await signIn('bob');
     const { csrf_token } = (await bob.response.json()) as { csrf_token: string };
     const headers = { 'Content-Type': 'application/json', 'X-CSRF-Token': csrf_token };
@@ -86,7 +86,7 @@ describe('people who sign in with a browser', () => {
     assert.match(await eve.response.text(), /no role/);
   });
 
-  it('stay on this service, whatever a link says', async () => {
+  it('sign-in never redirects to another site, whatever a link says', async () => {
     for (const next of ['https://evil.test/', '//evil.test', '/\\evil.test', '/\tx']) {
       const browser = new Browser();
       browser.avoids = '//evil.test'; // a defect must not make the test leave this machine
@@ -95,7 +95,7 @@ describe('people who sign in with a browser', () => {
     }
   });
 
-  it('cannot be signed in as somebody else by a link', async () => {
+  it('a link cannot sign a user in as somebody else', async () => {
     const attacker = new Browser();
     attacker.avoids = '/login/callback?';
     await signIn('eve', '/', attacker);
@@ -104,7 +104,7 @@ describe('people who sign in with a browser', () => {
   });
 
   for (const member of ['state', 'nonce', 'verifier']) {
-    it(`are not signed in by a code that was issued for another ${member}`, async () => {
+    it(`sign-in rejects a code that was issued for another ${member}`, async () => {
       const browser = new Browser();
       browser.avoids = '/login/callback?';
       await signIn('alice', undefined, browser);
@@ -117,21 +117,21 @@ describe('people who sign in with a browser', () => {
     });
   }
 
-  it('have a cookie that scripts cannot read, and other sites cannot set', async () => {
+  it('scripts cannot read the session cookie, and other sites cannot set it', async () => {
     const browser = new Browser();
     browser.avoids = '/login/session';
     const [cookie = ''] = (await signIn('alice', undefined, browser)).response.headers.getSetCookie();
     assert.match(cookie, /^__Host-ippool=[^;]+; Path=\/; Secure; HttpOnly; SameSite=Lax; Max-Age=\d+$/);
   });
 
-  it('are not needed for a call with an access token', async () => {
+  it('a call with an OIDC access token needs no browser session', async () => {
     const token = await provider.accessToken({ groups: ['alice'] });
     const options = { headers: { Authorization: `Bearer ${token}` } };
     assert.equal((await fetch(`${server.url}/api/v1/networks`, options)).status, 200);
     assert.equal((await fetch(`${server.url}/api/v1/networks`)).status, 401);
   });
 
-  it('cannot flood the provider: the pages have a limit', async () => {
+  it('the sign-in pages are rate-limited, so that nobody can flood the identity provider', async () => {
     const page = `${server.url}/login/session`;
     assert.equal(((await (await fetch(page)).json()) as { actor: null }).actor, null);
     const { requests, seconds } = PROFILES.shared.login;

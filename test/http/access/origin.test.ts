@@ -52,7 +52,7 @@ async function start() {
 
 describe('a change that is requested by', () => {
   for (const [what, headers, field] of FOREIGN) {
-    it(`${what} is refused and changes nothing`, async () => {
+    it(`a change requested by ${what} is refused and has no effect`, async () => {
       const { api, pool } = await start();
       const changes = [
         api.post('/api/v1/ip/allocate').send({ vm_id: 'vm-1' }),
@@ -66,7 +66,7 @@ describe('a change that is requested by', () => {
   }
 
   for (const headers of OWN) {
-    it(`a client with ${JSON.stringify(headers)} is made`, async () => {
+    it(`a change from a client with the headers ${JSON.stringify(headers)} is accepted`, async () => {
       const { api } = await start();
       await api.post('/api/v1/ip/allocate').set(headers).send({ vm_id: 'vm-1' }).expect(201);
       await api.delete('/api/v1/ip/release/vm-1').set(headers).expect(200);
@@ -76,7 +76,7 @@ describe('a change that is requested by', () => {
 
 describe('a read', () => {
   for (const [what, headers, field] of FOREIGN) {
-    it(`that is requested by ${what} is refused`, async () => {
+    it(`a read requested by ${what} is refused`, async () => {
       const { api } = await start();
       for (const path of ['/api/v1/ip/stats', '/api/v1/ip/held', '/api/v1/allocations', '/livez']) {
         assertError(await api.get(path).set(headers), 403, 'foreign_origin', field);
@@ -84,7 +84,7 @@ describe('a read', () => {
     });
   }
 
-  it('is permitted to a person who follows a link, and the page with the link cannot read the response', async () => {
+  it('a link from another site may be followed, but that site cannot read the response', async () => {
     const { api } = await start();
     const link = { 'Sec-Fetch-Site': 'cross-site', 'Sec-Fetch-Mode': 'navigate', 'Sec-Fetch-Dest': 'document' };
     const response = await api.get('/api/v1/ip/held').set(link).expect(200);
@@ -95,7 +95,7 @@ describe('a read', () => {
     assertError(await api.get('/api/v1/ip/held').set(framed), 403, 'foreign_origin', 'Sec-Fetch-Site');
   });
 
-  it('under a name that is refused names the flag', async () => {
+  it('a read with a refused Host header gets an error that names the flag to allow it', async () => {
     const { api } = await start();
     const refused = await api.get('/readyz?verbose').set('Host', 'ipam.example.net:8080');
     assertError(refused, 403, 'foreign_origin', 'Host');
@@ -103,7 +103,7 @@ describe('a read', () => {
     await api.get('/readyz').set('Host', 'ippool.default.svc').expect(200);
   });
 
-  it('by a WebSocket or an event stream of another origin is refused before it is opened', async () => {
+  it('a WebSocket or an event stream from another origin is refused before it is opened', async () => {
     const { api } = await start();
     const stream = { Origin: 'http://evil.example', Accept: 'text/event-stream' };
     const socket = { Origin: 'http://evil.example', Connection: 'Upgrade', Upgrade: 'websocket' };
@@ -114,7 +114,7 @@ describe('a read', () => {
 });
 
 describe('every response', () => {
-  it('is data for a browser: it runs nothing, appears in no frame, and is for no other site', async () => {
+  it('the headers of every response forbid scripts, frames, and use by other sites', async () => {
     const { api } = await start();
     for (const path of ['/livez', '/api/v1/ip/held', '/api/v1/ip/nobody', '/api/v1/networks', '/nowhere']) {
       const response = await api.get(path);
@@ -133,7 +133,7 @@ describe('pages of an origin that --allow-origin names', () => {
   const own = { Origin: 'https://console.example', 'Sec-Fetch-Site': 'cross-site', 'Sec-Fetch-Mode': 'cors' };
   const preflight = { 'Access-Control-Request-Method': 'POST', 'Access-Control-Request-Headers': 'content-type' };
 
-  it('may send requests and read responses, also errors', async () => {
+  it('an origin in --allow-origin may send requests and read responses, including errors', async () => {
     const { handler } = await createTestApp({ allowedOrigins: [own.Origin] });
     const api = request(handler);
     const asked = await api
@@ -154,7 +154,7 @@ describe('pages of an origin that --allow-origin names', () => {
     }
   });
 
-  it('are the only ones that may', async () => {
+  it('origins that --allow-origin does not list get no cross-origin access', async () => {
     const { handler } = await createTestApp({ allowedOrigins: [own.Origin] });
     const api = request(handler);
     for (const Origin of [

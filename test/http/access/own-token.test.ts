@@ -37,7 +37,7 @@ async function start() {
 }
 
 describe('the own token of a hypervisor', () => {
-  it('reconciles only its own VMs, and learns nothing about others', async () => {
+  it("a host's token reconciles only its own VMs, and learns nothing about others", async () => {
     const { send, vmsOf } = await start();
     const body = { live: [], allow_empty: true, grace_seconds: 0, dry_run: false };
     assert.equal((await send('a', 'post', '/reconcile', { ...body, host: 'b' })).status, 403);
@@ -47,7 +47,7 @@ describe('the own token of a hypervisor', () => {
     assert.deepEqual(await vmsOf('root'), ['vm-b', 'vm-c']);
   });
 
-  it("neither clears the mark of another host's VM nor learns its host by listing it", async () => {
+  it("a host's token that lists another host's VM neither clears its leak mark nor learns its host", async () => {
     const { send, vmsOf } = await start();
     await send('b', 'post', '/reconcile', { live: [], allow_empty: true });
     const { body } = await send('a', 'post', '/reconcile', { live: ['vm-a', 'vm-b'] });
@@ -55,7 +55,7 @@ describe('the own token of a hypervisor', () => {
     assert.deepEqual(await vmsOf('root', '?missing=true'), ['vm-b']);
   });
 
-  it('sees what it allocated, and nothing of another one', async () => {
+  it("a host's token sees its own allocations, and none of another host", async () => {
     const { send, ids, vmsOf } = await start();
     assert.deepEqual(await vmsOf('a'), ['vm-a']);
     assert.deepEqual(await vmsOf('root'), ['vm-a', 'vm-b', 'vm-c']);
@@ -76,7 +76,7 @@ describe('the own token of a hypervisor', () => {
     assert.equal((await send('a', 'get', `/allocations/${ids.get('vm-b') ?? ''}`)).status, 404, 'nor what has ended');
   });
 
-  it('releases and renews nothing of another one', async () => {
+  it("a host's token cannot release or renew another host's allocations", async () => {
     const { send, ids, vmsOf } = await start();
     const id = ids.get('vm-b') ?? '';
     const attempts = [
@@ -94,7 +94,7 @@ describe('the own token of a hypervisor', () => {
     assert.deepEqual(await vmsOf('b'), ['vm-b']);
   });
 
-  it('takes no VM over, and does not learn who has an address', async () => {
+  it("a host's token cannot take over a VM, and does not learn who has an address", async () => {
     const { allocate, send, vmsOf } = await start();
     for (const body of [
       { vm_id: 'vm-b' },
@@ -110,7 +110,7 @@ describe('the own token of a hypervisor', () => {
     assert.deepEqual(await vmsOf('b'), ['vm-b']);
   });
 
-  it('hands a VM over to another one', async () => {
+  it("a host's token can hand a VM over to another host", async () => {
     const { allocate, send, vmsOf } = await start();
     assert.equal((await allocate('a', { vm_id: 'vm-a', host: 'b', migrating: true })).status, 200);
     assert.deepEqual([await vmsOf('a'), await vmsOf('b')], [['vm-a'], ['vm-a', 'vm-b']]);
@@ -119,7 +119,7 @@ describe('the own token of a hypervisor', () => {
     assert.equal((await send('b', 'delete', '/ip/release/vm-a')).status, 200);
   });
 
-  it('moves a floating address among its own VMs, and takes none from another one', async () => {
+  it("a host's token moves a floating address among its own VMs, but not from another host's", async () => {
     const { allocate, vmsOf } = await start();
     const floating = { ip: '10.0.0.99', nic: 'vip', floating: true };
     for (const vm_id of ['vm-a', 'vm-a2', 'vm-a2']) {
@@ -135,7 +135,7 @@ describe('the own token of a hypervisor', () => {
     assert.deepEqual(await vmsOf('a', '?ip=10.0.0.99'), ['vm-a2']);
   });
 
-  it('makes no call that shows the allocations of others', async () => {
+  it("a host's token cannot make any call that shows other hosts' allocations", async () => {
     const { send } = await start();
     const counts = ['/ip/stats', '/networks/default/stats', '/networks?stats=true'];
     for (const path of ['/export', ...counts, '/networks/default/reservations']) {

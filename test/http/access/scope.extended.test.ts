@@ -125,7 +125,7 @@ const ENDPOINTS = [...listEndpoints(NODE_ENDPOINTS), ...listEndpoints(CLUSTER_EN
 describe('a scope that is limited to one network', () => {
   const called = new Set<string>();
 
-  it('has requests to every endpoint in this test', () => {
+  it('the isolation test has requests for every endpoint', () => {
     assert.deepEqual(ENDPOINTS.map(({ id }) => id).sort(), Object.keys(SCOPED_REQUESTS).sort());
   });
 
@@ -133,7 +133,7 @@ describe('a scope that is limited to one network', () => {
   const all = ENDPOINTS.flatMap((each) => limits.map((limit) => [each, limit] as const));
   const cases = sampled(all, 29);
   for (const [endpoint, limit] of cases) {
-    it(`gets the same responses from ${endpoint.id} as if there were no other network: ${Object.keys(limit).join()}`, async () => {
+    it(`${endpoint.id} responds as if hidden networks did not exist, limited by ${Object.keys(limit).join()}`, async () => {
       const [full, bare] = [await start(true, limit), await start(false, limit)];
       const before = await hiddenState(full);
       watch(full, called);
@@ -149,7 +149,7 @@ describe('a scope that is limited to one network', () => {
 
   // A sample does not reach every use case.
   if (cases.length === all.length) {
-    it('passed through every use case in the tests above', async () => {
+    it('the isolation tests call every use case with a limited scope', async () => {
       const site = await start(true);
       watch(site, called);
       await site.networks.sweep({ actor: 'sweeper', requestId: 'r-2', networks: VISIBLE });
@@ -185,7 +185,7 @@ describe('a scope that is limited to one network', () => {
     });
   }
 
-  it('takes no space that it does not have, and learns nothing about who has it', async () => {
+  it('a limited caller cannot take address space outside its scope, or learn who has it', async () => {
     for (const limit of limits) {
       const { post, patch, api } = await start(true, limit);
       const refused = [
@@ -211,7 +211,7 @@ describe('a scope that is limited to one network', () => {
     }
   });
 
-  it('learns nothing about the other network from a name that is taken', async () => {
+  it('a name conflict tells a limited caller nothing about the hidden network', async () => {
     const { patch } = await start(true);
     for (const name of ['secret', 'net_hidden']) {
       const { status, body, text } = await patch('/networks/default', { name });
@@ -221,7 +221,7 @@ describe('a scope that is limited to one network', () => {
     }
   });
 
-  it('does not learn from an import which address has an id', async () => {
+  it('an import does not tell a limited caller which address has a given ID', async () => {
     const { api, imports, reducers } = await start(true, { tenant: 'green' });
     const green = { ...ACME, name: 'green', vrfs: [['green', 0]], networks: [] };
     reducers.apply({ ...green, type: 'tenant_set' });
@@ -245,7 +245,7 @@ describe('a scope that is limited to one network', () => {
     assert.doesNotMatch(text, /10\.6\.0\.7/);
   });
 
-  it('sees a network that is in it, and its history after it is removed', async () => {
+  it('a limited caller sees a network in its scope, and its history after the removal', async () => {
     const { targets, get } = await start(true);
     const { body } = await get<{ id: string }[]>('/networks');
     assert.deepEqual(

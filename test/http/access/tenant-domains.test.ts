@@ -18,7 +18,7 @@ async function start(domains: Readonly<Record<string, string>>) {
 }
 
 describe('the domain that a tenant sets', () => {
-  it("cannot be inside, equal to, or above another tenant's, or that of a network without a tenant", async () => {
+  it("a tenant's DNS domain cannot overlap that of another tenant or of an unowned network", async () => {
     const { updateAsB, get } = await start({ a1: 'a.vm.test', lan: 'site.example' });
     for (const domain of ['web.a.vm.test', 'A.vm.test', 'vm.test', 'web.site.example']) {
       const { status, text } = await updateAsB('b1', { domain });
@@ -30,14 +30,14 @@ describe('the domain that a tenant sets', () => {
     assert.equal((await updateAsB('private', { domain: 'a.vm.test' })).status, 200, 'another VRF has its own DNS');
   });
 
-  it('can be in a subdomain that an admin has given it', async () => {
+  it('a tenant can set a DNS domain inside a subdomain that an admin has given it', async () => {
     const { updateAsB, patch } = await start({ lan: 'vm.test' });
     assert.equal((await patch('/networks/b1', { domain: 'b.vm.test' })).status, 200);
     for (const domain of ['b.vm.test', 'db.b.vm.test']) assert.equal((await updateAsB('b2', { domain })).status, 200);
     assert.equal((await updateAsB('b2', { domain: 'c.vm.test' })).status, 403);
   });
 
-  it('keeps an existing overlap through other changes, and cannot take a part of a shared domain', async () => {
+  it('a tenant keeps an existing domain overlap, but cannot take part of a shared domain', async () => {
     const { updateAsB } = await start({ a1: 'vm.test', b1: 'vm.test' });
     for (const body of [{ mtu: 9000 }, { domain: 'vm.test', description: 'x' }])
       assert.equal((await updateAsB('b1', body)).status, 200);

@@ -48,7 +48,7 @@ async function start() {
 }
 
 describe('a tenant with VRFs of its own', () => {
-  it('gets the same overviews and plans whether or not another tenant has the same names and addresses', async () => {
+  it("a tenant's overviews and plans ignore another tenant with the same names and addresses", async () => {
     const [shared, alone] = [await start(), await start()];
     const { container, network, spare, plan } = await shared.fill('blue', 2);
     for (const site of [shared, alone]) {
@@ -86,7 +86,7 @@ describe('a tenant with VRFs of its own', () => {
     assert.match((await shared.send('blue', '/recommendations')).text, new RegExp(`reclaim:${spare}`));
   });
 
-  it('does not see a network in the container of another of its VRFs', async () => {
+  it("a tenant's network is not shown inside a container of another of its VRFs", async () => {
     const { create, send } = await start();
     await create('red', '/networks', { cidr: '10.0.0.0/16', vrf: 'red', kind: 'container' });
     await create('red', '/networks', { cidr: '10.0.0.0/24', vrf: 'red-2' });

@@ -37,7 +37,7 @@ async function start() {
 }
 
 describe('who has created a network', () => {
-  it('is the actor, and not what a body says; a tenant learns it of nobody else', async () => {
+  it('created_by is the actor, whatever the body says, and a tenant sees no other creator', async () => {
     const { send, pool } = await start();
     const add = async (name: string, cidr: string, more: object) => {
       const { status, body, text } = await send(name, 'post', '/networks', {
@@ -77,7 +77,7 @@ describe('who has created a network', () => {
 });
 
 describe('a tenant', () => {
-  it('adds networks to its own VRFs only, also with the CIDR of another one', async () => {
+  it('a tenant adds networks only to its own VRFs, even with a CIDR that another tenant uses', async () => {
     const { send, list } = await start();
     for (const [tenant, vrf] of [
       ['red', 'r'],
@@ -100,7 +100,7 @@ describe('a tenant', () => {
     assert.deepEqual(await list('blue'), ['b 10.1.0.0/24']);
   });
 
-  it('cannot restore the export of another one, nor export it', async () => {
+  it("a tenant can neither export another tenant's networks nor restore their export", async () => {
     const { send, list } = await start();
     await send('blue', 'post', '/networks', { cidr: '10.1.0.0/24', vrf: 'b', name: 'secret' });
     await send('blue', 'post', '/allocations', { network: 'secret', vm_id: 'a' });
@@ -116,7 +116,7 @@ describe('a tenant', () => {
     assert.equal((await send('blue', 'get', '/allocations')).text, '[]');
   });
 
-  it('restores its networks with new ids, and does not learn which ids and names others have', async () => {
+  it("a tenant restores its networks with new IDs, and does not learn others' IDs and names", async () => {
     const { send, list } = await start();
     const blue = await send('blue', 'post', '/networks', { cidr: '10.1.0.0/24', vrf: 'b', name: 'secret' });
     const at = '2026-01-02T03:04:05Z';
@@ -141,7 +141,7 @@ describe('a tenant', () => {
     for (const { id } of JSON.parse(text) as Network[]) assert.match(id, /^net-/);
   });
 
-  it('has in a shared VRF what is delegated to it, and nothing that lies within', async () => {
+  it('in a shared VRF, a tenant has only the networks that are delegated to it', async () => {
     const { send, list } = await start();
     const { body } = await send('root', 'post', '/networks', { cidr: '10.5.0.0/24', name: 'office' });
     await send('root', 'post', '/tenants', { name: 'red', vrfs: ['r'], networks: ['office'] });
@@ -151,7 +151,7 @@ describe('a tenant', () => {
     assert.equal((await send('root', 'patch', '/networks/office', { cidr: '10.5.0.0/23' })).status, 200);
   });
 
-  it('cannot look up the accounts of others by giving them to its own network', async () => {
+  it("a tenant cannot discover others' accounts by assigning them to its own network", async () => {
     const { send } = await start();
     await send('root', 'post', '/accounts', { key: 'aws:1', name: 'secret' });
     await send('root', 'post', '/accounts', { key: 'aws:2', name: 'own' });
@@ -176,7 +176,7 @@ describe('a tenant', () => {
     );
   });
 
-  it('does not see what happened in a VRF before it had that', async () => {
+  it('a tenant does not see what happened in a VRF before the VRF was assigned to it', async () => {
     const { send, pass } = await start();
     await send('blue', 'post', '/networks', { cidr: '10.1.0.0/24', vrf: 'b', name: 'secret' });
     pass(1000);
@@ -190,7 +190,7 @@ describe('a tenant', () => {
     assert.match((await send('red', 'get', '/audit')).text, /ip_allocated/);
   });
 
-  it('has no more addresses than its quota in all of its networks together, also by requests at once', async () => {
+  it("a tenant's address quota covers all its networks, even under concurrent requests", async () => {
     const { send } = await start();
     await send('root', 'post', '/tenants', { name: 'red', vrfs: ['r'], addresses: 7 });
     for (const cidr of ['10.1.0.0/24', '10.2.0.0/24']) await send('red', 'post', '/networks', { cidr, vrf: 'r' });
@@ -211,7 +211,7 @@ describe('a tenant', () => {
     assert.equal((await send('root', 'post', '/ip/allocate', { vm_id: 'shared' })).status, 201, 'others have no quota');
   });
 
-  it('does not publish the unknown names of its requests in the health report', async () => {
+  it("unknown fields in a tenant's requests do not appear in the health report", async () => {
     const { send } = await start();
     await send('red', 'post', '/ip/allocate', { vm_id: 'a', 'project-zeus': true });
     assert.match((await send('root', 'get', '/health')).text, /project-zeus/);
@@ -221,7 +221,7 @@ describe('a tenant', () => {
     }
   });
 
-  it('has no admin, and cannot be deleted while it has a token', async () => {
+  it('a tenant cannot have an admin token, and cannot be deleted while it has a token', async () => {
     const { send } = await start();
     assert.equal((await send('root', 'post', '/tokens', { name: 'x', role: 'admin', tenant: 'red' })).status, 400);
     assert.equal((await send('root', 'post', '/tokens', { name: 'x', role: 'viewer', tenant: 'green' })).status, 404);

@@ -29,7 +29,7 @@ async function start() {
 }
 
 describe('a token with a quota', () => {
-  it('holds no more addresses than that in all networks together, also by requests at once', async () => {
+  it("a token's address quota covers all networks, even under concurrent requests", async () => {
     const { send, create, allocate, flood } = await start();
     await create('ci', 'operator', { addresses: 7 });
     await allocate('root', 'theirs');
@@ -42,7 +42,7 @@ describe('a token with a quota', () => {
     assert.equal((await allocate('root', 'others')).status, 201);
   });
 
-  it('holds an address until it is released, whoever changes or releases it', async () => {
+  it("an address counts against a token's quota until it is released, whoever changes or releases it", async () => {
     const { send, create, allocate } = await start();
     await create('ci', 'operator', { addresses: 1 });
     const { id } = (await allocate('ci', 'a')).body;
@@ -56,7 +56,7 @@ describe('a token with a quota', () => {
     assert.equal((await allocate('ci', 'c')).status, 201);
   });
 
-  it('has room as soon as a lease has ended, in any network', async () => {
+  it("an expired lease in any network frees the token's quota at once", async () => {
     const { create, allocate, pass } = await start();
     await create('ci', 'operator', { addresses: 1 });
     assert.equal((await allocate('ci', 'a', { network: 'default', ttl: 60 })).status, 201);
@@ -65,7 +65,7 @@ describe('a token with a quota', () => {
     assert.equal((await allocate('ci', 'b', { network: 'other' })).status, 201);
   });
 
-  it('has a number of delegated prefixes of its own, and none without one', async () => {
+  it('a token with an address quota gets delegated prefixes only with a prefix quota', async () => {
     const { send, create, allocate } = await start();
     await send('root', 'post', '/networks', { cidr: 'fd00::/48', name: 'six' });
     await create('plain', 'allocator', { addresses: 5 });
@@ -78,7 +78,7 @@ describe('a token with a quota', () => {
     assert.deepEqual(all.sort(), [201, 201, 409, 409]);
   });
 
-  it('holds what it imports into a network that the import adds', async () => {
+  it("addresses imported into a new network count against the token's quota", async () => {
     const { send, create } = await start();
     await create('ci', 'operator', { addresses: 1 });
     const allocations = ['10.9.0.1', '10.9.0.2'].map((ip) => ({ ip, vm_id: ip, network: 'new' }));
@@ -86,7 +86,7 @@ describe('a token with a quota', () => {
     assert.match((await send('ci', 'post', '/import', rows)).text, /quota_exceeded/);
   });
 
-  it('of a hypervisor counts the VMs that run there', async () => {
+  it("the quota of a hypervisor's token counts the VMs that run on that hypervisor", async () => {
     const { send, create, allocate, flood } = await start();
     await create('a', 'allocator', { own: true, addresses: 3 });
     await create('b', 'allocator', { own: true });
@@ -100,7 +100,7 @@ describe('a token with a quota', () => {
 });
 
 describe('a network with a quota', () => {
-  it('has no more addresses and prefixes than that, whoever asks, also by requests at once', async () => {
+  it("a network's quota limits addresses and prefixes for all callers, even concurrent ones", async () => {
     const { send, allocate } = await start();
     await send('root', 'post', '/networks', { cidr: 'fd00::/48', name: 'six', max_addresses: 3, max_prefixes: 1 });
     const codes = async (more: object) => {
@@ -115,7 +115,7 @@ describe('a network with a quota', () => {
     assert.equal(await codes({ nic: 'c' }), 9);
   });
 
-  it('does not count for a caller what that does not see', async () => {
+  it('a quota error does not reveal the count of allocations that the caller cannot see', async () => {
     const { send, create, allocate } = await start();
     await send('root', 'post', '/tenants', { name: 'acme', networks: ['default', 'other'], addresses: 5 });
     await send('root', 'patch', '/networks/other', { max_addresses: 3 });

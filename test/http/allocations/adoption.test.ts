@@ -15,7 +15,7 @@ async function start() {
 }
 
 describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
-  it('gives an allocation without a VM to one, which then has it by its id', async () => {
+  it('PATCH with vm_id assigns an unowned allocation to a VM, which then finds it by its ID', async () => {
     const { give, patch, post, pass, tenures, get } = await start();
     const before = await give({ network: 'default', hostname: 'printer', count: 3, ttl: 600 });
     pass(1000);
@@ -32,7 +32,7 @@ describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
     ]);
   });
 
-  it('takes one away from another VM only by force, and both VMs know of it', async () => {
+  it('PATCH with vm_id takes an allocation from another VM only by force, and updates both VMs', async () => {
     const { give, patch, pass, has, tenures } = await start();
     const { id, ip } = await give({ network: 'default', vm_id: 'vm-1' });
     pass(1000);
@@ -46,7 +46,7 @@ describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
     assert.deepEqual([body.vm_id, body.nic], ['vm-2', 'eth9'], 'another NIC of the same VM needs no force');
   });
 
-  it('refuses a VM that has another address there, and a NIC without a VM', async () => {
+  it('PATCH refuses a vm_id that has another address in the network, and a NIC without a VM', async () => {
     const { give, patch } = await start();
     const { id } = await give({ network: 'default' });
     await give({ network: 'default', vm_id: 'vm-1' });
@@ -55,7 +55,7 @@ describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
     assertError(await patch(`/allocations/${id}`, { vm_id: '' }), 400, 'invalid_request', 'vm_id');
   });
 
-  it('forgets what the VM had before, and lets it release what it has now', async () => {
+  it('a VM that adopts an allocation forgets its former sticky address, and can release the new one', async () => {
     const { give, patch, post, add, pass } = await start();
     await add('10.7.0.0/24', { name: 'sticky', sticky_seconds: 600 });
     const first = await give({ network: 'sticky', vm_id: 'vm-1' });
@@ -71,7 +71,7 @@ describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
 describe('POST /api/v1/allocations with claim', () => {
   const claim = (ip: string, vm_id: string) => ({ network: 'default', ip, vm_id, claim: true });
 
-  it('takes over an address without a VM, and allocates a free one', async () => {
+  it('a claim takes over an address without a VM, or allocates the address if it is free', async () => {
     const { give, post } = await start();
     const before = await give({ network: 'default', hostname: 'printer' });
     assertError(await post('/allocations', { ...claim(before.ip, 'vm-1'), claim: false }), 409, 'address_taken', 'ip');
@@ -85,7 +85,7 @@ describe('POST /api/v1/allocations with claim', () => {
     assert.equal((await post('/allocations', claim('172.16.0.99', 'vm-2'))).status, 201);
   });
 
-  it('gives it to one of those who claim it at the same time', async () => {
+  it('only one of several concurrent claims gets the address', async () => {
     const { give, post, ips } = await start();
     const { ip } = await give({ network: 'default' });
     const vms = Array.from({ length: 8 }, (_, i) => `vm-${i}`);
@@ -94,7 +94,7 @@ describe('POST /api/v1/allocations with claim', () => {
     assert.deepEqual(await ips(''), [ip]);
   });
 
-  it('needs an address and a VM', async () => {
+  it('a claim needs an address and a VM', async () => {
     const { post } = await start();
     for (const body of [{ vm_id: 'vm-1' }, { ip: '172.16.0.9' }]) {
       assertError(

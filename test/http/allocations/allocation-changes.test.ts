@@ -13,7 +13,7 @@ async function start() {
 }
 
 describe('an allocation id', () => {
-  it('finds the current allocation, and later the past one', async () => {
+  it('an allocation ID finds the allocation both before and after its release', async () => {
     const { get, remove, path, held, pass } = await start();
     assert.deepEqual((await get(path)).body, held);
     pass(1000);
@@ -22,7 +22,7 @@ describe('an allocation id', () => {
     assert.deepEqual((await get(path)).body, ended);
   });
 
-  it('is not reused for the next allocation of the address, not even within the same millisecond', async () => {
+  it('an allocation ID is not reused for the same address, even within one millisecond', async () => {
     const { post, patch, get, path, held } = await start();
     for (let i = 0; i < 3; i++) {
       const { body } = await post('/allocations', { network: 'default', vm_id: `b${i}`, ip: '172.16.0.9' });
@@ -37,7 +37,7 @@ describe('an allocation id', () => {
     assert.deepEqual((await get(path)).body, held);
   });
 
-  it('that is unknown is 404 on every route', async () => {
+  it('an unknown allocation ID gets 404 on every route', async () => {
     const { get, post, patch, held } = await start();
     const inside = held.id.replace('ac100002', 'ac100003');
     for (const id of [
@@ -59,7 +59,7 @@ describe('an allocation id', () => {
 });
 
 describe('PATCH /api/v1/allocations/{id}', () => {
-  it('changes only the attributes in the request', async () => {
+  it('PATCH of an allocation changes only the attributes in the request', async () => {
     const { patch, get, path, held } = await start();
     const { status, body } = await patch(path, { mac: '525400ABCDEF', tags: ['y', 'z'] });
     assert.equal(status, 200);
@@ -68,14 +68,14 @@ describe('PATCH /api/v1/allocations/{id}', () => {
     assert.deepEqual((await patch(path, {})).body, body);
   });
 
-  it('clears an attribute that is null', async () => {
+  it('PATCH of an allocation clears an attribute that is set to null', async () => {
     const { patch, path, held } = await start();
     await patch(path, { mac: '52:54:00:ab:cd:ef' });
     const { body } = await patch(path, { hostname: null, tags: null, description: null, mac: null });
     assert.deepEqual(body, { ...held, hostname: '', tags: [], description: '', mac: null });
   });
 
-  it('generates a MAC address once', async () => {
+  it('PATCH of an allocation generates a MAC address only once', async () => {
     const { patch, path, ips } = await start();
     const { body } = await patch(path, { mac: 'auto' });
     assert.match(String(body.mac), /^[0-9a-f]2(:[0-9a-f]{2}){5}$/);
@@ -83,7 +83,7 @@ describe('PATCH /api/v1/allocations/{id}', () => {
     assert.deepEqual(await ips(`?mac=${body.mac ?? ''}`), ['172.16.0.2']);
   });
 
-  it('updates the indexes: the new values are found, the old ones are not', async () => {
+  it('after a PATCH, an allocation is found by its new values and not by the old ones', async () => {
     const { patch, path, ips } = await start();
     await patch(path, { mac: '52:54:00:00:00:01', hostname: 'new', tags: ['n'] });
     await patch(path, { mac: '52:54:00:00:00:02' });
@@ -95,7 +95,7 @@ describe('PATCH /api/v1/allocations/{id}', () => {
 });
 
 describe('POST /api/v1/allocations/{id}/renew', () => {
-  it('renews by seconds, by hours, or by the previous duration', async () => {
+  it('a lease is renewed by seconds, by hours, or by its previous duration', async () => {
     const { give, post, pass } = await start();
     const held = await give({ network: 'default', vm_id: 'l', ttl: 60 });
     const path = `/allocations/${held.id}/renew`;
@@ -108,13 +108,13 @@ describe('POST /api/v1/allocations/{id}/renew', () => {
     assertError(await post(path, { ttl: 60 }), 404, 'allocation_not_found');
   });
 
-  it('sets an expiry on an allocation without one only if the request has a duration', async () => {
+  it('renewing a permanent allocation sets an expiry only if the request has a duration', async () => {
     const { post, path } = await start();
     assert.equal((await post(`${path}/renew`)).body.expires_at, null);
     assert.equal((await post(`${path}/renew`, { ttl: 60 })).body.expires_at, later(60));
   });
 
-  it('has the same effect as a repeated allocation with a ttl', async () => {
+  it('a renewal has the same effect as a repeated allocation with a ttl', async () => {
     const { give, post, pass } = await start();
     const body = { network: 'default', vm_id: 'l', ttl_hours: 1 };
     assert.equal((await give(body)).expires_at, later(3600));
@@ -125,7 +125,7 @@ describe('POST /api/v1/allocations/{id}/renew', () => {
 });
 
 describe('cooling', () => {
-  it('keeps a released address for its owner until the cool-down ends', async () => {
+  it('keeps a released address for its previous owner until the cool-down ends', async () => {
     const { add, give, post, pass, stats } = await start();
     await add('10.1.0.0/30', { name: 'two', cooldown_seconds: 60 });
     const a = await give({ network: 'two', vm_id: 'a' });

@@ -17,7 +17,7 @@ async function start() {
 }
 
 describe('a dry run on an allocation', () => {
-  it('says for how long a release would cool the address', async () => {
+  it('a dry run of a release says how long the address would cool down', async () => {
     const { post, path, before, assertUnchanged } = await start();
     const { body } = await post(`${path}/release?dry_run=true`);
     assert.deepEqual(body, { dry_run: true, allocation: before, cooldown_seconds: 90 });
@@ -25,7 +25,7 @@ describe('a dry run on an allocation', () => {
     assert.equal((await post(`${path}/release?dry_run=false`)).status, 204);
   });
 
-  it('has the lease that the pool would permit', async () => {
+  it('a dry run shows the lease that the pool would permit', async () => {
     const { post, path, assertUnchanged } = await start();
     const { body } = await post(`${path}/renew?dry_run=true`, { ttl: 7200 });
     assert.deepEqual([body.expires_at, body.limited_ttl], [new Date(NOW + 600_000).toISOString(), 600]);
@@ -34,7 +34,7 @@ describe('a dry run on an allocation', () => {
   });
 
   for (const change of [{ tags: ['rack-7'] }, { vm_id: 'b', force: true }]) {
-    it(`responds as the change ${JSON.stringify(change)} does`, async () => {
+    it(`a dry run of ${JSON.stringify(change)} responds like the real change`, async () => {
       const { patch, path, assertUnchanged } = await start();
       const { body } = await patch(`${path}?dry_run=true`, change);
       await assertUnchanged();
@@ -42,7 +42,7 @@ describe('a dry run on an allocation', () => {
     });
   }
 
-  it('is refused as the change would be', async () => {
+  it('a dry run on an allocation is refused if the real change would be', async () => {
     const { post, patch, path, assertUnchanged } = await start();
     assertError(await post(`${path}/release?dry_run=true&host=hv-2`), 409, 'host_mismatch');
     assertError(await patch(`${path}?dry_run=true`, { vm_id: 'b' }), 409, 'address_taken', 'vm_id');

@@ -21,12 +21,12 @@ async function start() {
 const ALL = ['10.1.0.1', '10.1.0.8', '172.16.0.2', '172.16.0.3', 'fd00:1::1', 'fd00:1:0:0:1::'];
 
 describe('GET /api/v1/allocations', () => {
-  it('lists all networks by address, IPv4 before IPv6', async () => {
+  it('lists the allocations of all networks by address, IPv4 before IPv6', async () => {
     const { ips } = await start();
     assert.deepEqual(await ips(''), ALL);
   });
 
-  it('finds a part of a text, leases that end soon, and VMs that are gone, among current allocations only', async () => {
+  it('filters current allocations by substring, by leases that end soon, and by missing VMs', async () => {
     const { ips, give, post, get } = await start();
     await give({ network: 'ten', vm_id: 'soon', ip: '10.1.0.20', ttl: 60 });
     await give({ network: 'ten', vm_id: 'later', ip: '10.1.0.21', ttl: 61 });
@@ -38,7 +38,7 @@ describe('GET /api/v1/allocations', () => {
       assert.equal((await get(`/allocations?all&${filter}`)).status, 400);
   });
 
-  it('has pages of any size', async () => {
+  it('the allocation list can be read in pages of any size', async () => {
     const site = await start();
     for (let limit = 1; limit <= 7; limit++) {
       const pages = await pagesOf(site, `/allocations?limit=${limit}`);
@@ -47,7 +47,7 @@ describe('GET /api/v1/allocations', () => {
     }
   });
 
-  it('continues after an address that has been released, and within a range', async () => {
+  it('the allocation list continues from a cursor at a released address or inside a range', async () => {
     const site = await start();
     const first = await site.get<NetworkAllocation[]>('/allocations?limit=2');
     const next = /<\/api\/v1([^>]+)>/.exec(first.get('Link') ?? '')?.[1] ?? assert.fail();
@@ -81,7 +81,7 @@ describe('GET /api/v1/allocations', () => {
     ['status=allocated', ALL],
   ];
   for (const [query, expected] of filters) {
-    it(`narrows by ${query}, streamed and in pages`, async () => {
+    it(`filters allocations by ${query}, both streamed and in pages`, async () => {
       const site = await start();
       assert.deepEqual(await site.ips(`?${query}`), expected);
       assert.deepEqual((await pagesOf(site, `/allocations?${query}&limit=1`)).flat(), expected);
@@ -108,7 +108,7 @@ describe('GET /api/v1/allocations', () => {
     assert.deepEqual(await site.ips('?status=released&cidr=172.16.0.0/12&tag=prod'), ['172.16.0.3']);
   });
 
-  it('refuses invalid parameters, also of a stream', async () => {
+  it('the allocation list refuses invalid parameters, also when streamed', async () => {
     const { api } = await start();
     const cursor = (text: string) => `cursor=${Buffer.from(text).toString('base64url')}`;
     const bad: [query: string, status: number, code: string, field?: string][] = [
@@ -139,7 +139,7 @@ describe('GET /api/v1/allocations', () => {
 });
 
 describe('a page of a list', () => {
-  it('costs the same at every position', async () => {
+  it('a page of allocations costs the same at every position in the list', async () => {
     const { allocations, listing } = await startSite({ cidr: '10.0.0.0/16' });
     const scope = { actor: 'test', requestId: 'r' };
     const owners = Array.from({ length: 3000 }, (_, i) => ({ vm_id: `vm-${i}`, nic: '' }));

@@ -10,7 +10,7 @@ const METADATA = {
 } as const;
 
 describe('the metadata of an allocation', () => {
-  it('is stored, and changed field by field, by PATCH and by a repeated request', async () => {
+  it('allocation metadata is stored, and changed field by field by PATCH or a repeated request', async () => {
     const { post, patch, get } = await startSite();
     const { body: added } = await post('/allocations', { network: 'default', vm_id: 'a', ...METADATA });
     assert.deepEqual({ ...added, ...METADATA }, added);
@@ -27,7 +27,7 @@ describe('the metadata of an allocation', () => {
     assert.deepEqual((await patch(path, { purpose: '', environment: null, tags: {}, labels: {} })).body, plain);
   });
 
-  it('filters the list, also of past allocations, and is found by a search', async () => {
+  it('metadata filters current and past allocations, and is found by a search', async () => {
     const { post, get, give, ips } = await startSite();
     const { ip, id } = await give({ network: 'default', vm_id: 'a', ...METADATA });
     const other = await give({ network: 'default', vm_id: 'b', role: 'vms', labels: { team: 'db' } });
@@ -57,7 +57,7 @@ describe('the metadata of an allocation', () => {
     );
   });
 
-  it('is 400 for a value that breaks the rule of its field', async () => {
+  it('invalid allocation metadata gets 400', async () => {
     const { post } = await startSite();
     const wrong = { role: ['a\nb', 7], purpose: ['a'.repeat(65)], labels: [['a'], { 'a b': 'x' }], tags: [{ a: 1 }] };
     for (const [field, values] of Object.entries(wrong)) {

@@ -35,7 +35,7 @@ const addresses = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, i) => `172.16.0.${first + i}`);
 
 describe('GET /api/v1/ip/allocations', () => {
-  it('responds with an array, ordered by address', async () => {
+  it('GET /ip/allocations responds with an array, ordered by address', async () => {
     const { api } = await start(2);
     const answer = await api.get(LIST).expect(200).expect('Content-Type', 'application/json; charset=utf-8');
     const shared = { gateway: '172.16.0.1', network: '172.16.0.0/24', prefix_length: 24 };
@@ -46,19 +46,19 @@ describe('GET /api/v1/ip/allocations', () => {
     ]);
   });
 
-  it('responds with an empty array if there are none', async () => {
+  it('GET /ip/allocations responds with an empty array if nothing is allocated', async () => {
     const { api } = await start(0);
     assert.deepEqual((await api.get(LIST).expect(200)).body, []);
     assert.deepEqual((await api.get(`${LIST}?limit=5`).expect(200)).body, []);
   });
 
-  it('returns all entries of several slices', async () => {
+  it('GET /ip/allocations returns every entry of a list that is read in several slices', async () => {
     const { api } = await start(2500, { cidr: '10.0.0.0/20' });
     const all = (await api.get(LIST).expect(200)).body as { ip: string }[];
     assert.equal(new Set(all.map(({ ip }) => ip)).size, 2500);
   });
 
-  it('links each page to the next', async () => {
+  it('GET /ip/allocations links each page to the next', async () => {
     const { api } = await start(7);
     assert.deepEqual(await pages(api, `${LIST}?limit=3`), [addresses(2, 4), addresses(5, 7), addresses(8, 8)]);
     assert.deepEqual(await pages(api, `${LIST}?limit=7`), [addresses(2, 8)]);
@@ -68,13 +68,13 @@ describe('GET /api/v1/ip/allocations', () => {
     );
   });
 
-  it('keeps the filters from page to page', async () => {
+  it('GET /ip/allocations keeps the filters from page to page', async () => {
     const { api } = await start(7);
     const even = ['172.16.0.2', '172.16.0.4', '172.16.0.6', '172.16.0.8'];
     assert.deepEqual(await pages(api, `${LIST}?limit=2&vm_id_prefix=even-`), [even.slice(0, 2), even.slice(2)]);
   });
 
-  it('continues after the last address of a page, even if it has been released', async () => {
+  it('the next page starts after the last address of a page, even if that address was released', async () => {
     const { api } = await start(4);
     const first = await api.get(`${LIST}?limit=2`);
     await api.delete('/api/v1/ip/release-by-ip/172.16.0.3').expect(200);
@@ -82,7 +82,7 @@ describe('GET /api/v1/ip/allocations', () => {
     assert.deepEqual(await pages(api, next), [addresses(4, 5)]);
   });
 
-  it('filters by prefix of vm_id and by address', async () => {
+  it('GET /ip/allocations filters by prefix of vm_id and by address', async () => {
     const { ids } = await start(5);
     assert.deepEqual(await ids(`${LIST}?vm_id_prefix=odd`), ['odd-1', 'odd-3']);
     assert.deepEqual(await ids(`${LIST}?vm_id_prefix=`), ['even-0', 'odd-1', 'even-2', 'odd-3', 'even-4']);
@@ -93,7 +93,7 @@ describe('GET /api/v1/ip/allocations', () => {
     assert.deepEqual(await ids(`${LIST}?ip=172.16.0.3&limit=1`), ['odd-1']);
   });
 
-  it('refuses invalid filters, limits, and cursors, and names them', async () => {
+  it('GET /ip/allocations refuses invalid filters, limits, and cursors, and names them', async () => {
     const { api } = await start(1);
     const limits = ['0', '-1', '10001', '1e3', '1.5', '', '+5', '0x5', 'NaN', '99999999999999999999', '%205'];
     const cursors = ['', 'x', '172.16.0.2', '%00', 'MTcyLjE2LjAuMDI'];
@@ -113,14 +113,14 @@ describe('GET /api/v1/ip/allocations', () => {
 });
 
 describe('GET /api/v1/ip/{vm_id}', () => {
-  it('responds with 404 if the VM has no address', async () => {
+  it('GET /ip/{vm_id} responds with 404 if the VM has no address', async () => {
     const { api } = await start(1);
     const answer = await api.get('/api/v1/ip/vm-9');
     assertError(answer, 404, 'allocation_not_found');
     assert.equal((answer.body as { error: string }).error, 'IP not found'); // clients of the Rust ippool read it
   });
 
-  it('does not take path segments of other routes for ids of VMs', async () => {
+  it('GET /ip/{vm_id} does not mistake the paths of other routes for VM IDs', async () => {
     const { api } = await start(0);
     for (const word of ['release', 'release-by-ip', '%61llocations', 'st%61ts']) {
       assertError(await api.get(`/api/v1/ip/${word}`), 404, 'route_not_found');
@@ -132,7 +132,7 @@ describe('GET /api/v1/ip/{vm_id}', () => {
 });
 
 describe('GET /api/v1/ip/stats', () => {
-  it('counts a /24 as 253 addresses and follows allocations and releases', async () => {
+  it('GET /ip/stats counts a /24 as 253 addresses and follows allocations and releases', async () => {
     const { api } = await start(23);
     const network = { network: '172.16.0.0/24', gateway: '172.16.0.1' };
     const before = { ...network, total: 253, allocated: 23, available: 230, usage: (23 / 253) * 100 };
@@ -142,7 +142,7 @@ describe('GET /api/v1/ip/stats', () => {
     assert.deepEqual((await api.get('/api/v1/ip/stats').expect(200)).body, after);
   });
 
-  it('ignores excluded addresses; a full pool is at 100 percent, and one without addresses at 0', async () => {
+  it('usage ignores excluded addresses; a full pool is at 100 percent, and an empty range at 0', async () => {
     const only = { family: 4, first: 0x0a000002n, last: 0x0a000002n } as const;
     const full = await start(1, { cidr: '10.0.0.0/30' });
     assert.equal(((await full.api.get('/api/v1/ip/stats')).body as { usage: number }).usage, 100);

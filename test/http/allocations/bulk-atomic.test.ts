@@ -6,14 +6,14 @@ import { start, NET, vms, countsOf } from './bulk-site.ts';
 describe('POST /api/v1/allocations/bulk with atomic', () => {
   const ATOMIC = { atomic: true };
 
-  it('allocates all in one commit', async () => {
+  it('an atomic bulk request allocates everything in one commit', async () => {
     const { bulk, store } = await start();
     assert.deepEqual(countsOf(await bulk(vms(1200), ATOMIC)), [1200, 0, 0]);
     assert.equal(store.commits, 1);
     assert.deepEqual(countsOf(await bulk(vms(1201), ATOMIC)), [1, 1200, 0]);
   });
 
-  it('allocates none if one request fails, and names it', async () => {
+  it('an atomic bulk request allocates nothing if one item fails, and names that item', async () => {
     const { ask, give, stats } = await start({ cidr: '10.0.0.0/24' });
     await give({ ...NET, vm_id: 'there', ip: '10.0.0.9' });
     const before = await stats('default');
@@ -29,7 +29,7 @@ describe('POST /api/v1/allocations/bulk with atomic', () => {
     assert.equal((await give({ ...NET, vm_id: 'next' })).ip, '10.0.0.2', 'nothing is kept from others');
   });
 
-  it('allocates none if the disk is full', async () => {
+  it('an atomic bulk request allocates nothing if the disk is full', async () => {
     const { ask, store, ips } = await start();
     store.isFull = true;
     assertError(await ask(vms(700), ATOMIC), 507, 'storage_full');

@@ -6,7 +6,7 @@ import { V1 } from '../../support/site.ts';
 import { start, NET, vms, ipsOf, outcomes, countsOf } from './bulk-site.ts';
 
 describe('POST /api/v1/allocations/bulk', () => {
-  it('allocates for 10,000 VMs in a few commits', async () => {
+  it('a bulk request allocates for 10,000 VMs in a few commits', async () => {
     const { bulk, store, stats } = await start();
     const answer = await bulk(vms(10_000));
     assert.deepEqual(countsOf(answer), [10_000, 0, 0]);
@@ -16,7 +16,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.equal((await stats('default')).allocated_ips, 10_000);
   });
 
-  it('returns a result per request, in the same order', async () => {
+  it('a bulk request returns one result for each item, in the same order', async () => {
     const { bulk, give, add } = await start();
     await give({ ...NET, vm_id: 'there', ip: '10.0.0.9' });
     await add('10.9.0.0/24', { name: 'closed', drain: true });
@@ -53,7 +53,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.equal(taken?.error?.details.vm_id, 'there', 'and by whom');
   });
 
-  it('returns the same address to an owner that appears twice, the second time as existing', async () => {
+  it('an owner that appears twice in a bulk request gets the same address, marked as existing', async () => {
     const { bulk } = await start();
     const twice = [...vms(3), { ...NET, vm_id: 'vm-1' }, { ...NET, vm_id: 'vm-1', nic: 'eth1' }];
     assert.deepEqual(outcomes(await bulk(twice)), [
@@ -68,7 +68,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.equal(ipsOf(far)[1200], ipsOf(far)[7], 'also in another slice');
   });
 
-  it('allocates the available addresses, and reports the pool as exhausted to the others', async () => {
+  it('a bulk request allocates the available addresses, and reports exhaustion for the other items', async () => {
     const { bulk, stats } = await start({ cidr: '10.0.0.0/22' }); // 1021 addresses
     const answer = await bulk(vms(1200));
     assert.deepEqual(countsOf(answer), [1021, 0, 179]);
@@ -77,7 +77,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.equal((await stats('default')).available_ips, 0);
   });
 
-  it('returns the same addresses to a repeated request', async () => {
+  it('a repeated bulk request returns the same addresses', async () => {
     const { bulk, store } = await start();
     const named = await bulk(vms(1200));
     const anonymous = await bulk(
@@ -108,7 +108,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.deepEqual(countsOf(await bulk([NET, NET])), [2, 0, 0], 'without a key nobody can ask again');
   });
 
-  it('reports a full disk for every request, and leaves all addresses free', async () => {
+  it('a bulk request reports a full disk for every item, and leaves all addresses free', async () => {
     const { bulk, store, stats, ips } = await start();
     const before = await stats('default');
     await bulk([{ ...NET, vm_id: 'vm-0' }]);
@@ -125,7 +125,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.equal(ipsOf(await bulk(vms(2)))[1], '10.0.0.3');
   });
 
-  it('returns the same results as single requests', async () => {
+  it('a bulk request returns the same results as single requests', async () => {
     const { bulk, add, api } = await start();
     await add('fd00::/32', { name: 'six' });
     const SIX = { network: 'six' };
@@ -155,7 +155,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     }
   });
 
-  it('accepts white space wherever JSON permits it', async () => {
+  it('a bulk request accepts white space wherever JSON permits it', async () => {
     const { bulk, api } = await start();
     await bulk(vms(1));
     const text = '{"requests" :\n[ {"network"\t\r\n: "default" , "vm_id" : "vm-0"} ] }';
@@ -163,7 +163,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.deepEqual(countsOf(answer.body as BulkResponse), [0, 1, 0], answer.text);
   });
 
-  it('updates existing allocations in a few commits', async () => {
+  it('a bulk request updates existing allocations in a few commits', async () => {
     const { bulk, store } = await start();
     await bulk(vms(600));
     const { commits } = store;
@@ -174,13 +174,13 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.equal(store.commits - commits, 3, 'one for each slice');
   });
 
-  it('generates a MAC address for each request with auto', async () => {
+  it('a bulk request generates a MAC address for each item with mac set to auto', async () => {
     const { bulk } = await start();
     const { results } = await bulk(vms(600).map((one) => ({ ...one, mac: 'auto' })));
     assert.equal(new Set(results.map(({ allocation }) => allocation?.mac)).size, 600);
   });
 
-  it('returns an error for each request that is invalid', async () => {
+  it('a bulk request returns an error for each invalid item', async () => {
     const { bulk, ips } = await start();
     const answer = await bulk([NET, { ...NET, mac: 'x' }, {}]);
     assert.deepEqual(countsOf(answer), [1, 0, 2]);
@@ -189,7 +189,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.equal((await ips('')).length, 1);
   });
 
-  it('refuses a list with an item that is not a request, and names it', async () => {
+  it('a bulk request is refused if an item is not a request, and the error names the item', async () => {
     const { ask, ips } = await start();
     const ATOMIC = { atomic: true };
     assert.equal(assertError(await ask([NET, { ...NET, mac: 'x' }], ATOMIC), 400, 'invalid_request', 'mac').index, 1);

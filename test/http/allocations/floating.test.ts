@@ -15,7 +15,7 @@ async function start() {
 }
 
 describe('a floating address', () => {
-  it('moves to the VM that asks for it, and is in the history of both', async () => {
+  it('a floating address moves to the VM that asks for it, and is in the history of both VMs', async () => {
     const { take, get } = await start();
     const first = await take('lb-1');
     assert.equal(first.status, 201, first.text);
@@ -28,14 +28,14 @@ describe('a floating address', () => {
     assert.deepEqual(history.body.map(({ vm_id }) => vm_id).sort(), ['lb-1', 'lb-2']);
   });
 
-  it('has one owner after many moves at once', async () => {
+  it('a floating address has one owner after many concurrent moves', async () => {
     const { take, get } = await start();
     const moves = await Promise.all(Array.from({ length: 20 }, (_, n) => take(`lb-${n}`)));
     assert.ok(moves.every(({ status }) => status < 300));
     assert.equal((await get<NetworkAllocation[]>('/allocations')).body.length, 1);
   });
 
-  it('floats after an import, too, and once its owner says so', async () => {
+  it('an address that its owner has marked as floating still floats after an import', async () => {
     const { take, post, get } = await start();
     await take('lb-1');
     await post('/allocations', { network: 'default', vm_id: 'db', nic: 'eth1', ip: '10.0.0.241' });
@@ -50,7 +50,7 @@ describe('a floating address', () => {
     }
   });
 
-  it('is never one that a VM has for another NIC, or as its own', async () => {
+  it("a VM's ordinary address, or one on another NIC, cannot be taken as a floating address", async () => {
     const { take, post } = await start();
     await post('/allocations', { network: 'default', vm_id: 'db', ip: '10.0.0.240' });
     assertError(await take('lb-1'), 409, 'address_taken', 'ip');

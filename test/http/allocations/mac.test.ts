@@ -17,7 +17,7 @@ async function start(isUnique: boolean) {
 }
 
 describe('a MAC that another VM of the network has', () => {
-  it('causes a warning and a line in the log', async () => {
+  it('a duplicate MAC in a network causes a warning and a log line', async () => {
     const { ask, log } = await start(false);
     assert.equal((await ask('a')).get('Warning'), undefined);
     const second = await ask('b');
@@ -30,7 +30,7 @@ describe('a MAC that another VM of the network has', () => {
     );
   });
 
-  it('causes one for an update, an adoption, and a bulk request', async () => {
+  it('a duplicate MAC causes a warning in an update, an adoption, and a bulk request', async () => {
     const { ask, patch, post } = await start(false);
     await ask('a');
     const { id } = (await ask('b', { mac: OTHER })).body;
@@ -43,7 +43,7 @@ describe('a MAC that another VM of the network has', () => {
     assert.equal(bulk.get('Warning')?.split(';').length, 10);
   });
 
-  it('causes one for an import, also of an export', async () => {
+  it('a duplicate MAC causes a warning in an import, also when restoring an export', async () => {
     const { ask, post, get } = await start(false);
     await ask('a');
     const allocations = [{ network: 'vms', ip: '10.1.0.9', vm_id: 'b', mac: MAC }];
@@ -57,7 +57,7 @@ describe('a MAC that another VM of the network has', () => {
     );
   });
 
-  it('causes none for another NIC of the VM, without a VM, or in another network', async () => {
+  it('a duplicate MAC causes no warning on the same VM, without a VM, or in another network', async () => {
     const { ask, add } = await start(false);
     await add('10.2.0.0/24', { name: 'other' });
     await ask('a');
@@ -71,7 +71,7 @@ describe('a MAC that another VM of the network has', () => {
     }
   });
 
-  it('may have a VM whose id no header can contain', async () => {
+  it('the duplicate MAC warning copes with a VM ID that is not valid in a header', async () => {
     const { ask, post } = await start(false);
     const network = { id: 'old', cidr: '10.3.0.0/24', excluded: [], strategy: 'lowest' };
     const at = '2026-01-01T00:00:00Z';
@@ -87,7 +87,7 @@ describe('a MAC that another VM of the network has', () => {
 });
 
 describe('a network with unique_mac', () => {
-  it('refuses the MAC of another VM, and names that VM', async () => {
+  it('unique_mac refuses the MAC of another VM, and names that VM', async () => {
     const { ask, patch, ips } = await start(true);
     await ask('a');
     const details = assertError(await ask('b'), 409, 'mac_taken', 'mac');
@@ -101,7 +101,7 @@ describe('a network with unique_mac', () => {
     assert.equal((await ips('?network=vms')).length, 4);
   });
 
-  it('gives the MAC of a released or expired allocation to another VM', async () => {
+  it('unique_mac lets another VM use the MAC of a released or expired allocation', async () => {
     const { ask, api, pass } = await start(true);
     await ask('a', { ttl: 60 });
     pass(60_000);
@@ -110,7 +110,7 @@ describe('a network with unique_mac', () => {
     assert.equal((await ask('c')).status, 201);
   });
 
-  it('gives it to one of several VMs that ask at the same moment', async () => {
+  it('unique_mac lets only one of several concurrent VMs have a MAC', async () => {
     const { ask, post } = await start(true);
     const responses = await Promise.all(['a', 'b', 'c'].map((vm) => ask(vm)));
     assert.deepEqual(responses.map(({ status }) => status).sort(), [201, 409, 409]);
@@ -123,7 +123,7 @@ describe('a network with unique_mac', () => {
     assert.deepEqual([body.created, body.failed], [1, 1]);
   });
 
-  it('refuses rows of an import', async () => {
+  it('unique_mac refuses import rows with a duplicate MAC', async () => {
     const { post } = await start(true);
     const allocations = ['a', 'b'].map((vm_id) => ({ network: 'vms', vm_id, mac: MAC }));
     for (const more of [{}, { networks: [{ cidr: '10.4.0.0/24', name: 'new', unique_mac: true }] }]) {
@@ -140,7 +140,7 @@ describe('a network with unique_mac', () => {
     }
   });
 
-  it('leaves what shares a MAC already, and can be changed', async () => {
+  it('unique_mac can be turned on and off, and leaves existing duplicates alone', async () => {
     const { ask, patch, get } = await start(false);
     await ask('a');
     await ask('b');

@@ -15,7 +15,7 @@ async function start() {
 }
 
 describe('POST /api/v1/allocations', () => {
-  it('responds with 201 and the complete allocation, then with 200 and the same', async () => {
+  it('a new allocation gets 201 with all its fields, and a repeated request 200 with the same body', async () => {
     const { ask, vms } = await start();
     const said = {
       ...{ vm_id: 'vm-1', nic: 'eth1', hostname: 'web-1.example.net', mac: '52-54-00-AB-CD-EF' },
@@ -42,7 +42,7 @@ describe('POST /api/v1/allocations', () => {
     assert.deepEqual(again.body, first.body);
   });
 
-  it('accepts the id, name, or CIDR of a network in each of three fields', async () => {
+  it('an allocation request accepts the ID, name, or CIDR of a network in each of three fields', async () => {
     const { ask, vms } = await start();
     for (const field of ['network_id', 'network', 'cidr']) {
       for (const text of [vms.id, 'vms', '10.1.0.0/24']) {
@@ -53,7 +53,7 @@ describe('POST /api/v1/allocations', () => {
     assertError(await ask({ network: 'nobody', vm_id: 'a' }), 404, 'network_not_found');
   });
 
-  it('allocates an address per NIC and network', async () => {
+  it('allocates one address for each NIC and network', async () => {
     const { ask } = await start();
     const given = new Set<string>();
     for (const network of ['vms', 'lab', 'default']) {
@@ -62,7 +62,7 @@ describe('POST /api/v1/allocations', () => {
     assert.equal(given.size, 9);
   });
 
-  it('allocates a requested address, or names its owner', async () => {
+  it('allocates a requested address, or names its owner if it is taken', async () => {
     const { ask } = await start();
     assert.equal((await ask({ network: 'vms', vm_id: 'a', ip: '10.1.0.77' })).body.ip, '10.1.0.77');
     const details = assertError(await ask({ network: 'vms', vm_id: 'b', ip: '10.1.0.77' }), 409, 'address_taken', 'ip');
@@ -82,7 +82,7 @@ describe('POST /api/v1/allocations', () => {
     }
   });
 
-  it('allocates a contiguous range, or nothing', async () => {
+  it('allocates a contiguous range completely or not at all', async () => {
     const { ask, ips } = await start();
     await ask({ network: 'vms', vm_id: 'a', ip: '10.1.0.4' });
     const { status, body } = await ask({ network: 'vms', vm_id: 'b', count: 8 });
@@ -95,7 +95,7 @@ describe('POST /api/v1/allocations', () => {
     assert.equal((await ask({ network: 'vms', vm_id: 'd', count: 0 })).body.count, 1); // go-ipam sends 0 for none
   });
 
-  it('allocates a list of addresses that need not be contiguous, and returns it again', async () => {
+  it('allocates a non-contiguous list of addresses, and returns the same list when asked again', async () => {
     const { api, ips } = await start();
     const list = (vm_id: string, count: number) =>
       api.post('/api/v1/allocations').send({ network: 'vms', vm_id, count, contiguous: false });
@@ -146,7 +146,7 @@ describe('Idempotency-Key', () => {
   const keyed = (site: Awaited<ReturnType<typeof start>>, key: string, body: object) =>
     site.api.post('/api/v1/allocations').set('Idempotency-Key', key).send(body);
 
-  it('returns the same address, also to simultaneous requests', async () => {
+  it('the same Idempotency-Key returns the same address, also for concurrent requests', async () => {
     const site = await start();
     const answers = await Promise.all([1, 2, 3].map(() => keyed(site, 'k-1', { network: 'vms' })));
     assert.deepEqual(answers.map(({ status }) => status).sort(), [200, 200, 201]);
@@ -157,13 +157,13 @@ describe('Idempotency-Key', () => {
     assert.deepEqual(await site.ips('?network=vms'), ['10.1.0.2', '10.1.0.3']);
   });
 
-  it('is optional: without it, every request is a new allocation', async () => {
+  it('without an Idempotency-Key, every anonymous request makes a new allocation', async () => {
     const { ask, ips } = await start();
     for (const status of [201, 201]) assert.equal((await ask({ network: 'vms' })).status, status);
     assert.equal((await ips('?network=vms')).length, 2);
   });
 
-  it('returns the same list', async () => {
+  it('the same Idempotency-Key returns the same list of allocations', async () => {
     const site = await start();
     const first = await keyed(site, 'list', { network: 'vms', count: 3, contiguous: false });
     const again = await keyed(site, 'list', { network: 'vms', count: 3, contiguous: false });
@@ -171,7 +171,7 @@ describe('Idempotency-Key', () => {
     assert.deepEqual(again.body, first.body);
   });
 
-  it('is ignored if the request names a VM', async () => {
+  it('Idempotency-Key is ignored if the request names a VM', async () => {
     const site = await start();
     const [a, b] = [
       await keyed(site, 'k', { network: 'vms', vm_id: 'a' }),
@@ -180,7 +180,7 @@ describe('Idempotency-Key', () => {
     assert.notEqual((a.body as NetworkAllocation).ip, (b.body as NetworkAllocation).ip);
   });
 
-  it('has 1 to 128 printable characters', async () => {
+  it('Idempotency-Key must have 1 to 128 printable characters', async () => {
     const site = await start();
     assert.equal((await keyed(site, `!${'~'.repeat(127)}`, { network: 'vms' })).status, 201);
     for (const key of ['', 'a b', 'x'.repeat(129)]) {
@@ -190,7 +190,7 @@ describe('Idempotency-Key', () => {
 });
 
 describe('dual stack', () => {
-  it('allocates one address from each network, or nothing', async () => {
+  it('a dual-stack request allocates one address from each network, or nothing', async () => {
     const { api, add, ips } = await start();
     await add('10.9.0.0/32', { name: 'tiny' });
     const both = (path: string, networks: string[], vm_id: string, more = {}) =>
@@ -212,7 +212,7 @@ describe('dual stack', () => {
     assert.deepEqual(await ips('?vm_id=b'), []);
   });
 
-  it('has the first address and a list of all in /ip/allocate', async () => {
+  it('a dual-stack /ip/allocate returns the first address and a list of all addresses', async () => {
     const { api } = await start();
     const ask = () => api.post('/api/v1/ip/allocate').send({ vm_id: 'a', networks: ['default', 'lab'] });
     const answer = await ask();

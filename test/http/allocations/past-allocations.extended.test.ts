@@ -30,7 +30,7 @@ const HELD = [2, 4, 6];
 const ENDED = [8, 9, 7, 5, 3];
 
 describe('GET /api/v1/allocations?status=', () => {
-  it('lists current, released, or expired allocations, or all of them', async () => {
+  it('the status filter lists current, released, expired, or all allocations', async () => {
     const { ips, dot, networks } = await start();
     await networks.sweep(SWEEPER);
     assert.deepEqual(await ips(''), dot(...HELD));
@@ -43,7 +43,7 @@ describe('GET /api/v1/allocations?status=', () => {
     assert.deepEqual(await ips('?all=false'), dot(...HELD));
   });
 
-  it('has pages that contain current and past allocations', async () => {
+  it('one page can contain both current and past allocations', async () => {
     const { dot, ...site } = await start();
     await site.networks.sweep(SWEEPER);
     const whole = dot(...HELD, ...ENDED);
@@ -55,7 +55,7 @@ describe('GET /api/v1/allocations?status=', () => {
     assert.deepEqual((await pagesOf(site, '/allocations?status=released&limit=3')).flat(), dot(9, 7, 5, 3));
   });
 
-  it('applies its filters to past allocations', async () => {
+  it('list filters also apply to past allocations', async () => {
     const { ips, dot, add, give, as, networks } = await start();
     await networks.sweep(SWEEPER);
     assert.deepEqual(await ips('?all=true&vm_id=vm-7'), dot(7));
@@ -72,7 +72,7 @@ describe('GET /api/v1/allocations?status=', () => {
     assert.deepEqual(await ips('?status=released&cidr=fd00::c0/124'), []);
   });
 
-  it('refuses invalid filters for every status', async () => {
+  it('the allocation list refuses invalid filters for every status', async () => {
     const { api } = await start();
     for (const status of ['allocated', 'released', 'expired', 'all']) {
       const ask = (query: string) => api.get(`/api/v1/allocations?status=${status}&${query}`);
@@ -99,7 +99,7 @@ describe('GET /api/v1/allocations/{id}', () => {
     assert.deepEqual(expired.body, { ...lease, status: 'expired', released_at: lease.expires_at });
   });
 
-  it('distinguishes successive allocations of an address', async () => {
+  it('allocation IDs distinguish successive allocations of an address', async () => {
     const { all, get, give, as } = await start();
     const was = all[1] ?? assert.fail();
     const next = await give({ network: 'default', vm_id: 'vm-2b', ip: was.ip });
@@ -121,7 +121,7 @@ describe('GET /api/v1/allocations/{id}', () => {
     assert.deepEqual([status, body.ip, body.status, body.network_id], [200, was.ip, 'released', was.network_id]);
   });
 
-  it('is 404 for an allocation that never existed', async () => {
+  it('an allocation that never existed gets 404', async () => {
     const { api, all } = await start();
     const { id } = all[1] ?? assert.fail();
     for (const other of [`${id}0`, id.replace(/^ac/, 'ad'), 'nothing', id.toUpperCase()]) {

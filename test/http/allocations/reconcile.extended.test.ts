@@ -33,7 +33,7 @@ const WITHOUT_4 = ['vm-0', 'vm-1', 'vm-2', 'vm-3'];
 const ALL = [...WITHOUT_4, 'vm-4'];
 
 describe('POST /api/v1/reconcile', () => {
-  it('by default reports missing VMs and since when, and releases nothing', async () => {
+  it('by default, reconcile reports which VMs are missing and since when, and releases nothing', async () => {
     const { reconcile, holders, pass, get } = await start();
     pass(5000);
     const answer = await reconcile(WITHOUT_4);
@@ -58,7 +58,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.equal((await holders()).length, 5);
   });
 
-  it('releases what was missing in two runs that are at least grace_seconds apart', async () => {
+  it('reconcile releases VMs that were missing in two runs at least grace_seconds apart', async () => {
     const { found, holders, pass } = await start();
     pass(GRACE * 1000);
     assert.deepEqual(
@@ -74,20 +74,20 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), []);
   });
 
-  it('counts a dry run as the first run', async () => {
+  it('reconcile counts a dry run as the first of the two runs that a release needs', async () => {
     const { found, pass } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
   });
 
-  it('never releases in the first run, not even with a grace of 0', async () => {
+  it('reconcile never releases in the first run, not even with a grace of 0', async () => {
     const { found } = await start();
     assert.deepEqual(await found(WITHOUT_4, { ...WET, grace_seconds: 0 }), [['vm-4', false, false]]);
     assert.deepEqual(await found(WITHOUT_4, { ...WET, grace_seconds: 0 }), [['vm-4', true, true]]);
   });
 
-  it('is in the audit log as the reason, with the actor', async () => {
+  it('the audit log records reconcile as the reason for a release, with the actor', async () => {
     const { as, get } = await start();
     const body = { live: WITHOUT_4, grace_seconds: 0, dry_run: false };
     await as('cron', '/reconcile', body);
@@ -96,7 +96,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual([entry?.user, entry?.details.reason, entry?.details.vm_id], ['cron', 'reconciled', 'vm-4']);
   });
 
-  it('resets the time of a VM that is in the list again', async () => {
+  it('reconcile restarts the grace period of a VM that is listed again', async () => {
     const { found, pass } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
@@ -106,7 +106,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
   });
 
-  it('resets the time of a VM that requests its address again', async () => {
+  it('reconcile restarts the grace period of a VM that requests its address again', async () => {
     const { found, pass, post } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
@@ -114,7 +114,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]]);
   });
 
-  it('starts anew for a new allocation of a missing VM', async () => {
+  it('reconcile starts a new grace period for a new allocation of a missing VM', async () => {
     const { found, pass, remove, give } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
@@ -126,7 +126,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
   });
 
-  it('ignores allocations without a VM', async () => {
+  it('reconcile ignores allocations without a VM', async () => {
     const { found, post, pass, ips } = await start();
     await post('/allocations', { network: 'default' });
     for (let i = 0; i < 2; i++) {
@@ -139,14 +139,14 @@ describe('POST /api/v1/reconcile', () => {
 });
 
 describe('POST /api/v1/reconcile in a scope', () => {
-  it('checks only VMs whose id has the prefix', async () => {
+  it('reconcile with an ID prefix checks only the VMs whose ID has that prefix', async () => {
     const { reconcile, give } = await start();
     await give({ network: 'default', vm_id: 'ct-1' });
     const answer = await reconcile(WITHOUT_4, { scope: { vm_id_prefix: 'vm-' } });
     assert.deepEqual([answer.checked, answer.missing.map(({ vm_id }) => vm_id)], [5, ['vm-4']]);
   });
 
-  it('checks only allocations with the tag', async () => {
+  it('reconcile with a tag checks only the allocations that have the tag', async () => {
     const { reconcile } = await start();
     const answer = await reconcile(['vm-0'], { scope: { tag: 'host-a' } });
     assert.deepEqual([answer.checked, answer.missing.map(({ vm_id }) => vm_id)], [2, ['vm-1']]);
@@ -154,7 +154,7 @@ describe('POST /api/v1/reconcile in a scope', () => {
     assert.deepEqual([both.checked, both.missing.map(({ vm_id }) => vm_id)], [3, ['vm-4']]);
   });
 
-  it('checks one network or all', async () => {
+  it('reconcile checks either one network or all networks', async () => {
     const { reconcile, add, give, api } = await start();
     await add('fd00::/64', { name: 'six' });
     for (const vm_id of ['vm-0', 'vm-9']) await give({ network: 'six', vm_id });
@@ -167,14 +167,14 @@ describe('POST /api/v1/reconcile in a scope', () => {
 });
 
 describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
-  it('refuses to apply an empty list, and records nothing', async () => {
+  it('reconcile refuses to apply an empty list of VMs, and records nothing', async () => {
     const { ask, found, pass } = await start();
     assertError(await ask([], WET), 409, 'unsafe_reconcile', 'live');
     pass(GRACE * 1000);
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]]);
   });
 
-  it('reports in a dry run what is missing and that applying needs force, and marks nothing', async () => {
+  it('a dry run of an unsafe reconcile lists the missing VMs, asks for force, and marks nothing', async () => {
     const { reconcile, found, pass } = await start();
     await found(WITHOUT_4);
     for (const [live, reason] of [
@@ -199,13 +199,13 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     ]);
   });
 
-  it('reports nothing unsafe for a list that may be applied', async () => {
+  it('reconcile does not call a plausible list of VMs unsafe', async () => {
     const { reconcile } = await start();
     assert.equal('unsafe' in (await reconcile(WITHOUT_4)), false);
     assert.equal('unsafe' in (await reconcile([], { force: true })), false);
   });
 
-  it('refuses if more than half would be missing, with their number', async () => {
+  it('reconcile refuses a list that lacks more than half of the VMs, and gives their number', async () => {
     const { ask, found, remove } = await start();
     const details = assertError(await ask(['vm-0', 'vm-1'], WET), 409, 'unsafe_reconcile', 'live');
     assert.deepEqual([details.checked, details.missing], [5, 3]);
@@ -214,7 +214,7 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     assert.equal((await found(['vm-0', 'vm-1'])).length, 2, 'half is not more than half');
   });
 
-  it('proceeds when force is set', async () => {
+  it('reconcile applies a list that looks incomplete when force is set', async () => {
     const { found, holders, pass } = await start();
     assert.equal((await found([], { ...WET, force: true })).length, 5);
     assert.equal((await holders()).length, 5);
@@ -224,7 +224,7 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     assert.deepEqual(await found(['vm-0']), [], 'nothing is there, nothing is missing');
   });
 
-  it('refuses an invalid field, and names it', async () => {
+  it('reconcile refuses an invalid field, and names it', async () => {
     const { api } = await start();
     const bad: [body: object, field: string][] = [
       [{}, 'live'],
@@ -254,7 +254,7 @@ describe('POST /api/v1/reconcile for one host', () => {
     return { ...site, hosted };
   }
 
-  it('compares only the VMs that are on that host and not migrating, and counts those without a host', async () => {
+  it('reconcile for a host compares its non-migrating VMs only, and counts VMs without a host', async () => {
     const { reconcile, hosted } = await startHosts();
     const first = await reconcile(['a1'], { host: 'h1', ...NOW_WET });
     assert.deepEqual(
@@ -265,14 +265,14 @@ describe('POST /api/v1/reconcile for one host', () => {
     assert.deepEqual(await hosted(), ['a1', 'b1', 'b2', 'leaving', 'arriving']);
   });
 
-  it('leaves a VM that has moved to another host since it was marked', async () => {
+  it('reconcile spares a VM that has moved to another host since it was marked as missing', async () => {
     const { api, reconcile } = await startHosts();
     await reconcile(['a1'], { host: 'h1', ...NOW_WET });
     await api.post('/api/v1/vms/a2/move').send({ host: 'h2', force: true }).expect(200);
     assert.deepEqual((await reconcile(['a1'], { host: 'h1', ...NOW_WET })).missing, []);
   });
 
-  it('accepts an empty list only with allow_empty and a host', async () => {
+  it('reconcile accepts an empty list only with allow_empty and a host', async () => {
     const { ask, reconcile, hosted } = await startHosts();
     assertError(await ask([], { host: 'h1', ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
     assertError(await ask([], { allow_empty: true, ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
@@ -282,12 +282,12 @@ describe('POST /api/v1/reconcile for one host', () => {
     assert.deepEqual(await hosted(), ['b1', 'b2', 'leaving', 'arriving']);
   });
 
-  it('refuses a host that is empty or null, which would compare the VMs of all hosts', async () => {
+  it('reconcile refuses an empty or null host, which would compare the VMs of all hosts', async () => {
     const { ask } = await startHosts();
     for (const host of ['', null, 'two words']) assertError(await ask(ALL, { host }), 400, 'invalid_request', 'host');
   });
 
-  it('warns without a host if the list names no VM of a host that has missing ones', async () => {
+  it('reconcile for all hosts warns if the list lacks every VM of one host', async () => {
     const { ask } = await startHosts();
     const warned = await ask([...ALL, 'a1', 'leaving']);
     assert.deepEqual((warned.body as ReconcileResponse).unlisted_hosts, ['h2']);
@@ -333,7 +333,7 @@ describe('the mark of a leak', () => {
   };
   for (const [name, step] of Object.entries({ ...SIGNS_OF_LIFE, ...OTHERS })) {
     const stays = name in OTHERS;
-    it(`${name} ${stays ? 'leaves the mark' : 'clears the mark, so that the next list releases nothing'}`, async () => {
+    it(`${name} ${stays ? 'leaves the leak mark' : 'clears the leak mark, so that the next list releases nothing'}`, async () => {
       const site = await startMarked();
       await step(site);
       const { host, missing_since } = await site.birch();
@@ -343,7 +343,7 @@ describe('the mark of a leak', () => {
     });
   }
 
-  it('a start in one network protects the addresses of the VM in the others', async () => {
+  it("a VM's start in one network protects its addresses in other networks from reconcile", async () => {
     const { add, give, reconcile, pass } = await startMarked();
     await add('fd00::/64', { name: 'six' });
     await give({ network: 'six', vm_id: 'birch', host: 'kvm1' });
@@ -355,7 +355,7 @@ describe('the mark of a leak', () => {
 });
 
 describe('the warnings of POST /api/v1/reconcile', () => {
-  it('names the host for which listed VMs are recorded, in the header and in the body', async () => {
+  it('reconcile warns in the header and the body if listed VMs are recorded for another host', async () => {
     const { ask } = await startMarked();
     const answer = await ask(['alder', 'birch'], { host: 'kvm1.lab.test' });
     const [warning, ...others] = answer.body.warnings;
@@ -363,19 +363,19 @@ describe('the warnings of POST /api/v1/reconcile', () => {
     assert.deepEqual([answer.get('Warning'), others], [`299 - "${warning}"`, []]);
   });
 
-  it('does not warn about a listed VM that is migrating, or that names no host', async () => {
+  it('reconcile does not warn about a listed VM that is migrating, or that names no host', async () => {
     const { post, reconcile } = await startMarked();
     await post('/ip/allocate', { vm_id: 'birch', host: 'kvm2', migrating: true });
     assert.equal((await reconcile(['birch', 'cedar', 'vm-0'], { host: 'kvm2' })).warnings, undefined);
   });
 
-  it('warns if nothing was compared, unless the list is empty too', async () => {
+  it('reconcile warns if no allocation was compared, unless the list of VMs is empty too', async () => {
     const { reconcile } = await startMarked();
     assert.match(String((await reconcile(['oak'], { host: 'kvm3' })).warnings), /^No allocation was compared/);
     assert.equal((await reconcile([], { host: 'kvm3', allow_empty: true })).warnings, undefined);
   });
 
-  it('names the missing VMs whose addresses have a lifetime, from the first run on', async () => {
+  it('reconcile warns about missing VMs whose addresses have a lifetime, from the first run on', async () => {
     const { post, reconcile } = await startMarked();
     for (const lifetime of ['run', 'kept']) await post('/ip/allocate', { vm_id: lifetime, host: 'kvm1', lifetime });
     const { warnings } = await reconcile(['alder', 'birch'], { host: 'kvm1' });

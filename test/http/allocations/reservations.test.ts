@@ -59,7 +59,7 @@ describe('POST /api/v1/networks/{id}/reservations', () => {
     assert.equal((await ask('db', { nic: 'eth1' })).status, 200);
   });
 
-  it('expires', async () => {
+  it('a reservation ends at its expiry time', async () => {
     const { reserve, ask, pass, networks, get, path } = await start();
     const expires_at = new Date(NOW + 60_000).toISOString();
     assert.equal((await reserve('10.1.0.5', { expires_at })).body.expires_at, expires_at);
@@ -72,7 +72,7 @@ describe('POST /api/v1/networks/{id}/reservations', () => {
     assert.equal((await ask('a', { ip: '10.1.0.5' })).status, 201);
   });
 
-  it('is 409 if it overlaps another reservation, or an allocation of another owner', async () => {
+  it("a reservation gets 409 if it overlaps another reservation or another owner's allocation", async () => {
     const { reserve, ask } = await start();
     const { body } = await reserve('10.1.0.2-10.1.0.4');
     for (const range of ['10.1.0.4', '10.1.0.0/29', '10.1.0.1-10.1.0.2']) {
@@ -85,7 +85,7 @@ describe('POST /api/v1/networks/{id}/reservations', () => {
     assert.equal((await reserve('10.1.0.5-10.1.0.6', { vm_id: 'a' })).status, 201);
   });
 
-  it('is refused outside of the network, and in the past', async () => {
+  it('a reservation is refused if it is outside the network or expires in the past', async () => {
     const { reserve, get, path } = await start();
     for (const range of ['10.1.0.8', '10.1.0.6-10.1.0.9', '10.0.0.0/8', 'fd00::1']) {
       assertError(await reserve(range), 400, 'invalid_address', 'range');
@@ -98,7 +98,7 @@ describe('POST /api/v1/networks/{id}/reservations', () => {
 });
 
 describe('DELETE /api/v1/networks/{id}/reservations/{rid}', () => {
-  it('is 204 and frees the addresses, and then 404', async () => {
+  it('deleting a reservation returns 204 and frees the addresses; a second attempt returns 404', async () => {
     const { reserve, remove, path, ask } = await start();
     const { body } = await reserve('10.1.0.0/29');
     assertError(await ask('a'), 503, 'pool_exhausted');

@@ -50,7 +50,7 @@ function lasting({ id, allocated_at, host, migrating_to, ...rest }: NetworkAlloc
 }
 
 describe('an allocation that the API returned', () => {
-  it('is the same after it was sent back to POST /allocations', async () => {
+  it('an allocation is unchanged after its response is sent back to POST /allocations', async () => {
     const { allocations, post, pass } = await start();
     const before = await allocations();
     assert.equal(before.length, VMS + 3);
@@ -63,7 +63,7 @@ describe('an allocation that the API returned', () => {
     assert.deepEqual(await allocations(), before);
   });
 
-  it('is the same after it was sent back to PATCH', async () => {
+  it('an allocation is unchanged after its response is sent back in a PATCH', async () => {
     const { allocations, patch } = await start();
     const before = await allocations();
     for (const one of before) {
@@ -73,7 +73,7 @@ describe('an allocation that the API returned', () => {
     assert.deepEqual(await allocations(), before);
   });
 
-  it('is allocated again after its release, by POST /allocations, a bulk, and an import', async () => {
+  it('a released allocation can be recreated from its response by POST, bulk, or import', async () => {
     const ways: Record<string, (site: Awaited<ReturnType<typeof start>>, all: NetworkAllocation[]) => Promise<void>> = {
       one: async ({ give }, all) => {
         for (const each of all) await give(each);
@@ -98,7 +98,7 @@ describe('an allocation that the API returned', () => {
     }
   });
 
-  it('is the same after the body of GET /ip/{vm_id} was sent back', async () => {
+  it('an allocation is unchanged after the body of GET /ip/{vm_id} is sent back', async () => {
     const { post, get, allocations } = await start();
     await post('/ip/allocate', { vm_id: 'hook', hostname: 'web' });
     const { body } = await get('/ip/hook');
@@ -112,7 +112,7 @@ describe('an allocation that the API returned', () => {
 });
 
 describe('a network that the API returned', () => {
-  it('is the same after it was sent back, and is added again after its removal', async () => {
+  it("a network's response can be sent back unchanged, and recreates the network after removal", async () => {
     const { add, get, post, patch, remove } = await startSite();
     await add('10.3.0.0/24', { gateway: 'last', ranges: ['10.3.0.8/29'], excluded: ['10.3.0.9'], tags: ['a'] });
     await add('fd00:9::/64', { vrf: 'blue', name: 'six', sticky_seconds: 60, cooldown_seconds: 5, strategy: 'random' });
@@ -135,7 +135,7 @@ describe('a network that the API returned', () => {
 });
 
 describe('a reservation that the API returned', () => {
-  it('is added again after its removal', async () => {
+  it('a removed reservation can be recreated from its response', async () => {
     const { get, post, remove } = await startSite();
     const path = '/networks/default/reservations';
     for (const body of [

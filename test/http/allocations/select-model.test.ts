@@ -100,7 +100,7 @@ const command = fc.oneof(
 );
 
 describe('an allocation that selects a network', () => {
-  it('gets the address that a naive model expects, in two VRFs and both families', async () => {
+  it('a network selector picks the address that a naive model expects, in two VRFs and both families', async () => {
     const property = fc.asyncProperty(fc.array(command, { minLength: 20, maxLength: 60 }), async (commands) => {
       const site = await startSite({ cidr: '172.16.0.0/30', drain: true });
       const all = networks();

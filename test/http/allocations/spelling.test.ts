@@ -15,7 +15,7 @@ const ALLOCATIONS = '/api/v1/allocations';
 const NETWORKS = '/api/v1/networks';
 
 describe('the values that Go sends for absent members', () => {
-  it('are absent in the members of go-ipam', async () => {
+  it("Go's zero values count as absent in the fields of go-ipam", async () => {
     const { api } = await start();
     const zeros = { count: 0, hostname: '', description: '', tags: null, ttl: 0, ttl_hours: 0 };
     const bodies = [
@@ -29,7 +29,7 @@ describe('the values that Go sends for absent members', () => {
     assertError(await api.post(ALLOCATIONS).send({ network_id: '', cidr: '' }), 400, 'invalid_request', 'network');
   });
 
-  it('are errors elsewhere, so that an unset shell variable allocates nothing', async () => {
+  it('empty values are errors in other fields, so that an unset shell variable allocates nothing', async () => {
     const { api, pool } = await start();
     const empty = { vm_id: '', network: '', networks: [] };
     for (const [field, value] of Object.entries(empty)) {
@@ -39,7 +39,7 @@ describe('the values that Go sends for absent members', () => {
     assert.equal(pool.network('default').count, 0);
   });
 
-  it('are errors in conditions, which more would meet without them', async () => {
+  it('an empty filter or condition is an error, because ignoring it would match more', async () => {
     const { api, pool } = await start();
     await api.post('/api/v1/ip/allocate').send({ vm_id: 'a', host: 'hv-1' }).expect(201);
     assertError(await api.delete('/api/v1/ip/release/a?host='), 400, 'invalid_request', 'host');
@@ -54,7 +54,7 @@ describe('the values that Go sends for absent members', () => {
 });
 
 describe('what the API returns', () => {
-  it('is a valid request for a network', async () => {
+  it('a network as the API returns it is a valid request body', async () => {
     const { api } = await start();
     const network = (await api.post(NETWORKS).send({ cidr: '10.0.0.0/24' }).expect(201)).body as { id: string };
     await api.patch(`${NETWORKS}/${network.id}`).send(network).expect(200, network);
@@ -65,7 +65,7 @@ describe('what the API returns', () => {
 });
 
 describe('a spelling', () => {
-  it('of a CIDR does not matter', async () => {
+  it('every spelling of a CIDR means the same network', async () => {
     const { api } = await start();
     await api.post(NETWORKS).send({ cidr: '2001:0DB8:0:0::/64' }).expect(201);
     for (const text of ['2001:0DB8:0:0::/64', '2001:db8::/64', '2001:DB8:0000::/64']) {
@@ -91,7 +91,7 @@ describe('a spelling', () => {
     }
   });
 
-  it('of a UUID does not matter, and responses have the first one', async () => {
+  it('every spelling of a UUID means the same VM, and responses use the first spelling', async () => {
     const { api, pool } = await start();
     const lower = '550e8400-e29b-41d4-a716-446655440000';
     const upper = lower.toUpperCase();
@@ -109,7 +109,7 @@ describe('a spelling', () => {
     assert.equal(pool.network('default').count, 0);
   });
 
-  it('of a + in a query is %2B, and the error for a plain one says so', async () => {
+  it('a + in a query must be written as %2B, and the error for a plain + says so', async () => {
     const { api } = await start();
     await api.post(ALLOCATE).send({ vm_id: 'a+b', host: 'h+1' }).expect(201);
     for (const [path, field] of [
@@ -129,13 +129,13 @@ describe('a spelling', () => {
     await api.delete('/api/v1/ip/release/a+b?host=h%2B1').expect(200);
   });
 
-  it('of other ids matters', async () => {
+  it('IDs other than UUIDs are compared exactly as spelled', async () => {
     const { api } = await start();
     await api.post(ALLOCATE).send({ vm_id: 'vm-a' }).expect(201);
     await api.post(ALLOCATE).send({ vm_id: 'VM-A' }).expect(201);
   });
 
-  it('of a host name does not matter', async () => {
+  it('different spellings of a host name are treated as the same name', async () => {
     const { api } = await start({ allowedHosts: ['Node1.example.com.', 'node2.example.com'] });
     for (const host of ['NODE1.example.com', 'node1.example.com.:80', 'node2.EXAMPLE.com.']) {
       const response = await api.post(ALLOCATE).set('Host', host).send({ vm_id: 'a', hostname: 'Web.example.com' });
@@ -144,7 +144,7 @@ describe('a spelling', () => {
     assert.equal(((await api.get(`${ALLOCATIONS}?hostname=web.EXAMPLE.com.`)).body as object[]).length, 1);
   });
 
-  it('of a content encoding does not matter', async () => {
+  it('different spellings of a content encoding are all accepted', async () => {
     const { handler } = await start();
     for (const encoding of ['gzip', 'GZIP', 'x-gzip', 'X-GZip']) {
       const post = request(handler)
@@ -158,7 +158,7 @@ describe('a spelling', () => {
 });
 
 describe('a number', () => {
-  it('of addresses that the network can never have is an error', async () => {
+  it('a request for more addresses than the network can ever have gets 400', async () => {
     const { api } = await start();
     const body = { network: 'default', count: 255 };
     assertError(await api.post(ALLOCATIONS).send(body), 400, 'invalid_request', 'count');
@@ -172,7 +172,7 @@ describe('a number', () => {
     assertError(await api.post(`${ALLOCATIONS}/bulk`).send(bulk(254)), 503, 'pool_exhausted');
   });
 
-  it('of hours is exact', async () => {
+  it('a duration in hours is converted exactly', async () => {
     const { api } = await start();
     const response = await api.post(ALLOCATIONS).send({ network: 'default', ttl_hours: 1.1 }).expect(201);
     const { allocated_at, expires_at } = response.body as { allocated_at: string; expires_at: string };

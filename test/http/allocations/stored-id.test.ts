@@ -31,7 +31,7 @@ async function start() {
 }
 
 describe('an allocation with a stored id', () => {
-  it('has it in every response', async () => {
+  it('an allocation with a stored ID shows that ID in every response', async () => {
     const { get, post, patch, path } = await start();
     assert.equal((await get(path)).body.ip, '172.16.0.9');
     assert.equal((await get<NetworkAllocation[]>('/allocations')).body[0]?.id, ID);
@@ -47,7 +47,7 @@ describe('an allocation with a stored id', () => {
     assert.equal(body.missing[0]?.id, ID);
   });
 
-  it('keeps it when it has ended', async () => {
+  it('an allocation keeps its stored ID after it has ended', async () => {
     const { get, post, path } = await start();
     assert.equal((await post(`${path}/release`)).status, 204);
     const { body } = await get(path);
@@ -55,7 +55,7 @@ describe('an allocation with a stored id', () => {
     assert.equal((await get<NetworkAllocation[]>('/allocations?status=released')).body[0]?.id, ID);
   });
 
-  it('takes one search of the history, also when it is unknown', async (t) => {
+  it('looking up a past or unknown allocation ID takes one search of the history', async (t) => {
     const { get, post, path, store } = await start();
     assert.equal((await post(`${path}/release`)).status, 204);
     const { mock } = t.mock.method(store.history, 'search');
@@ -65,7 +65,7 @@ describe('an allocation with a stored id', () => {
     assert.equal(mock.callCount(), 2);
   });
 
-  it('has no other id', async () => {
+  it('an allocation with a stored ID is not found under any other ID', async () => {
     const { get, post, path } = await start();
     const derived = `/allocations/ac100009-${NOW.toString(36)}`;
     assert.equal((await get(derived)).status, 404);

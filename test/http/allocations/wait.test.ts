@@ -39,7 +39,7 @@ async function start(more: object = {}) {
 }
 
 describe('an allocation that waits', () => {
-  it('gets the address that is released, in the order of the requests, whatever text names the network', async () => {
+  it('waiting requests get released addresses in order of arrival, however they name the network', async () => {
     const { first, waiting, wait, release } = await start();
     const a = await waiting('a');
     const b = await waiting('b', 20, { network: '10.1.0.0/30' });
@@ -51,7 +51,7 @@ describe('an allocation that waits', () => {
     assert.equal((await b.response).body.vm_id, 'b');
   });
 
-  it('gets one whose cool-down ends, or whose quota has room again', async () => {
+  it('a waiting request gets an address when a cool-down ends or the quota has room again', async () => {
     const { first, waiting, release, patch, pass } = await start({ cooldown_seconds: 60 });
     const a = await waiting('a');
     await release(first);
@@ -64,7 +64,7 @@ describe('an allocation that waits', () => {
     assert.equal((await b.response).status, 201);
   });
 
-  it('gets one of the networks that it selects, and waits for none if its VM has one', async () => {
+  it('a waiting request can use a selector, and does not wait if its VM already has an address', async () => {
     const { first, waiting, wait, release } = await start({ site: 'ams1' });
     const select = { network: undefined, select: { site: 'ams1' } };
     const a = await waiting('a', 20, select);
@@ -73,7 +73,7 @@ describe('an allocation that waits', () => {
     assert.equal((await a.response).status, 201);
   });
 
-  it('waits in the call of the Rust ippool, too, for one network or several', async () => {
+  it('/ip/allocate can wait for a free address too, in one network or several', async () => {
     const { post, first, nextWaiter, waiting, release, feed } = await start();
     const body = { vm_id: 'hook', wait: 20 };
     const hook = post('/ip/allocate', { ...body, network: 'small' });
@@ -88,7 +88,7 @@ describe('an allocation that waits', () => {
     await late.response;
   });
 
-  it('ends with the reason, after its time or when the node stops', async () => {
+  it('a waiting request fails with the reason when it times out or the node stops', async () => {
     const { waiting, wait, feed } = await start();
     assertError(await wait('a', 1), 503, 'pool_exhausted');
     const b = await waiting('b');
@@ -97,7 +97,7 @@ describe('an allocation that waits', () => {
     assertError(await wait('a', 26), 400, 'invalid_request', 'wait');
   });
 
-  it('gets nothing after its client has disconnected', async () => {
+  it('a waiting request gets no address after its client has disconnected', async () => {
     const { first, release, send, nextWaiter, wait } = await start();
     const client = send('/allocations', { network: 'small', vm_id: 'gone', wait: 20 });
     client.end(() => undefined);

@@ -27,14 +27,14 @@ async function start() {
 }
 
 describe('GET /api/v1/audit', () => {
-  it('filters by the metadata that networks have now', async () => {
+  it('the audit log filters by the current metadata of networks', async () => {
     const { api, actions } = await start();
     await api.patch('/api/v1/networks/vms').send({ tier: 'prd' }).expect(200);
     assert.deepEqual(await actions('?tier=dev'), []);
     assert.deepEqual(await actions('?tier=prd'), await actions('?resource=vms'));
   });
 
-  it('lists every change, newest first, with its action, resource, actor, and request', async () => {
+  it('the audit log lists every change, newest first, with its action, resource, actor, and request', async () => {
     const { audit, actions, net } = await start();
     const [vm1] = (await audit('?action=ip_allocated')).slice(-1);
     assert.deepEqual(vm1, {
@@ -69,7 +69,7 @@ describe('GET /api/v1/audit', () => {
     assert.notEqual(released.request_id, '');
   });
 
-  it('lists only what a user did, or a request', async () => {
+  it('the audit log filters by user or by request', async () => {
     const { actions } = await start();
     assert.deepEqual(await actions('?user=anna'), [
       'reservation_added 10.1.0.100-10.1.0.120',
@@ -79,7 +79,7 @@ describe('GET /api/v1/audit', () => {
     assert.deepEqual(await actions('?user=anna&request_id=bert-1'), []);
   });
 
-  it('has the details as text, as go-ipam documents, unless an object is requested', async () => {
+  it('the audit log has its details as text, as in go-ipam, unless an object is requested', async () => {
     const { api, remove, net, pass } = await start();
     await remove('/ip/release/vm-2?network=vms').expect(200);
     pass(1000);
@@ -110,7 +110,7 @@ describe('GET /api/v1/audit', () => {
     assert.deepEqual(await details('', lines), objects);
   });
 
-  it('filters by action, also by the names that go-ipam documents', async () => {
+  it('the audit log filters by action, also by the names that go-ipam documents', async () => {
     const { actions, remove, pass, net } = await start();
     assert.deepEqual(await actions('?action=network_created'), ['network_added 10.1.0.0/24']);
     assert.deepEqual(await actions('?action=network_added'), ['network_added 10.1.0.0/24']);
@@ -122,7 +122,7 @@ describe('GET /api/v1/audit', () => {
     assert.deepEqual(await actions('?action=network_deleted'), ['network_removed 10.1.0.0/24']);
   });
 
-  it('filters by address in any spelling, also inside a range', async () => {
+  it('the audit log filters by address in any spelling, also inside a range', async () => {
     const { actions, add, give } = await start();
     assert.deepEqual(await actions('?resource=10.1.0.1'), ['ip_released 10.1.0.1', 'ip_allocated 10.1.0.1']);
     assert.deepEqual(await actions('?resource=10.1.0.4'), ['ip_allocated 10.1.0.2-10.1.0.5']);
@@ -132,7 +132,7 @@ describe('GET /api/v1/audit', () => {
     assert.deepEqual(await actions('?resource=FD00:0::0ABF'), ['ip_allocated fd00::abc-fd00::acb']);
   });
 
-  it('filters by the resources that it lists, and by network', async () => {
+  it('the audit log filters by resource and by network', async () => {
     const { actions, net, pass, remove } = await start();
     const inNet = (await actions('')).slice(1);
     assert.equal(inNet.length, 5);
@@ -146,7 +146,7 @@ describe('GET /api/v1/audit', () => {
     assert.equal((await actions(`?resource=${net}`)).length, 7, 'also when it is gone, by its id');
   });
 
-  it('finds every resource that it lists, also after its network has been removed', async () => {
+  it('the audit log finds a resource even after its network has been removed', async () => {
     const { audit, actions, as, get, remove, pass, net } = await start();
     await as('anna', '/networks/vms/reservations', { range: '10.1.0.130', reason: 'router' });
     const reservations = await get<{ id: string }[]>('/networks/vms/reservations');
@@ -173,7 +173,7 @@ describe('GET /api/v1/audit', () => {
     assert.deepEqual(await actions('?resource=10.1.0.0%2F24&action=network_removed'), ['network_removed 10.1.0.0/24']);
   });
 
-  it('filters by time, both ends included', async () => {
+  it('the audit log filters by time, both ends included', async () => {
     const { audit } = await start();
     const ids = async (query: string) => (await audit(query)).map(({ id }) => Number(id));
     assert.deepEqual(await ids(`?since=${after(NOW, 5)}`), [6, 5]);
@@ -182,7 +182,7 @@ describe('GET /api/v1/audit', () => {
     assert.deepEqual(await ids(`?since=${after(NOW, 7)}`), []);
   });
 
-  it('has pages without duplicates or gaps, even if changes are made in between', async () => {
+  it('pages of the audit log have no duplicates or gaps, even with changes in between', async () => {
     const { get, as, audit } = await start();
     const all = (await audit()).map(({ id }) => id);
     const found: string[] = [];
@@ -198,7 +198,7 @@ describe('GET /api/v1/audit', () => {
     assert.equal((await audit('?limit=10000')).length, 9);
   });
 
-  it('returns a hundred entries by default', async () => {
+  it('the audit log returns a hundred entries by default', async () => {
     const { post, get } = await startHistorySite();
     const requests = Array.from({ length: 120 }, (_, i) => ({ network: 'default', vm_id: `vm-${i}` }));
     await post('/allocations/bulk', { requests });
@@ -207,7 +207,7 @@ describe('GET /api/v1/audit', () => {
     assert.ok(answer.get('Link'));
   });
 
-  it('refuses invalid parameters, and names them', async () => {
+  it('the audit log refuses invalid parameters, and names them', async () => {
     const { api } = await start();
     const bad: [query: string, field: string][] = [
       ['limit=0', 'limit'],
@@ -227,7 +227,7 @@ describe('GET /api/v1/audit', () => {
     }
   });
 
-  it('explains a time whose offset has lost its plus sign', async () => {
+  it("the audit log's error explains a time whose offset has lost its plus sign", async () => {
     const { api, get } = await start();
     const time = '2026-01-31T12:00:00+01:00';
     const answer = await api.get(`/api/v1/audit?since=${time}`);

@@ -8,7 +8,7 @@ import { after } from '../../support/history-site.ts';
 import { startSite } from '../../support/site.ts';
 
 describe('the event of a split, merge, or move', () => {
-  it('names both VRFs of a move, and matches the filters of every network that it changes', async () => {
+  it('the event of a move names both VRFs, and matches the filters of every changed network', async () => {
     const { add, post, get } = await startSite();
     const { id } = await add('10.1.0.0/24');
     await post(`/networks/${id}/move`, { vrf: 'green' });
@@ -38,7 +38,7 @@ describe('the event of a split, merge, or move', () => {
 });
 
 describe('ip_updated', () => {
-  it('has the ID of the allocation and the old values of what changed', async () => {
+  it("an ip_updated event has the allocation's ID and the old values of the changed fields", async () => {
     const { give, patch, post, get, pass } = await startSite();
     const old = { hostname: 'old', description: 'same', ttl: 60, role: 'web', purpose: 'same' };
     const { id } = await give({ network: 'default', vm_id: 'vm-1', ...old });

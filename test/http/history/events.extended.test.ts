@@ -41,7 +41,7 @@ const typesOf = (events: readonly Event[]) => events.map(({ type }) => type);
 const idsOf = (events: readonly { readonly id: string }[]) => events.map(({ id }) => id);
 
 describe('GET /api/v1/events', () => {
-  it('lists what happened, oldest first, with the ids of the audit log', async (t) => {
+  it('lists events oldest first, with the same IDs as the audit log', async (t) => {
     const { give, list, get } = await start(t);
     const { id } = await give({ network: 'default', vm_id: 'vm-1', hostname: 'web' });
     await give({ network: 'default', vm_id: 'vm-2' });
@@ -61,7 +61,7 @@ describe('GET /api/v1/events', () => {
     assert.deepEqual(idsOf(events), idsOf(audit).reverse());
   });
 
-  it('streams what happens, and resumes behind any event, also within one change', async (t) => {
+  it('the event stream resumes after any event, even in the middle of one change', async (t) => {
     const { post, next, opened, list } = await start(t);
     const first = next(7);
     await opened();
@@ -81,7 +81,7 @@ describe('GET /api/v1/events', () => {
     }
   });
 
-  it('sends nothing twice to a stream that catches up while the same events wait for the others', async () => {
+  it('an event stream that catches up gets no event twice while live events are queued', async () => {
     const site = await startSite();
     const streams = new EventStreams(site.events, new CallerIds(site), new OpenStreams());
     const scope = { actor: 'a', requestId: 'r' };
@@ -100,7 +100,7 @@ describe('GET /api/v1/events', () => {
     }
   });
 
-  it('filters by type, network, VRF, and tenant, in the list and in the stream', async (t) => {
+  it('filters events by type, network, VRF, and tenant, in the list and in the stream', async (t) => {
     const { give, add, reducers, list, next } = await start(t);
     const { id: network } = await add('10.1.0.0/24', { vrf: 'blue', name: 'vms' });
     const setup = { at: 0, actor: 'setup', request_id: 's' };
@@ -128,7 +128,7 @@ describe('GET /api/v1/events', () => {
     }
   });
 
-  it('stays with its network when another one gets the name', async (t) => {
+  it('an event stream stays with its network when another network gets the same name', async (t) => {
     const { give, add, patch, url } = await start(t);
     const watch = async (network: string) => {
       const { body } = await fetch(`${url}/api/v1/events?network=vms`, { headers: { Accept: 'text/event-stream' } });
@@ -149,7 +149,7 @@ describe('GET /api/v1/events', () => {
     for (const { reader } of [first, second]) await reader.cancel();
   });
 
-  it('refuses what it cannot begin with', async (t) => {
+  it('the event stream refuses an invalid type, position, or network', async (t) => {
     const { api } = await start(t);
     const get = (query: string, headers = {}) => api.get(`/api/v1/events${query}`).set(headers);
     const stream = { Accept: 'text/event-stream' };
@@ -188,7 +188,7 @@ describe('GET /api/v1/events', () => {
     );
   });
 
-  it('ends all streams when the service stops, so that clients go to another node', async (t) => {
+  it('ends all event streams when the service stops, so that clients go to another node', async (t) => {
     const { url, feed } = await start(t);
     const headers = { Accept: 'text/event-stream' };
     const [live, reading] = [
@@ -200,7 +200,7 @@ describe('GET /api/v1/events', () => {
     assert.match(await reading.text(), /^retry: 2000\n/);
   });
 
-  it('does not count open streams as load, so that they keep no hypervisor out', async (t) => {
+  it('open event streams do not count as load, so they cannot keep hypervisors out', async (t) => {
     const { handler } = await startSite();
     const bounds = { active: 1, queued: 1, waitMs: 100 };
     const { url } = await serve(t, bounded(handler, createRefuser(new RequestIds()), bounds));
@@ -210,7 +210,7 @@ describe('GET /api/v1/events', () => {
     assert.equal(status, 200);
   });
 
-  it('bounds the streams of one caller, so that others get some too', async (t) => {
+  it('limits the event streams of one caller, so that others can open streams too', async (t) => {
     const tokens = new TokenTable();
     const limits = new RateLimits({ quotas: {}, counter: localCounter({}), proxies: [], tokens });
     const identify: AppOptions['identify'] = (request, id) => ({ ...anonymous(request, id), role: 'auditor' });
@@ -226,7 +226,7 @@ describe('GET /api/v1/events', () => {
     for (const { body } of streams) await body?.cancel();
   });
 
-  it('bounds the streams of a node, and opens another one as soon as one is closed', async (t) => {
+  it('limits the event streams of a node, and accepts a new one as soon as one closes', async (t) => {
     const site = await startSite();
     const streams = new EventStreams(site.events, new CallerIds(site), new OpenStreams({ all: 2, each: 1 }));
     const open = () => streams.open({ actor: 'a', requestId: 'r' }, {}, undefined);
@@ -238,7 +238,7 @@ describe('GET /api/v1/events', () => {
     (await open()).destroy();
   });
 
-  it('ends the stream of a revoked token within 5 s', async (t) => {
+  it('ends the event stream of a revoked token within 5 s', async (t) => {
     t.mock.timers.enable({ apis: ['setInterval'] });
     t.after(() => t.mock.timers.reset()); // before the server closes, which needs a real interval
     const { url, post, tokens } = await start(t);

@@ -9,7 +9,7 @@ import { serve } from '../serve-handler.ts';
 const EVENTS = 30_000;
 
 describe('GET /api/v1/events', () => {
-  it('disconnects a client that does not read, and nobody else', async (t) => {
+  it('the event stream disconnects a client that does not read, and no other client', async (t) => {
     const { handler, post } = await startSite({ cidr: '10.0.0.0/16' });
     const { url } = await serve(t, handler);
     const socket = connect(Number(new URL(url).port), '127.0.0.1');

@@ -39,7 +39,7 @@ async function startTwo() {
 }
 
 describe('GET /api/v1/history?ip=', () => {
-  it('lists the owners, newest first, with the actors of allocation and release', async () => {
+  it("an address's history lists its owners, newest first, with who allocated and released it", async () => {
     const { history } = await startTwo();
     const shared = { network_id: 'default', vrf: 'default', ip: '172.16.0.9', mac: null };
     assert.deepEqual(await history('ip=172.16.0.9'), [
@@ -70,7 +70,7 @@ describe('GET /api/v1/history?ip=', () => {
     assert.equal((await history('ip=172.16.0.9&limit=1')).length, 1);
   });
 
-  it('with a date in at=, has every owner of that day in UTC', async () => {
+  it('the history with a date in at= lists every owner on that day in UTC', async () => {
     const { post, remove, pass, history } = await start();
     const DAY = 86_400_000;
     const give = (vm_id: string) => post('/allocations', { ...NET, vm_id, ip: '172.16.0.9' });
@@ -92,7 +92,7 @@ describe('GET /api/v1/history?ip=', () => {
     assert.deepEqual(await owners(`ip=172.16.0.9&at=${day}T00:00:00Z`), ['morning']);
   });
 
-  it('with at=, has the owner at that time, including the start and excluding the end', async () => {
+  it('the history with at= finds the owner at that time, including the start but not the end', async () => {
     const { spans } = await startTwo();
     const at = (seconds: number) => spans(`ip=172.16.0.9&at=${after(NOW, seconds)}`);
     assert.deepEqual(await at(0.999), []);
@@ -106,7 +106,7 @@ describe('GET /api/v1/history?ip=', () => {
     assert.deepEqual(await spans(`ip=172.16.0.9&at=${zoned}`), [['vm-1', 1, 2]], 'in any time zone');
   });
 
-  it('finds the range or prefix that contained the address', async () => {
+  it('the history finds the range or prefix that contained the address', async () => {
     const { as, add, spans, history } = await start();
     await add('fd00::/56', { name: 'six' });
     await as('anna', '/allocations', { ...NET, vm_id: 'vm-1', ip: '172.16.0.16', count: 16 });
@@ -118,7 +118,7 @@ describe('GET /api/v1/history?ip=', () => {
     assert.deepEqual(await history('ip=fd00:0:0:2::'), []);
   });
 
-  it('has the current attributes, or the last ones of a past allocation', async () => {
+  it('the history shows the current attributes, or the last ones of a past allocation', async () => {
     const { history, patch, as, first, second, pass } = await startTwo();
     await patch(`/allocations/${second.id}`, { hostname: 'db-1', mac: '52:54:00:00:00:02' });
     const [now] = await history('ip=172.16.0.9');
@@ -131,7 +131,7 @@ describe('GET /api/v1/history?ip=', () => {
     assert.deepEqual([ended?.hostname, ended?.mac, ended?.released_by], ['db-2', '52:54:00:00:00:02', 'dora']);
   });
 
-  it('has the reason of the end', async () => {
+  it('the history shows why an allocation ended', async () => {
     const { as, history, pass, add, post, patch, remove, give } = await start();
     await add('10.1.0.0/24', { name: 'gone' });
     await as('anna', '/allocations', { ...NET, vm_id: 'vm-1', ip: '172.16.0.9', ttl: 10 });
@@ -159,7 +159,7 @@ describe('GET /api/v1/history?ip=', () => {
 });
 
 describe('GET /api/v1/history?vm_id=', () => {
-  it('lists the addresses of the VM in every network, newest first', async () => {
+  it('the history of a VM lists its addresses in every network, newest first', async () => {
     const { as, add, spans, history } = await start();
     await add('fd00::/64', { name: 'six' });
     await as('anna', '/allocations', { networks: ['default', 'six'], vm_id: 'vm-1' });
@@ -181,7 +181,7 @@ describe('GET /api/v1/history?vm_id=', () => {
     assert.deepEqual(await spans('vm_id=vm'), []);
   });
 
-  it('lists every allocation of the same address', async () => {
+  it('the history of a VM lists every allocation of the same address', async () => {
     const { as, spans, api, pass } = await start();
     for (let i = 0; i < 3; i++) {
       await as('anna', '/allocations', { ...NET, vm_id: 'vm-1', ip: '172.16.0.9' });
@@ -218,7 +218,7 @@ describe('the history of an address whose network is restored, imported, or move
     return { ...site, change, add, give, destroy };
   }
 
-  it('names the VM that had the address between a deletion and the restore', async () => {
+  it("the history names the VM that had an address between a network's deletion and restore", async () => {
     const { add, give, destroy, change, spans } = await startLab();
     const first = await add();
     await give('first');
@@ -238,7 +238,7 @@ describe('the history of an address whose network is restored, imported, or move
     assert.deepEqual(await spans('vm_id=first'), [restored, original]);
   });
 
-  it('dates an imported allocation back only if nobody had any of its addresses since', async () => {
+  it('the history backdates an imported allocation only if nobody has had its addresses since', async () => {
     const source = await startLab();
     await source.add();
     await source.give('range', { ip: '10.1.0.4', count: 4 });
@@ -257,7 +257,7 @@ describe('the history of an address whose network is restored, imported, or move
     assert.deepEqual(await spans('ip=10.1.0.9'), [['alone', 3, null]]);
   });
 
-  it('ends an entry in one VRF and starts one in the other when the network moves', async () => {
+  it('moving a network ends its history entries in one VRF and starts new ones in the other', async () => {
     const { add, give, destroy, change, spans, history } = await startLab();
     const green = await add('green');
     await give('earlier');
@@ -289,7 +289,7 @@ describe('the history of an address whose network is restored, imported, or move
     );
   });
 
-  it('shows a tenant only the time that the network spent in its VRF', async () => {
+  it("the history shows a tenant only the time that a network spent in the tenant's VRF", async () => {
     const { add, give, change, tokens, pass, remove, service } = await startLab();
     await tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['green'], networks: [] });
     const { id } = await add();
@@ -314,7 +314,7 @@ describe('the history of an address whose network is restored, imported, or move
 });
 
 describe('GET /api/v1/history', () => {
-  it('requires either ip or vm_id, and refuses invalid addresses and times', async () => {
+  it('the history requires either ip or vm_id, and refuses invalid addresses and times', async () => {
     const { api } = await start();
     const ask = (query: string) => api.get(`/api/v1/history${query}`);
     assertError(await ask(''), 400, 'invalid_request', 'ip');

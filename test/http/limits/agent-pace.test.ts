@@ -19,7 +19,7 @@ function start() {
 }
 
 describe('paceAgents', () => {
-  it('serves a start at once, and one report or feed in each turn of the event loop', async () => {
+  it('pacing serves a VM start at once, but only one agent report or feed per event loop turn', async () => {
     const { served, send } = start();
     const paced = ['PUT hv1', 'GET hv1/feed', 'POST hv2/feed'];
     const urgent = ['PUT hv1/vms/feed', 'GET hv1/vms/feed', 'GET hv1'];
@@ -31,7 +31,7 @@ describe('paceAgents', () => {
     }
   });
 
-  it('skips a request whose client has left', async () => {
+  it('pacing skips an agent request whose client has disconnected', async () => {
     const { served, send } = start();
     await Promise.all([send('PUT hv1', { destroyed: true }), send('PUT hv2')]);
     assert.deepEqual(served, ['PUT hv2']);
@@ -50,16 +50,16 @@ describe('paceAgents', () => {
     return length;
   }
 
-  it('serves few, but some, during a rush of connections', async () => {
+  it('pacing still serves a few agent requests during a rush of connections', async () => {
     const count = await servedWithTurnsOf(0.5);
     assert.ok(count > 0 && count < 20, String(count));
   });
 
-  it('keeps up on a busy node', async () => {
+  it('pacing keeps up with agent requests on a busy node', async () => {
     for (const ms of [10, 30, 100]) assert.ok((await servedWithTurnsOf(ms)) > 190);
   });
 
-  it('passes a request on if too many are waiting', async () => {
+  it('pacing lets an agent request through if too many are waiting', async () => {
     const { served, send } = start();
     const sent = Array.from({ length: MAX_WAITING }, () => send('PUT hv1', { destroyed: true }));
     send('PUT hv2');

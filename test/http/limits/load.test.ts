@@ -57,7 +57,7 @@ async function start(t: TestContext, bounds: LoadBounds) {
 }
 
 describe('bounds on the load', () => {
-  it('let requests wait: releases are served first, then allocations', async (t) => {
+  it('under load, waiting releases are served first, then allocations', async (t) => {
     const { send, finish, outcomes } = await start(t, { active: 1, queued: 9, waitMs: 60_000 });
     for (const [name, call] of Object.entries({ first: READ, read: READ, allocate: ALLOCATE, release: RELEASE })) {
       await send(name, call);
@@ -67,7 +67,7 @@ describe('bounds on the load', () => {
   });
 
   for (const path of ['/api/v1/vms/vm-1', '/api/v1/hosts/hv1/vms/vm-1'])
-    it(`rank the deletion of ${path} as a release, and its declaration as an allocation`, async (t) => {
+    it(`under load, deleting ${path} ranks as a release, and declaring it as an allocation`, async (t) => {
       const { send, finish, outcomes } = await start(t, { active: 1, queued: 9, waitMs: 60_000 });
       await send('first', READ);
       for (const method of ['GET', 'PUT', 'DELETE']) await send(method, [method, path]);
@@ -75,7 +75,7 @@ describe('bounds on the load', () => {
       assert.deepEqual(outcomes, ['first 200', 'DELETE 200', 'PUT 200', 'GET 200']);
     });
 
-  it('refuse what does not fit with 503: reads first, allocations next, and releases last', async (t) => {
+  it('overload refuses requests with 503: reads first, allocations next, and releases last', async (t) => {
     const { send, outcomes } = await start(t, { active: 1, queued: 2, waitMs: 60_000 });
     const steps: readonly [name: string, call: Call, outcome: string | undefined][] = [
       ['served', READ, undefined],
@@ -98,7 +98,7 @@ describe('bounds on the load', () => {
     }
   });
 
-  it('count a request with a large body as several', async (t) => {
+  it('the load limit counts a request with a large body as several requests', async (t) => {
     const { send, active, finish, outcomes } = await start(t, { active: 3, queued: 9, waitMs: 60_000 });
     await send('large', ALLOCATE, { body: 'x'.repeat(150_000) });
     await send('small', ALLOCATE, { body: 'x' });
@@ -108,7 +108,7 @@ describe('bounds on the load', () => {
     assert.deepEqual(outcomes, ['large 200', 'small 200']);
   });
 
-  it('refuse a request that has waited too long, and forget one whose client has gone', async (t) => {
+  it('the load limit refuses a request that has waited too long, and drops a disconnected one', async (t) => {
     const { send, outcomes, finish } = await start(t, { active: 1, queued: 9, waitMs: 200 });
     await send('served', READ);
     const client = new AbortController();
@@ -121,7 +121,7 @@ describe('bounds on the load', () => {
     assert.equal(outcomes.at(-1), 'served 200');
   });
 
-  it('count a compressed body as the largest that it may become', async (t) => {
+  it('the load limit counts a compressed body at its largest possible size', async (t) => {
     const { send, active } = await start(t, { active: 3, queued: 9, waitMs: 60_000 });
     await send('compressed', ALLOCATE, { body: 'x', headers: { 'Content-Encoding': 'gzip' } });
     await send('small', ALLOCATE, { body: 'x' });
@@ -130,7 +130,7 @@ describe('bounds on the load', () => {
 
   const callerOf = ({ headers }: IncomingMessage) => headers.from ?? '';
 
-  it('leave room for others when one caller has filled the queue', async (t) => {
+  it('the request queue leaves room for others when one caller has filled it', async (t) => {
     const { send, active } = await start(t, { active: 4, queued: 2, waitMs: 60_000, callerOf });
     for (let sent = 0; sent < 6; sent++) await send('red', RELEASE, { headers: { From: 'red' } });
     await send('blue', READ, { headers: { From: 'blue' } });
@@ -140,7 +140,7 @@ describe('bounds on the load', () => {
     );
   });
 
-  it('serve waiting callers in turn', async (t) => {
+  it('the request queue serves waiting callers in turn', async (t) => {
     const { send, finish, outcomes } = await start(t, { active: 1, queued: 9, waitMs: 60_000, callerOf });
     for (const From of ['red', 'red', 'red', 'blue']) await send(From, READ, { headers: { From } });
     for (let at = 0; at < 4; at++) await finish();

@@ -17,7 +17,7 @@ const start = (quotas: RateLimitProfile, proxies: readonly Range[] = []) => {
 const TWO = { allocate: { requests: 2, seconds: 60 }, login: { requests: 3, seconds: 60 } } as const;
 
 describe('a rate limit', () => {
-  it('refuses what exceeds it with 429, and says when to try again', async () => {
+  it('a rate limit refuses excess requests with 429, and says when to try again', async () => {
     const { post, get, remove } = await start(TWO);
     for (const [vm_id, remaining] of [
       ['a', 1],
@@ -39,7 +39,7 @@ describe('a rate limit', () => {
     assert.equal((await get('/ip/c')).status, 404);
   });
 
-  it('counts per client behind a trusted proxy, and ignores what anybody else claims', async () => {
+  it('a rate limit counts per client behind a trusted proxy, and ignores other forwarded headers', async () => {
     const send = async (api: Awaited<ReturnType<typeof start>>['api'], client: string, vm_id: string) =>
       (await api.post('/api/v1/ip/allocate').set('X-Forwarded-For', client).send({ vm_id })).status;
     const behind = await start(TWO, [parseRange('127.0.0.0/8') as Range]);
@@ -56,7 +56,7 @@ describe('a rate limit', () => {
     ]);
   });
 
-  it('counts per token: one that exhausts its quota does not starve another from the same address', async () => {
+  it('a rate limit counts per token, so one token does not starve another at the same address', async () => {
     const site = await start(TWO);
     const create = async (name: string, role: string, secret = ''): Promise<string> => {
       const call = site.api.post('/api/v1/tokens').set('Authorization', `Bearer ${secret}`).send({ name, role });
@@ -75,7 +75,7 @@ describe('a rate limit', () => {
     assert.equal(await allocate(modest, 'f'), 201);
   });
 
-  it('counts per tenant: more tokens give it no larger share', async () => {
+  it('a rate limit counts per tenant, so more tokens give a tenant no larger share', async () => {
     const site = await start(TWO);
     const { secret: root } = (await site.api.post('/api/v1/tokens').send({ name: 'root', role: 'admin' }))
       .body as NewToken;
@@ -92,7 +92,7 @@ describe('a rate limit', () => {
     assert.deepEqual(statuses, [404, 404, 429]); // it has no network yet
   });
 
-  it('may be that of one token or tenant, for all of its requests but releases', async () => {
+  it('a token or tenant can have its own rate limit, which covers all requests but releases', async () => {
     const site = await start(PROFILES.shared);
     const send = (method: 'get' | 'post' | 'delete', path: string, secret = '', body?: object) =>
       site.api[method](`/api/v1${path}`).set('Authorization', `Bearer ${secret}`).send(body);
@@ -115,7 +115,7 @@ describe('a rate limit', () => {
     await send('get', '/networks', root).expect(200);
   });
 
-  it('identifies the caller of a request without a body once', async () => {
+  it('the rate limiter identifies the caller of a request without a body only once', async () => {
     let count = 0;
     const identify: Identify = (request, requestId) => {
       count++;
@@ -128,7 +128,7 @@ describe('a rate limit', () => {
     assert.equal(count, 3);
   });
 
-  it('does not apply to probes', async () => {
+  it('rate limits do not apply to health probes', async () => {
     const { api } = await start({ read: { requests: 1, seconds: 60 } });
     for (let at = 0; at < 3; at++) await api.get('/readyz').expect(200);
     await api.get('/api/v1/ip/stats').expect(200);
@@ -137,7 +137,7 @@ describe('a rate limit', () => {
 });
 
 describe('the profile dotmac', () => {
-  it('has the limits of DotMac, per hour', () => {
+  it("the dotmac profile has DotMac's hourly rate limits", () => {
     const { allocate, reserve, network, bulk } = PROFILES.dotmac;
     assert.deepEqual(
       [allocate, reserve, network, bulk],

@@ -42,14 +42,14 @@ async function start(t: TestContext, { count = 1, timeoutMs = LIMIT_MS }: { coun
 }
 
 describe('limits in Redis', { skip: missingRedis() }, () => {
-  it('are one limit for all nodes', async (t) => {
+  it('a rate limit in Redis is shared by all nodes', async (t) => {
     const { bulk, logged } = await start(t, { count: 2 });
     for (let at = 0; at < MOST; at++) assert.ok((await bulk(at % 2)) !== 429);
     assert.deepEqual([await bulk(0), await bulk(1)], [429, 429]);
     assert.deepEqual(logged, []);
   });
 
-  it('count the requests of a token exactly, also from three nodes at once', async (t) => {
+  it("a rate limit in Redis counts a token's requests exactly, even from three nodes at once", async (t) => {
     const { nodes } = await start(t, { count: 3 });
     const [first] = nodes;
     const root = (await first?.post<NewToken>('/tokens', { name: 'root', role: 'admin' }))?.body.secret ?? '';
@@ -62,7 +62,7 @@ describe('limits in Redis', { skip: missingRedis() }, () => {
     assert.deepEqual([statuses.filter((status) => status === 200).length, new Set(statuses).size], [20, 2]);
   });
 
-  it('are counted in memory while Redis is down, which is logged once', async (t) => {
+  it('rate limits are counted in memory while Redis is down, and the outage is logged once', async (t) => {
     const { redis, bulk, logged } = await start(t);
     await redis.stop();
     for (let at = 0; at < MOST; at++) assert.ok((await bulk()) !== 429);
@@ -70,7 +70,7 @@ describe('limits in Redis', { skip: missingRedis() }, () => {
     assert.deepEqual(logged, ['Redis is unavailable: each node counts requests in its own memory']);
   });
 
-  it('delay only one request a second while Redis does not respond', async (t) => {
+  it('an unresponsive Redis delays only one request a second', async (t) => {
     const { redis, client, bulk, logged } = await start(t, { timeoutMs: 50 });
     let now = performance.now();
     t.mock.method(performance, 'now', () => now);
@@ -99,7 +99,7 @@ describe('limits in Redis', { skip: missingRedis() }, () => {
     ['no number', (client: Redis, key: string) => client.set(key, 'x')],
     ['a number that never expires', (client: Redis, key: string) => client.set(key, '999999', 'EX', 10_000_000)],
   ] as const) {
-    it(`refuse nobody because of a key with ${what}`, async (t) => {
+    it(`a Redis key with ${what} causes no request to be refused`, async (t) => {
       const { client, bulk } = await start(t);
       assert.ok((await bulk()) !== 429);
       const [key = ''] = await client.keys('*');

@@ -55,7 +55,7 @@ async function start(t: TestContext) {
 }
 
 describe('a request that arrives while the server loads', () => {
-  it('is served when the server is ready, in the order of arrival', async (t) => {
+  it('requests that arrive during loading are served in order once the server is ready', async (t) => {
     const { call, finishLoading } = await start(t);
     const calls = [
       await call('POST', `${ALLOCATE}?through=koa`, { vm_id: 'a' }),
@@ -73,7 +73,7 @@ describe('a request that arrives while the server loads', () => {
     ]);
   });
 
-  it('gets 503 after four seconds, and does not run later', async (t) => {
+  it('a request that waits for loading gets 503 after four seconds, and does not run later', async (t) => {
     const { call, finishLoading, pool } = await start(t);
     const { response } = await call('POST', ALLOCATE, { vm_id: 'a' });
     t.mock.timers.tick(4000);
@@ -82,14 +82,14 @@ describe('a request that arrives while the server loads', () => {
     assert.equal(pool.network('default').allocated, 0n);
   });
 
-  it('gets 503 as soon as loading has failed', async (t) => {
+  it('a waiting request gets 503 as soon as loading has failed', async (t) => {
     const { call, room } = await start(t);
     const { response } = await call('POST', ALLOCATE, { vm_id: 'a' });
     await room.open();
     assert.deepEqual(await response, [503, 'loading']);
   });
 
-  it('never runs if its client has disconnected, even at the last moment', async (t) => {
+  it('a request that waits for loading never runs if its client disconnects, however late', async (t) => {
     const { call, finishLoading } = await start(t);
     const gone = await call('POST', ALLOCATE, { vm_id: 'gone' });
     const waiting = await call('POST', ALLOCATE, { vm_id: 'waiting' });
@@ -98,7 +98,7 @@ describe('a request that arrives while the server loads', () => {
     assert.deepEqual(await waiting.response, [201, '172.16.0.2']);
   });
 
-  it('is dropped at a disconnect behind a large body, which is otherwise read whole', async (t) => {
+  it('a waiting request with a large body is dropped on disconnect, and otherwise read whole', async (t) => {
     const { call, finishLoading } = await start(t);
     const body = { live: Array.from({ length: 20_000 }, (_, i) => `vm-${i}`) };
     const gone = await call('POST', '/api/v1/reconcile', body);
@@ -110,7 +110,7 @@ describe('a request that arrives while the server loads', () => {
     assert.deepEqual(await waiting.response, [200, undefined]);
   });
 
-  it('gets 503 at once if the room is full, until a client leaves', async (t) => {
+  it('during loading, a request gets 503 at once if the queue is full, until a client leaves', async (t) => {
     const { call, finishLoading } = await start(t);
     const large = []; // a chunked body takes 128 slots
     while (large.length < SLOTS / 128)
@@ -125,7 +125,7 @@ describe('a request that arrives while the server loads', () => {
     assert.deepEqual(await response, [201, '172.16.0.3']);
   });
 
-  it('does not wait if it comes from a probe or an agent', async (t) => {
+  it('requests from probes and agents do not wait for the server to load', async (t) => {
     const { call } = await start(t);
     for (const [method, path, status] of [
       ['GET', '/api/v1/health', 200],

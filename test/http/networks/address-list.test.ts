@@ -29,7 +29,7 @@ async function startLan() {
 }
 
 describe('GET /api/v1/networks/{network}/addresses', () => {
-  it('has every address once, in the state that it has alone', async () => {
+  it("a network's address list has every address once, in the same state as a single lookup", async () => {
     const { list, briefly, get } = await startLan();
     assert.equal(await briefly(''), '0 1 2-3 4 5 6 7 8 9-11 12-13 14 15-19 20-22 23-27 28-30 31');
     const entries = await list();
@@ -42,13 +42,13 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
     assert.equal(entries.find(({ state }) => state === 'cooling')?.cooling?.vm_id, 'gone');
   });
 
-  it('shows an address as free when its cool-down has ended', async () => {
+  it('the address list shows an address as free when its cool-down has ended', async () => {
     const { briefly, pass } = await startLan();
     pass(61_000);
     assert.equal(await briefly('?state=free'), '5 8 12-19 23-27');
   });
 
-  it('finds addresses, their beginnings, MACs, and texts', async () => {
+  it('the address list can be searched by address, address prefix, MAC, and text', async () => {
     const { briefly } = await startLan();
     for (const [q, found] of [
       ['10.1.0.17', '17'],
@@ -64,7 +64,7 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
     assert.equal(await briefly('?q=10.1.'), await briefly(''));
   });
 
-  it('sorts, with entries that have no value last', async () => {
+  it('the sorted address list puts entries without a value last', async () => {
     const { briefly } = await startLan();
     for (const [sort, found] of [
       ['vm', '7 9-11 6'],
@@ -77,7 +77,7 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
       assert.equal(await briefly(`?state=allocated&sort=${sort}`), found, sort);
   });
 
-  it('has the same entries in pages', async () => {
+  it('the address list has the same entries when it is read in pages', async () => {
     const site = await startLan();
     for (const query of ['sort=ip', 'sort=-ip', 'sort=hostname', 'sort=-age', 'q=web']) {
       const all = (await site.list(`?${query}`)).map(({ ip }) => ip);
@@ -92,7 +92,7 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
       );
   });
 
-  it('has a few entries for a /64', async () => {
+  it('the address list of a /64 has only a few entries', async () => {
     const { add, give, get } = await startSite();
     await add('fd00::/64', { name: 'lan' });
     await give({ network: 'lan', vm_id: 'far', ip: 'fd00::8000:0:0:0' });

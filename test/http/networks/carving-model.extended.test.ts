@@ -58,7 +58,7 @@ function wishOf(random: Random, known: readonly Known[]) {
   };
 }
 
-it(`carves all or nothing, and the same again for the same name, as a list of blocks says, seed ${SEED}`, async () => {
+it(`carving is atomic and idempotent by name, and agrees with a simple model, seed ${SEED}`, async () => {
   const random = new Random(SEED);
   const site = await startSite({ cidr: '172.16.0.0/24' });
   const known: Known[] = [];

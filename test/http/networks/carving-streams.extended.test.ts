@@ -19,7 +19,7 @@ async function start(t: TestContext) {
 }
 
 describe('a stream of blocks', () => {
-  it('is complete if its filters leave few blocks of a large container', async (t) => {
+  it('a block stream is complete if its filters leave few blocks of a large container', async (t) => {
     const stream = await start(t);
     for (const [query, count] of [
       ['status=free', 16],
@@ -33,7 +33,7 @@ describe('a stream of blocks', () => {
     }
   });
 
-  it('has its first rows if it could go on for years, and then breaks off', async (t) => {
+  it('a practically endless block stream sends its first rows and then breaks off', async (t) => {
     const response = await (await start(t))('status=used');
     assert.equal(response.status, 200);
     assert.match(response.headers.get('warning') ?? '', /set a limit/);

@@ -24,7 +24,7 @@ async function startContainer(cidr: string) {
 }
 
 describe('carving', () => {
-  it('makes networks where the strategy says', async () => {
+  it('carving places networks according to the strategy', async () => {
     const { carved, get } = await startContainer('10.0.0.0/16');
     assert.equal(await carved({ prefix_length: 24 }), '10.0.0.0/24');
     assert.equal(await carved({ hosts: 50 }), '10.0.1.0/26');
@@ -40,7 +40,7 @@ describe('carving', () => {
     assert.equal(body.length, 10);
   });
 
-  it('applies the settings of a network to every child', async () => {
+  it('carving applies the requested settings to every child network', async () => {
     const { carve } = await startContainer('10.0.0.0/16');
     const settings = {
       ...{ status: 'planned', unique_mac: true, sticky_seconds: 60, cooldown_seconds: 30, cooldown_policy: 'oldest' },
@@ -62,7 +62,7 @@ describe('carving', () => {
     assert.equal(inner?.status, 'planned');
   });
 
-  it('takes null for the default of a setting, and carves nothing if a setting does not fit', async () => {
+  it("carving treats null as a setting's default, and adds nothing if a setting does not fit", async () => {
     const { carve, get } = await startContainer('10.0.0.0/16');
     const outside = { prefix_length: 24, count: 2, excluded: ['10.0.0.9'] };
     assertError(await carve(outside), 400, 'invalid_request', 'excluded');
@@ -73,7 +73,7 @@ describe('carving', () => {
     assert.deepEqual([plain?.status, plain?.sticky_seconds], ['active', 0]);
   });
 
-  it('mistakes neither the container nor a network outside it for a child of the same name', async () => {
+  it('carving does not mistake the container or an outside network for a child of that name', async () => {
     const { carve } = await startContainer('10.0.0.0/16');
     assertError(await carve({ kind: 'container', prefix_length: 16, name: 'all' }), 409, 'network_exists', 'name');
     await carve({ kind: 'container', cidr: '10.0.1.0/24', name: 'inner' });
@@ -82,7 +82,7 @@ describe('carving', () => {
     assertError(await carve(outside, 'inner'), 409, 'network_exists', 'name');
   });
 
-  it('gets the same networks again, by name or by key', async () => {
+  it('repeated carving returns the same networks, by name or by key', async () => {
     const { carve, site, get, remove, post } = await startContainer('10.0.0.0/16');
     const first = await carve({ prefix_length: 24, name: 'web' });
     const again = await carve({ prefix_length: 24, name: 'web', strategy: 'random' });
@@ -113,7 +113,7 @@ describe('carving', () => {
     assertError(await carve({ prefix_length: 24, name: 'web' }), 409, 'network_exists', 'name');
   });
 
-  it('carves all or nothing, and lists what is free', async () => {
+  it('carving adds all networks or none, and lists the free blocks', async () => {
     const { carve, carved, get } = await startContainer('10.0.0.0/24');
     await carved({ cidr: '10.0.0.64/26' });
     const refused = await carve({ prefix_length: 26, count: 4 });
@@ -126,7 +126,7 @@ describe('carving', () => {
     assert.match(error, /No \/24 is free in 10\.0\.0\.0\/24; the largest free blocks: 10\.0\.0\.128\/25, 10/);
   });
 
-  it('makes containers, whose space is theirs', async () => {
+  it('carving can create containers, which then own their space', async () => {
     const { carve, carved } = await startContainer('fd00::/48');
     assert.equal(await carved({ prefix_length: 56, kind: 'container', name: 'inner' }), 'fd00::/56');
     assert.equal(await carved({ hosts: 3 }), 'fd00:0:0:100::/64');
@@ -142,7 +142,7 @@ describe('carving', () => {
     assertError(await carve({}), 400, 'invalid_request', 'prefix_length');
   });
 
-  it('shows what is free, and who has the rest', async () => {
+  it("a container's block list shows the free blocks and the owners of the others", async () => {
     const { carved, get, site } = await startContainer('10.0.0.0/8');
     await carved({ cidr: '10.0.0.0/24', name: 'web' });
     await carved({ cidr: '10.1.0.0/16', kind: 'container', name: 'lab' });
@@ -169,7 +169,7 @@ describe('carving', () => {
     assert.deepEqual(pages, await blocks(''));
   });
 
-  it('finds a few of more blocks than anybody can count', async () => {
+  it('finds the first few free blocks among an astronomical number', async () => {
     const { get } = await startContainer('2001:db8::/32');
     const cidrs = async (query: string) => {
       const { body } = await get<ContainerBlock[]>(`/networks/all/blocks?prefix_length=128&${query}`);
@@ -181,7 +181,7 @@ describe('carving', () => {
     assert.deepEqual(await cidrs('within=2001:db9::/32'), []);
   });
 
-  it('checks metadata, and ignores what else a network has if that is sent back', async () => {
+  it("carving validates metadata, and ignores a network's other fields if they are sent back", async () => {
     const { carve } = await startContainer('10.0.0.0/16');
     assertError(await carve({ prefix_length: 24, labels: { '-x': { deep: 1 } } }), 400, 'invalid_request', 'labels');
     assertError(await carve({ prefix_length: 24, vlan: 'ten' }), 400, 'invalid_request', 'vlan');
@@ -197,7 +197,7 @@ describe('carving', () => {
     assert.deepEqual([body[0]?.labels, body[0]?.family], [{ team: 'web' }, 4]);
   });
 
-  it('names who has a block only to callers that see them, and carves only for those that add networks', async () => {
+  it('block owners are shown only to callers who see them; carving needs the right to add networks', async () => {
     let limit: Partial<Scope> = {};
     const site = await startSite({ identify: (request, id) => ({ ...anonymous(request, id), ...limit }) });
     const { id } = await site.add('10.0.0.0/15', { kind: 'container' });
@@ -213,7 +213,7 @@ describe('carving', () => {
     assertError(await site.post(`/networks/${id}/children`, { prefix_length: 24 }), 403, 'forbidden', 'network');
   });
 
-  it('serves others while it finds out what is free the first time', async () => {
+  it("the first computation of a container's free blocks does not block other requests", async () => {
     const { carved, pool } = await startContainer('10.0.0.0/8');
     const network = { type: 'network_added', excluded: [], strategy: 'round-robin' } as const;
     const origin = { at: 1, actor: 'anna', request_id: 'r-1' };
@@ -231,7 +231,7 @@ describe('carving', () => {
     assert.deepEqual([await response, isPartlyKnown], ['10.0.31.64/30', true]);
   });
 
-  it('decides requests together that arrive together', async () => {
+  it('concurrent carving requests are decided in one batch', async () => {
     const { carve, get } = await startContainer('10.0.0.0/24');
     const all = await Promise.all([
       ...Array.from({ length: 70 }, (_, n) => carve({ prefix_length: 30, ...(n % 2 ? { name: `web${n >> 2}` } : {}) })),

@@ -10,7 +10,7 @@ import { startSite } from '../../support/site.ts';
 const labels = { team: 'web' };
 
 describe('the migration from CloudPAM', () => {
-  it('names only routes, commands, and flags that exist', () => {
+  it('the CloudPAM migration guide names only routes, commands, and flags that exist', () => {
     const page = pageText('docs/migrate/cloudpam.md');
     const routes = Object.keys(OPERATIONS_BY_ID);
     const named = [...page.matchAll(/`((?:GET|POST) )?(\/api\/v1[^`?]+)/g)];
@@ -31,7 +31,7 @@ describe('the migration from CloudPAM', () => {
     }
   });
 
-  it('keeps the fields of an account and of a reservation, also in an export', async () => {
+  it("keeps CloudPAM's fields of an account and a reservation, also in an export", async () => {
     const [site, other] = [await startSite(), await startSite()];
     const account = {
       ...{ key: 'aws:123456789012', name: 'shop', provider: 'aws', description: 'Shop', platform: 'eks' },
@@ -47,7 +47,7 @@ describe('the migration from CloudPAM', () => {
     assert.deepEqual([(await other.get('/accounts')).body, (await other.get(path)).body], [[set.body], [body]]);
   });
 
-  it('takes a pool as CloudPAM exports it', async () => {
+  it('accepts a pool as CloudPAM exports it', async () => {
     const { add } = await startSite();
     const kinds = { supernet: 'container', region: 'container', environment: 'container', vpc: 'container' };
     for (const [index, [type, kind]] of Object.entries({ ...kinds, subnet: 'network' }).entries()) {

@@ -24,7 +24,7 @@ async function startTree() {
 }
 
 describe('containers', () => {
-  it('are listed with everything in them, in pages too', async () => {
+  it('containers are listed with all their contents, also in pages', async () => {
     const { get, api, linesOf, whole } = await startTree();
     const expected = [
       '0 10.0.0.0/8 container',
@@ -53,7 +53,7 @@ describe('containers', () => {
     );
   });
 
-  it('are listed in the same way to a caller that sees certain networks only', async () => {
+  it('containers are listed in the same way for a caller that sees only certain networks', async () => {
     const limit: { networks?: ReadonlySet<string> } = {};
     const identify = (request: IncomingMessage, id: string) => ({ ...anonymous(request, id), ...limit });
     const { post, api } = await startSite({ cidr: '10.1.0.0/24', identify });
@@ -77,7 +77,7 @@ describe('containers', () => {
     for (const limit of [1, 3, 100]) assert.deepEqual(await pages(limit), all);
   });
 
-  it('hold nothing of another VRF in the tree of a tenant', async () => {
+  it("in a tenant's tree, a container holds nothing from another VRF", async () => {
     const limit: { tenant?: string } = {};
     const { add, post, get } = await startSite({
       identify: (request, id) => ({ ...anonymous(request, id), ...limit }),
@@ -93,7 +93,7 @@ describe('containers', () => {
     );
   });
 
-  it('have children by id, name, and CIDR', async () => {
+  it("a container's children can be listed by its ID, name, or CIDR", async () => {
     const { get, linesOf, whole } = await startTree();
     for (const name of [whole.id, 'all', '10.0.0.0%2F8']) {
       const { body } = await get<ListedNetwork[]>(`/networks/${name}/children`);
@@ -102,7 +102,7 @@ describe('containers', () => {
     assertError(await get('/networks/web/children'), 400, 'invalid_request', 'network');
   });
 
-  it('change and go like networks, and what is in them stays', async () => {
+  it('containers are changed and deleted like networks, and their contents stay', async () => {
     const { get, patch, remove, whole, linesOf } = await startTree();
     const { body } = await get<Network>('/networks/all');
     assert.deepEqual(body, whole);
@@ -125,14 +125,14 @@ describe('containers', () => {
     ]);
   });
 
-  it('give no addresses, and say which do', async () => {
+  it('a container refuses to allocate addresses, and names the networks that can', async () => {
     const { post } = await startTree();
     const refused = await post('/allocations', { network: 'all', vm_id: 'vm-1' });
     assertError(refused, 404, 'network_not_found');
     assert.match(refused.text, /10\.0\.0\.0\/8 is a container/);
   });
 
-  it('may have the CIDR of the only network in them, and are inside none', async () => {
+  it('a container may have the same CIDR as its only network, but cannot be inside a network', async () => {
     const { post, add, get } = await startTree();
     await add('10.2.0.0/24', { kind: 'container', name: 'vpc' });
     const { body } = await get<Network>('/networks/10.2.0.0%2F24');

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import type { SavedPlan } from '../../../src/api/schemas/plans.ts';
 import { startSite } from '../../support/site.ts';
 
-it('a declarative plan takes no unnamed network that another plan has added for something else', async () => {
+it('a declarative plan does not reuse an unnamed network that another plan has added', async () => {
   const { add, patch, post } = await startSite();
   await add('10.0.0.0/16', { kind: 'container', name: 'c' });
   const apply = async (settings: object) => {

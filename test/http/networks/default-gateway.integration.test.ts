@@ -15,7 +15,7 @@ describe('--default-gateway', () => {
     [['--default-gateway', 'first'], { cidr: '10.1.0.0/31' }, null],
   ];
   for (const [args, request, expected] of rows) {
-    it(`${args[1] ?? 'absent'} gives ${JSON.stringify(request)} the gateway ${expected}`, async (t) => {
+    it(`--default-gateway ${args[1] ?? 'absent'} gives ${JSON.stringify(request)} the gateway ${expected}`, async (t) => {
       const server = await startServer({ args: ['--memory', ...args] });
       t.after(() => server.kill('SIGKILL'));
       const headers = { 'Content-Type': 'application/json' };
@@ -29,7 +29,7 @@ describe('--default-gateway', () => {
     });
   }
 
-  it('refuses an address, which only one network could have', async () => {
+  it('--default-gateway refuses a fixed address, which only one network could have', async () => {
     const { code, stderr } = await runCli(['--memory', '--port', '0', '--default-gateway', '10.1.0.1']);
     assert.notEqual(code, 0);
     assert.match(stderr, /^ippool: --default-gateway [^\n]+ first, last, or none[^\n]*\n$/);

@@ -19,7 +19,7 @@ async function start() {
 }
 
 describe('a deleted network', () => {
-  it('keeps its ID when a split is repeated after an import', async () => {
+  it('a deleted network keeps its ID when a split is repeated after an import', async () => {
     const { add, get, post, drop, deleted, restore } = await start();
     const { id } = await add('10.1.0.0/24', {});
     const exported = (await get<object>(`/export?network=${id}`)).body;
@@ -36,7 +36,7 @@ describe('a deleted network', () => {
     assertError(await restore(first), 409, 'network_overlap', 'cidr');
   });
 
-  it('comes back with its id, settings, and reservations', async () => {
+  it('a deleted network is restored with its ID, settings, and reservations', async () => {
     const { add, post, get, restore, deleted, drop } = await start();
     const pools = [{ name: 'dhcp', range: '10.1.0.0-10.1.0.63' }];
     const lab = await add('10.1.0.0/24', { name: 'lab', gateway: 'first', site: 'ams1', pools });
@@ -63,7 +63,7 @@ describe('a deleted network', () => {
     ]);
   });
 
-  it('stays deleted if it was imported without the history of its allocations', async () => {
+  it('a deleted network stays deleted if it was imported without its allocation history', async () => {
     const source = await start();
     const { id } = await source.add('10.1.0.0/24', { name: 'lab' });
     await source.give({ network: 'lab', vm_id: 'a' });
@@ -76,7 +76,7 @@ describe('a deleted network', () => {
     assert.equal((await deleted()).length, 1);
   });
 
-  it('comes back with the allocations that its deletion has released', async () => {
+  it('a deleted network is restored with the allocations that its deletion released', async () => {
     const { give, add, patch, post, restore, drop, get } = await start();
     await add('10.1.0.0/24', { name: 'lab' });
     const held = await give({ network: 'lab', vm_id: 'a', hostname: 'web', nic: 'eth1' });
@@ -89,7 +89,7 @@ describe('a deleted network', () => {
     assert.equal((await get(`/allocations/${released.id}`)).body.status, 'released');
   });
 
-  it('keeps what was cooling from others, and for its previous owner', async () => {
+  it('a restored network keeps cooling addresses for their previous owners', async () => {
     const { give, add, post, restore, drop, stats, pass } = await start();
     await add('10.1.0.0/29', { name: 'lab', cooldown_seconds: 600, sticky_seconds: 7200 });
     const released = [];
@@ -113,7 +113,7 @@ describe('a deleted network', () => {
     );
   });
 
-  it('can be purged, which nothing undoes', async () => {
+  it('a deleted network can be purged, which cannot be undone', async () => {
     const { add, api, restore, drop, deleted, remove } = await start();
     const lab = await add('10.1.0.0/24', { name: 'lab' });
     await add('10.0.0.0/8', { name: 'site', kind: 'container' });
@@ -128,7 +128,7 @@ describe('a deleted network', () => {
     assertError(await remove('/networks/lab?purge=true'), 404, 'network_not_found');
   });
 
-  it('is not purged by a name or CIDR that another network has too', async () => {
+  it('a deleted network is not purged by a name or CIDR that another network also has', async () => {
     const { add, drop, deleted, remove, get } = await start();
     const first = await add('fd00::/64', { name: 'lab' });
     await drop('lab');
@@ -146,7 +146,7 @@ describe('a deleted network', () => {
     assert.deepEqual(await deleted(), []);
   });
 
-  it('gets all of them by repeated requests, when a restore was interrupted between two commits', async () => {
+  it('repeating an interrupted network restore brings back all its allocations', async () => {
     const store = new MemoryStore();
     const { give, add, patch, post, remove, get } = await startSite({ cidr: '172.16.0.0/24', atOnce: 2, store });
     await add('10.1.0.0/24', { name: 'lab' });
@@ -163,7 +163,7 @@ describe('a deleted network', () => {
     assert.deepEqual((await get('/allocations?network=lab')).body, held);
   });
 
-  it('gives way to others, whose names it cannot take back', async () => {
+  it('a deleted network cannot be restored while another network has its name or addresses', async () => {
     const { add, restore, deleted, drop, get } = await start();
     const lab = await add('10.1.0.0/24', { name: 'lab' });
     await drop('lab');
@@ -183,7 +183,7 @@ describe('a deleted network', () => {
     );
   });
 
-  it('is restored once by requests at once, or not at all', async () => {
+  it('concurrent requests restore a deleted network at most once', async () => {
     const { add, restore, drop, api } = await start();
     const { id } = await add('10.1.0.0/24');
     await drop(id);
@@ -193,7 +193,7 @@ describe('a deleted network', () => {
     assert.ok([[200, 200, 409].join(), [409, 409, 201].join()].includes(statuses.join()), statuses.join());
   });
 
-  it('may be a container, and what is in it stays', async () => {
+  it('a container can be deleted and restored, and its contents stay', async () => {
     const { add, restore, drop, deleted } = await start();
     const site = await add('10.0.0.0/8', { kind: 'container', name: 'site', status: 'reserved', owner: 'net' });
     await add('10.1.0.0/24');

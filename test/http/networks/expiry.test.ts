@@ -23,7 +23,7 @@ async function start() {
 }
 
 describe('a reserved network with expires_at', () => {
-  it('is deleted at that time, so that its prefix can be carved again', async () => {
+  it('a reserved network is deleted at expires_at, so that its prefix can be carved again', async () => {
     const { add, post, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/23', { kind: 'container' });
     const carve = (more = {}) => post<Network[]>(`/networks/${id}/children`, { prefix_length: 24, ...more });
@@ -34,7 +34,7 @@ describe('a reserved network with expires_at', () => {
     assert.equal((await carve({ count: 2 })).status, 201);
   });
 
-  it('stays if it becomes active, or if its end is removed or postponed', async () => {
+  it('a reserved network stays if it becomes active, or its expiry is removed or postponed', async () => {
     const { add, patch, get, reservedAfter } = await start();
     const later = new Date(NOW + 2 * MINUTE).toISOString();
     const changes = [{ status: 'active' }, { expires_at: null }, { expires_at: later }, { description: 'other' }];
@@ -46,7 +46,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual([body.status, body.expires_at], ['active', undefined]);
   });
 
-  it('stays until its last allocation is released', async () => {
+  it('an expired network stays until its last allocation is released', async () => {
     const { add, give, patch, remove, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24');
     await give({ network: id, vm_id: 'web' });
@@ -57,7 +57,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(1), []);
   });
 
-  it('stays while an address in it is held for an agent, without delaying the others', async () => {
+  it('an expired network stays while an address is held for an agent, without delaying others', async () => {
     const { add, api, give, remove, patch, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', { unique_mac: true, gateway: 'first' });
     assert.ok((await api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: [id] }] })).ok);
@@ -68,7 +68,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(MINUTE), ['10.1.0.0/24']);
   });
 
-  it('has no end after it is restored', async () => {
+  it('an expired network has no expiry after it is restored', async () => {
     const { add, post, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', RESERVED);
     assert.deepEqual(await reservedAfter(MINUTE), []);
@@ -76,7 +76,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(1), ['10.1.0.0/24']);
   });
 
-  it('keeps its end through a split, an export, and an import', async () => {
+  it('a reserved network keeps its expiry through a split, an export, and an import', async () => {
     const [one, other] = [await start(), await start()];
     await one.post(`/networks/${(await one.add('10.1.0.0/23', RESERVED)).id}/split`, { prefix_length: 24 });
     await other.post('/import', (await one.get<object>('/export')).body);
@@ -86,7 +86,7 @@ describe('a reserved network with expires_at', () => {
     }
   });
 
-  it('stays until its released addresses have cooled down', async () => {
+  it('an expired network stays until its released addresses have cooled down', async () => {
     const { add, give, patch, remove, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', { cooldown_seconds: 300 });
     await give({ network: id, vm_id: 'web' });
@@ -101,7 +101,7 @@ describe('a reserved network with expires_at', () => {
     'that has passed': { expires_at: new Date(NOW).toISOString() },
     'beside another status': { status: 'planned' },
   })) {
-    it(`is imported from an export without an end ${title}`, async () => {
+    it(`a network is imported from an export without its expiry ${title}`, async () => {
       const [one, other] = [await start(), await start()];
       const { id } = await one.add('10.1.0.0/24', RESERVED);
       const { body } = await one.get<{ networks: Network[] }>('/export');
@@ -113,7 +113,7 @@ describe('a reserved network with expires_at', () => {
     });
   }
 
-  it('is added without that end, and with a warning, unless the request makes it reserved', async () => {
+  it('a new network that is not reserved ignores expires_at with a warning', async () => {
     const { post, get, reservedAfter } = await start();
     const { expires_at } = RESERVED;
     const bodies = [
@@ -136,14 +136,14 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual((await get('/networks')).body, before);
   });
 
-  it('keeps its end as a row of an import', async () => {
+  it('a reserved network keeps its expiry when it is imported as a row', async () => {
     const { post, reservedAfter } = await start();
     await post('/import', { networks: [{ cidr: '10.1.0.0/24', ...RESERVED }] });
     assert.deepEqual(await reservedAfter(MINUTE - 1), ['10.1.0.0/24']);
     assert.deepEqual(await reservedAfter(1), []);
   });
 
-  it('is refused in a change to another status', async () => {
+  it('expires_at is refused in a change to a status other than reserved', async () => {
     const { add, patch } = await start();
     const { id } = await add('10.1.0.0/24');
     assertError(
@@ -154,7 +154,7 @@ describe('a reserved network with expires_at', () => {
     );
   });
 
-  it('is refused in the past, for a container, and with a subnet', async () => {
+  it("a network's expires_at is refused in the past, for a container, and with a cloud subnet", async () => {
     const { post } = await start();
     const past = new Date(NOW).toISOString();
     for (const more of [{ expires_at: past }, { kind: 'container' }, { realize: true }])

@@ -10,7 +10,7 @@ describe('a list of many networks', () => {
     ['/networks', 'id'],
     ['/report', 'network_id'],
   ] as const) {
-    it(`is sent in pieces, and in the order in which they were added: ${path}`, async (t) => {
+    it(`a long list of networks is sent in chunks, in order of creation: ${path}`, async (t) => {
       const { handler, pool } = await createTestApp();
       const rest = { excluded: [], strategy: 'lowest', at: NOW, actor: 'test', request_id: 'r' } as const;
       const ids = Array.from({ length: COUNT }, (_, n) => `net-${n}`);

@@ -16,7 +16,7 @@ async function startNeighbors() {
 }
 
 describe('networks that merge', () => {
-  it('are one with all that lay in them, and a dry run says so before', async () => {
+  it('merged networks become one network with all their contents, as a dry run predicts', async () => {
     const { change, get, give, low, high } = await startNeighbors();
     const one = await give({ network: 'web', vm_id: 'vm-1' });
     const two = await give({ network: 'more', vm_id: 'vm-2', ttl: 600 });
@@ -39,7 +39,7 @@ describe('networks that merge', () => {
     assert.deepEqual([again.status, again.body.before], [200, []]);
   });
 
-  it('are refused where they differ, or an owner has two addresses, and nothing changes', async () => {
+  it('a merge is refused if the networks differ or an owner has two addresses, and changes nothing', async () => {
     const { change, get, give, patch, add, post } = await startNeighbors();
     await give({ network: 'web', vm_id: 'vm-1' });
     const { id } = await give({ network: 'more', vm_id: 'vm-1' });
@@ -61,7 +61,7 @@ describe('networks that merge', () => {
 });
 
 describe('a network that is resized', () => {
-  it('keeps its id and what lies in it, and a dry run says so before', async () => {
+  it('a resized network keeps its ID and its contents, as a dry run predicts', async () => {
     const { change, get, give, low } = await startNeighbors();
     const { id } = await give({ network: 'web', vm_id: 'vm-1' });
     const dry = await change('resize', { cidr: '10.0.0.0/26', dry_run: true });
@@ -76,7 +76,7 @@ describe('a network that is resized', () => {
     assert.deepEqual((await change('resize', { cidr: '10.0.0.0/26' })).body.before, []);
   });
 
-  it('is refused where something would be outside, or is in the way', async () => {
+  it('a resize is refused if something would end up outside the network, or is in the way', async () => {
     const { change, give } = await startNeighbors();
     await give({ network: 'web', vm_id: 'vm-1', ip: '10.0.0.100' });
     assertError(await change('resize', { cidr: '10.0.0.0/26' }), 409, 'network_in_use');
@@ -86,7 +86,7 @@ describe('a network that is resized', () => {
 });
 
 describe('a network that moves to another VRF', () => {
-  it('has everything there, at the same addresses and with the same ids', async () => {
+  it('a network that moves to another VRF keeps all its addresses and IDs', async () => {
     const { change, get, give, post, low } = await startNeighbors();
     const { id } = await give({ network: 'web', vm_id: 'vm-1', ip: '10.0.0.9' });
     const dry = await change('move', { vrf: 'blue', dry_run: true });
@@ -111,7 +111,7 @@ describe('a network that moves to another VRF', () => {
     assert.deepEqual(await ends('vm_id=vm-1'), ['blue released', 'default moved']);
   });
 
-  it('is refused where the other VRF has its addresses or its name', async () => {
+  it('moving a network is refused if the target VRF already has its addresses or its name', async () => {
     const { change, add } = await startNeighbors();
     await add('10.0.0.0/24', { vrf: 'blue' });
     assertError(await change('move', { vrf: 'blue' }), 409, 'network_overlap', 'cidr');

@@ -24,7 +24,7 @@ const METADATA = {
 
 describe('the metadata of a network', () => {
   for (const kind of ['network', 'container'] as const) {
-    it(`is stored with a ${kind}, and changed field by field`, async () => {
+    it(`metadata is stored with a ${kind}, and changed field by field`, async () => {
       const { post, patch, get } = await startSite();
       const added = await post<Network>('/networks', { cidr: '10.1.0.0/16', kind, ...METADATA });
       assert.equal(added.status, 201, added.text);
@@ -39,7 +39,7 @@ describe('the metadata of a network', () => {
     });
   }
 
-  it('has the names of DotMac and CloudPAM, too; ours take precedence', async () => {
+  it('network metadata also accepts the field names of DotMac and CloudPAM, but ours win', async () => {
     const { post } = await startSite();
     const { body } = await post<Network>('/networks', {
       ...{ cidr: '10.1.0.0/16', site_id: 'ams1', vlan_id: 7, location: 'Amsterdam', region: 'eu' },
@@ -47,7 +47,7 @@ describe('the metadata of a network', () => {
     assert.deepEqual([body.site, body.vlan, body.region], ['ams1', 7, 'eu']);
   });
 
-  it('filters the list, and the tree', async () => {
+  it('network metadata filters the list and the tree', async () => {
     const { post, get } = await startSite();
     await post('/networks', { cidr: '10.0.0.0/8', kind: 'container', labels: { team: 'web' } });
     await post('/networks', { cidr: '10.1.0.0/16', ...METADATA });
@@ -60,7 +60,7 @@ describe('the metadata of a network', () => {
     assert.deepEqual(await listed('label=team%3Dweb&site=ams2'), []);
   });
 
-  it('includes what a VM needs, which comes with its address', async () => {
+  it('the network settings that a VM needs are returned with its address', async () => {
     const { post, get, patch } = await startSite();
     const guest = {
       ...{ dns_servers: ['10.0.0.53', 'fd00::53'], domain: 'example.net', mtu: 9000 },
@@ -86,7 +86,7 @@ describe('the metadata of a network', () => {
     assert.deepEqual((await get<{ mtu?: number }>('/ip/a')).body.mtu, 9000);
   });
 
-  it('is 400 for a value that breaks the rule of its field', async () => {
+  it('invalid network metadata gets 400', async () => {
     const { api } = await startSite();
     const wrong = {
       tier: ['prod', '', 1],

@@ -34,23 +34,23 @@ describe('the filters of networks', () => {
     'sort=-cidr&limit=1': 'spare',
     'sort=-utilization_percent': 'rack-10 rack-9 spare outer inner',
   })) {
-    it(`lists ${expected} for ${query}`, async () => {
+    it(`the network filter ${query} lists ${expected}`, async () => {
       assert.equal(await names(query), expected);
     });
   }
 
-  it('leaves out everything in a collapsed container', async () => {
+  it('the network list leaves out the contents of a collapsed container', async () => {
     const { body } = await site.get<{ id: string }>('/networks/outer');
     assert.equal(await names(`collapsed=${body.id}`), 'outer spare');
   });
 
-  it('continues a sorted list on the next page', async () => {
+  it('a sorted list of networks continues on the next page', async () => {
     const first = await tree('sort=name&limit=2');
     const [cursor = ''] = /cursor=\w+/.exec(first.get('Link') ?? '') ?? [];
     assert.equal(await names(`sort=name&limit=2&${cursor}`), 'rack-9 rack-10');
   });
 
-  it('selects allocations by their network', async () => {
+  it('network filters also select allocations by their network', async () => {
     for (const query of ['account=aws:1', 'platform=kvm', 'region=us,ap']) {
       const { body } = await site.get<{ vm_id: string }[]>(`/allocations?${query}`);
       assert.deepEqual(
@@ -61,7 +61,7 @@ describe('the filters of networks', () => {
     }
   });
 
-  it('refuses a filter that it cannot apply', async () => {
+  it('the network list refuses a filter that it cannot apply', async () => {
     for (const path of [
       '/networks?sort=name',
       '/networks?has_room=true',

@@ -11,7 +11,7 @@ function assertAddsUp(stats: NetworkStats): void {
 }
 
 describe('GET /api/v1/networks/{id}/stats', () => {
-  it('counts the whole CIDR, the sum of four states', async () => {
+  it('network stats count the whole CIDR as the sum of four states', async () => {
     const { add, give, post, patch, stats, pass } = await startSite();
     const { id } = await add('10.1.0.0/24', {
       gateway: '10.1.0.1',
@@ -69,7 +69,7 @@ describe('GET /api/v1/networks/{id}/stats', () => {
     assert.equal(seen.at(-1)?.total_ips, 512);
   });
 
-  it('uses the first host of a network without a gateway, and all of a /31, /32, /127, and /128', async () => {
+  it('the first host is usable without a gateway, and so is all of a /31, /32, /127, or /128', async () => {
     const { add, give, stats } = await startSite();
     for (const [cidr, first, usable] of [
       ['10.1.0.0/24', '10.1.0.1', 254],
@@ -85,7 +85,7 @@ describe('GET /api/v1/networks/{id}/stats', () => {
     }
   });
 
-  it('has counts beyond 2^53 as digits and as a float', async () => {
+  it('network stats give counts beyond 2^53 both as digits and as a float', async () => {
     const { add, give, stats } = await startSite();
     const { id } = await add('fd00:1::/64');
     await give({ network: id, vm_id: 'a' });
@@ -101,7 +101,7 @@ describe('GET /api/v1/networks/{id}/stats', () => {
     assert.equal('total_ips_float' in (await stats('default')), false);
   });
 
-  it('are the same in a list, without leases that have just expired', async () => {
+  it('stats in the network list match the stats route, and omit leases that just expired', async () => {
     const { add, give, get, stats, pass } = await startSite();
     const { id } = await add('10.1.0.0/24');
     await give({ network: id, vm_id: 'a', ttl: 60 });
@@ -115,7 +115,7 @@ describe('GET /api/v1/networks/{id}/stats', () => {
     }
   });
 
-  it('lists free ranges if requested', async () => {
+  it('network stats list the free ranges on request', async () => {
     const { add, give, get, patch, post } = await startSite();
     const { id } = await add('10.1.0.0/28', {
       ranges: ['10.1.0.2-10.1.0.5', '10.1.0.8-10.1.0.12'],

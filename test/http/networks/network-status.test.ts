@@ -8,7 +8,7 @@ import { startSite } from '../../support/site.ts';
 const STATUSES = ['planned', 'reserved', 'blocked', 'deprecated'] as const;
 
 describe('the status of a network', () => {
-  it('is active at first; only then, the network gives new addresses', async () => {
+  it('a new network is active, and only an active network gives out new addresses', async () => {
     const { add, give, patch, post } = await startSite();
     const { id, status } = await add('10.1.0.0/24');
     assert.equal(status, 'active');
@@ -26,7 +26,7 @@ describe('the status of a network', () => {
     await give({ network: id, vm_id: 'new' });
   });
 
-  it('is the same as drain, for clients that know only that', async () => {
+  it("a network's status and its older drain field stay in step", async () => {
     const { add, patch } = await startSite();
     const { id } = await add('10.1.0.0/24', { drain: true });
     const change = async (body: object) => {
@@ -43,7 +43,7 @@ describe('the status of a network', () => {
     assert.deepEqual(await change({ drain: false }), ['active', false]);
   });
 
-  it('filters lists, and is in events', async () => {
+  it("a network's status filters lists, and appears in events", async () => {
     const { add, get } = await startSite({ cidr: '172.16.0.0/24' });
     await add('172.17.0.0/24');
     await add('10.0.0.0/8', { kind: 'container', status: 'reserved' });
@@ -61,7 +61,7 @@ describe('the status of a network', () => {
 });
 
 describe('the status of a container', () => {
-  it('keeps its block from others, and gives networks only if it is active', async () => {
+  it('a container keeps its block in any status, but provides networks only while active', async () => {
     const { add, patch, post } = await startSite({ cidr: '172.16.0.0/24' });
     const outer = await add('10.0.0.0/22', { kind: 'container' });
     const inner = await add('10.0.0.0/23', { kind: 'container', status: 'reserved' });

@@ -12,7 +12,7 @@ import { FakeMembership, member, UNPROBED } from '../../support/fake-membership.
 import { startSite } from '../../support/site.ts';
 
 describe('GET /api/v1/networks/{network}/summary', () => {
-  it('has what four calls have, and the keys of labels', async () => {
+  it("a network's summary combines the results of four calls with the label keys", async () => {
     const { add, give, get, post } = await startSite();
     await add('10.1.0.0/24', { name: 'vms' });
     await give({ network: 'vms', vm_id: 'web', labels: { team: 'web' } });
@@ -33,7 +33,7 @@ describe('GET /api/v1/networks/{network}/summary', () => {
     assertError(await get('/networks/vms/summary?prefix=10.2.0.0/28'), 400, 'invalid_request', 'prefix');
   });
 
-  it('has no addresses for a container', async () => {
+  it('the summary of a container has no addresses', async () => {
     const { add, get } = await startSite();
     await add('10.0.0.0/8', { name: 'site', kind: 'container' });
     const { body } = await get<NetworkSummary>('/networks/site/summary');
@@ -42,7 +42,7 @@ describe('GET /api/v1/networks/{network}/summary', () => {
 });
 
 describe('GET /api/v1/networks?free_ranges=true', () => {
-  it('adds the free space of each container to the tree', async () => {
+  it('free_ranges=true adds the free space of each container to the tree', async () => {
     const { add, get } = await startSite();
     await add('10.0.0.0/16', { kind: 'container' });
     await add('10.0.1.0/24', { kind: 'container' });
@@ -55,7 +55,7 @@ describe('GET /api/v1/networks?free_ranges=true', () => {
     assertError(await get('/networks?free_ranges=true'), 400, 'invalid_request', 'free_ranges');
   });
 
-  it('shows a limited caller the gaps between its own networks', async () => {
+  it('free_ranges=true shows a limited caller the gaps between its own networks', async () => {
     const networks = new Set<string>();
     const { add, api } = await startSite({
       identify: (request, id) => ({ ...anonymous(request, id), ...('x-actor' in request.headers && { networks }) }),
@@ -67,7 +67,7 @@ describe('GET /api/v1/networks?free_ranges=true', () => {
     assert.deepEqual(container?.free_ranges, ['10.0.0.0-10.0.0.255', '10.0.2.0-10.0.255.255']);
   });
 
-  it('leaves it out if there are too many free blocks', async () => {
+  it('free_ranges=true omits the free space if there are too many free blocks', async () => {
     const { add, get, post } = await startSite();
     await add('10.0.0.0/16', { kind: 'container' });
     await add('fd00::/32', { kind: 'container' });
@@ -83,14 +83,14 @@ describe('GET /api/v1/networks?free_ranges=true', () => {
 });
 
 describe('?include=', () => {
-  it('adds the forecast to the use of a network', async () => {
+  it("?include= adds the forecast to a network's usage", async () => {
     const { get } = await startSite();
     const { forecast, ...use } = (await get<NetworkUse>('/networks/default/usage?include=forecast')).body;
     assert.deepEqual(forecast, (await get('/networks/default/forecast')).body);
     assert.deepEqual(use, (await get('/networks/default/usage')).body);
   });
 
-  it('adds the status of a cluster to the summary, as long as there is one', async (t) => {
+  it('?include= adds the cluster status to the summary if there is a cluster', async (t) => {
     const membership = new FakeMembership([member('1'), member('2')]);
     const { get } = await startSite({
       cluster: new Cluster({ membership, node: '1', name: '100', ownsMembers: true, ...UNPROBED }),

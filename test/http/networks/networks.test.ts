@@ -29,7 +29,7 @@ const DEFAULTS = {
 };
 
 describe('POST /api/v1/networks', () => {
-  it('responds with 201, the network, and its location', async () => {
+  it('adding a network responds with 201, the network, and its location', async () => {
     const { post } = await startSite();
     const answer = await post<Network>('/networks', { cidr: '10.1.0.0/16' });
     assert.equal(answer.status, 201);
@@ -38,7 +38,7 @@ describe('POST /api/v1/networks', () => {
     assert.deepEqual(answer.body, { id: answer.body.id, cidr: '10.1.0.0/16', family: 4, ...DEFAULTS });
   });
 
-  it('stores all settings', async () => {
+  it('adding a network stores all its settings', async () => {
     const { post, get } = await startSite();
     const said = {
       ...{ cidr: 'fd00:1::/64', gateway: 'fd00:1::fe', name: 'lab-6', description: 'the lab', tags: ['a', 'b/c'] },
@@ -63,14 +63,14 @@ describe('POST /api/v1/networks', () => {
     }
   });
 
-  it('accepts every size from /8 to /32 and from /8 to /128', async () => {
+  it('accepts IPv4 networks from /8 to /32 and IPv6 networks from /8 to /128', async () => {
     const { add } = await startSite();
     for (const cidr of ['11.0.0.0/8', '12.0.0.0/31', '12.0.0.2/32', '2000::/8', 'fd00::/127', 'fd00::2/128']) {
       assert.equal((await add(cidr)).cidr, cidr);
     }
   });
 
-  it('is 409 for an overlap, and names it', async () => {
+  it('adding an overlapping network gets 409, which names the other network', async () => {
     const { post, add } = await startSite();
     const other = await add('fd00:1::/64', { name: 'six' });
     for (const cidr of ['172.16.0.0/24', '172.0.0.0/8', '172.16.0.128/25']) {
@@ -81,7 +81,7 @@ describe('POST /api/v1/networks', () => {
     assert.equal(details.network, other.id);
   });
 
-  it('is 409 for a name that is the name or id of another network', async () => {
+  it("a network name that is another network's name or ID gets 409", async () => {
     const { post, patch, add } = await startSite();
     const one = await add('10.1.0.0/24', { name: 'one' });
     const two = await add('10.2.0.0/24');
@@ -94,7 +94,7 @@ describe('POST /api/v1/networks', () => {
 });
 
 describe('GET /api/v1/networks', () => {
-  it('lists them in the order of creation', async () => {
+  it('lists networks in order of creation', async () => {
     const { get, add } = await startSite();
     const added = [await add('fd00::/64'), await add('10.0.0.0/24')];
     const { body } = await get<Network[]>('/networks');
@@ -104,7 +104,7 @@ describe('GET /api/v1/networks', () => {
     );
   });
 
-  it('is 404 for an unknown network', async () => {
+  it('an unknown network gets 404', async () => {
     const { api } = await startSite();
     for (const name of ['nobody', 'net-00000000', '10.9.0.0%2F24', '%00', '__proto__', 'constructor']) {
       for (const path of [`/networks/${name}`, `/networks/${name}/stats`, `/networks/${name}/reservations`]) {
@@ -115,7 +115,7 @@ describe('GET /api/v1/networks', () => {
 });
 
 describe('PATCH /api/v1/networks/{id}', () => {
-  it('changes the settings in the request; null and empty lists clear them', async () => {
+  it('PATCH of a network changes the given settings; null and empty lists clear them', async () => {
     const { patch, add, pass } = await startSite();
     const { id } = await add('10.1.0.0/24', { name: 'one', description: 'x', tags: ['t'], gateway: '10.1.0.1' });
     pass(5000);
@@ -155,7 +155,7 @@ describe('PATCH /api/v1/networks/{id}', () => {
     assert.equal((await patch(`/allocations/${held}`, { hostname: 'web' })).status, 200);
   });
 
-  it('is 409 if allocations would be outside, and lists them', async () => {
+  it('shrinking a network gets 409 if allocations would be outside, and the error lists them', async () => {
     const { patch, add, give, get } = await startSite();
     const { id } = await add('10.1.0.0/24');
     for (const ip of ['10.1.0.5', '10.1.0.200']) await give({ network: id, vm_id: `vm-${ip}`, ip });
@@ -172,7 +172,7 @@ describe('PATCH /api/v1/networks/{id}', () => {
 });
 
 describe('a draining network', () => {
-  it('allocates nothing, lists its allocations, and releases them', async () => {
+  it('a draining network allocates nothing, but still lists and releases its allocations', async () => {
     const { patch, post, give, api } = await startSite();
     await give({ network: 'default', vm_id: 'a' });
     assert.equal((await patch<Network>('/networks/default', { drain: true })).body.drain, true);
@@ -187,7 +187,7 @@ describe('a draining network', () => {
 });
 
 describe('DELETE /api/v1/networks/{id}', () => {
-  it('is 204 for an empty network, and then 404', async () => {
+  it('deleting an empty network returns 204, and 404 the second time', async () => {
     const { remove, add } = await startSite();
     const { id } = await add('10.1.0.0/24', { name: 'one' });
     assert.equal((await remove('/networks/one')).status, 204);
@@ -195,7 +195,7 @@ describe('DELETE /api/v1/networks/{id}', () => {
     assert.notEqual((await add('10.1.0.0/24', { name: 'one' })).id, id);
   });
 
-  it('is 409 with allocations; force releases them if the network is draining', async () => {
+  it('deleting a network with allocations gets 409; force releases them if it is draining', async () => {
     const { remove, add, give, patch, api, ips, get } = await startSite();
     const { id } = await add('10.1.0.0/24');
     const held = await give({ network: id, vm_id: 'a' });

@@ -14,7 +14,7 @@ describe('a gateway outside its network', () => {
     ['10.5.0.0', 28, '169.254.0.1'],
     ['fd05::', 64, 'fe80::1'],
   ] as const) {
-    it(`stays ${gateway} through a split, merge, resize, deletion, and import`, async () => {
+    it(`the outside gateway ${gateway} survives a split, merge, resize, deletion, and import`, async () => {
       const { add, give, post, patch, get, remove } = await startSite({ defaultGateway: 'first' });
       const { id } = await add(`${base}/${length}`, routed(gateway));
       assert.equal((await give({ network: id, vm_id: 'a' })).gateway, gateway);
@@ -37,7 +37,7 @@ describe('a gateway outside its network', () => {
     });
   }
 
-  it('keeps the other routes in all parts of a split, and through a merge', async () => {
+  it('a network with an outside gateway keeps its other routes through a split and a merge', async () => {
     const { add, post } = await startSite();
     const routes = [{ to: '10.8.0.0/16', via: '10.5.0.5' }];
     const { id } = await add('10.5.0.0/24', { ...routed('10.4.0.1'), routes });
@@ -49,7 +49,7 @@ describe('a gateway outside its network', () => {
     assert.deepEqual(await routesAfter('merge', 24), [routes]);
   });
 
-  it('needs gateway_on_link, and an address that a router can have', async () => {
+  it('a gateway outside its network needs gateway_on_link, and an address valid for a router', async () => {
     const { add, post, patch } = await startSite();
     const bodies = [
       { gateway: '10.4.0.1' },
@@ -62,7 +62,7 @@ describe('a gateway outside its network', () => {
     assert.equal((await patch('/networks/routed', { gateway_on_link: false, gateway: 'first' })).status, 200);
   });
 
-  it('is withheld by the network that contains it, whichever changes', async () => {
+  it('no change lets one network allocate the outside gateway of another network', async () => {
     const { add, post, patch, remove } = await startSite();
     const refused = async (response: ReturnType<typeof post>) => {
       const { status, text } = await response;
@@ -86,7 +86,7 @@ describe('a gateway outside its network', () => {
     await refused(post('/networks/routed/restore'));
   });
 
-  it('is not an address of its prefix in the NetBox API, which can replace it', async () => {
+  it('the NetBox API does not list an outside gateway as an address, but can replace it', async () => {
     const { add, get, netbox } = await startNetbox();
     await add('10.5.0.0/24', routed('10.4.0.1'));
     assert.deepEqual(await netbox.addresses(), ['172.16.0.1/24']);
@@ -95,7 +95,7 @@ describe('a gateway outside its network', () => {
     assert.equal((await get('/networks/routed')).body.gateway, '10.5.0.1');
   });
 
-  it('cannot be chosen by a token that is limited to the network', async () => {
+  it('a token that is limited to a network cannot choose a gateway outside it', async () => {
     const { patch, limit, wan } = await startVmSite();
     await patch('/networks/wan', routed('10.4.0.1'));
     limit({ networks: new Set([wan.id]) });

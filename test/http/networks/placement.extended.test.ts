@@ -59,7 +59,7 @@ function rangeOf(entry: { readonly end_ip?: string | null }, member: string): Ra
 }
 
 describe('?within= and ?containing=', () => {
-  it('select the entries of every list by their addresses', async () => {
+  it('?within= and ?containing= filter every list by address', async () => {
     const { get } = await startLists();
     for (const [path, member] of Object.entries(LISTS)) {
       const { body: all } = await get<object[]>(path);
@@ -84,7 +84,7 @@ describe('?within= and ?containing=', () => {
     }
   });
 
-  it('select events as they select the audit log, without those that name no address', async () => {
+  it('?within= and ?containing= filter events like the audit log, omitting those with no address', async () => {
     const { get, post } = await startLists();
     assert.equal((await post('/accounts', { key: 'aws:1', name: '10.1.0.77' })).status, 200);
     for (const query of ['within=10.1.0.0/24', 'containing=10.1.0.22']) {
@@ -98,7 +98,7 @@ describe('?within= and ?containing=', () => {
     );
   });
 
-  it('select the events of a stream, past and new', async (t) => {
+  it('?within= and ?containing= filter both past and new events of a stream', async (t) => {
     const { give, handler } = await startSite();
     const client = new Client({ server: (await serve(t, handler)).url });
     const take = (ip: string) => give({ network: 'default', vm_id: ip, ip });
@@ -111,7 +111,7 @@ describe('?within= and ?containing=', () => {
     assert.deepEqual(found, ['172.16.0.9', '172.16.0.10']);
   });
 
-  it('refuse what is no address', async () => {
+  it('?within= and ?containing= refuse a value that is not an address', async () => {
     const { get } = await startLists();
     assertError(await get('/networks?within=10.1'), 400, 'invalid_request', 'within');
     assertError(await get('/allocations?containing=web'), 400, 'invalid_request', 'containing');

@@ -25,7 +25,7 @@ async function start(options: Parameters<typeof startSite>[0] = {}) {
 }
 
 describe('a plan', () => {
-  it("has a place for all of DotMac's template small_isp in its /16, and changes nothing", async () => {
+  it("a plan fits DotMac's template small_isp into its /16, and changes nothing", async () => {
     const { plan, get } = await start();
     const before = await get('/networks');
     const { complete, blocks } = await plan(exampleOf('small-isp.yaml'));
@@ -42,7 +42,7 @@ describe('a plan', () => {
     assert.deepEqual((await get('/networks')).body, before.body);
   });
 
-  it('is complete for every example, as JSON, a drawing, CSV, and variables of Terraform', async () => {
+  it('every example gives a complete plan as JSON, a drawing, CSV, and Terraform variables', async () => {
     const { plan, api } = await start();
     for (const name of readdirSync(EXAMPLES)) {
       const example = exampleOf(name);
@@ -56,14 +56,14 @@ describe('a plan', () => {
     }
   });
 
-  it('ends the prefixes of IPv6 between two hexadecimal digits', async () => {
+  it('a plan aligns IPv6 prefixes on nibble boundaries', async () => {
     const { blocks } = await (await start()).plan(exampleOf('ipv6.yaml'));
     const lengths = blocks.map(({ kind, cidr }) => `${kind} /${cidr.split('/')[1]}`);
     // 21 networks would fit into a /59.
     assert.deepEqual([...new Set(lengths)].sort(), ['container /32', 'container /40', 'container /56', 'network /64']);
   });
 
-  it('has no text that a spreadsheet or Terraform would evaluate', async () => {
+  it('a plan contains no text that a spreadsheet or Terraform would evaluate', async () => {
     const { api } = await start();
     const requirements = [{ name: 'web', prefix_length: 24, purpose: '=1+1 "${file("a")}" %{if}' }];
     const textOf = async (format: string) =>
@@ -72,7 +72,7 @@ describe('a plan', () => {
     assert.ok((await textOf('tfvars')).includes('purpose = "=1+1 \\"$${file(\\"a\\")}\\" %%{if}"'));
   });
 
-  it('repeats the requirements for each region, environment, and account, in the order of the blueprint', async () => {
+  it('a plan repeats the requirements for each region, environment, and account, in order', async () => {
     const { plan } = await start();
     const blueprint = [{ account: ['aws:1', 'aws:2'] }, { region: ['eu'] }];
     const { blocks } = await plan({
@@ -96,7 +96,7 @@ describe('a plan', () => {
     );
   });
 
-  it("takes CloudPAM's pools, whose types say what is a container", async () => {
+  it("a plan accepts CloudPAM's pools, whose types decide which are containers", async () => {
     const { placesOf } = await start();
     const pools = [
       { ref: 'root', name: 'corp', cidr: '10.0.0.0/12', type: 'supernet' },
@@ -106,7 +106,7 @@ describe('a plan', () => {
     assert.deepEqual(await placesOf({ pools }), ['root 10.0.0.0/12', 'eu 10.0.0.0/16', 'app 10.0.4.0/24']);
   });
 
-  it('leaves out what is in use, and says what has no room and the smallest change that helps', async () => {
+  it('a plan avoids used space, and reports what does not fit and the smallest fix', async () => {
     const { site, plan } = await start();
     await site.add('10.0.0.0/24', { kind: 'container', name: 'site' });
     await site.add('10.0.0.64/26', { name: 'old' });
@@ -131,7 +131,7 @@ describe('a plan', () => {
     assert.deepEqual(missing, [{ parent_ref: null, prefix_length: 25 }]);
   });
 
-  it('refuses what it cannot mean, and names the field', async () => {
+  it('a plan refuses invalid requirements, and names the field', async () => {
     const { site, post } = await start();
     await site.add('10.1.0.0/24', { name: 'web' });
     await site.add('10.0.0.0/16', { kind: 'container', name: 'site' });
@@ -183,7 +183,7 @@ describe('a plan', () => {
     );
   });
 
-  it('gives its networks what a template says', async () => {
+  it("a plan applies a template's settings to its networks", async () => {
     const { post } = await start({ templates: new Templates({ few: { reserve_first: 3 } }) });
     const plan = (template: string, prefix_length: number) =>
       post('/plans', { container: '10.0.0.0/16', requirements: [{ template, prefix_length }] });
@@ -192,7 +192,7 @@ describe('a plan', () => {
     assert.equal((await plan('few', 28)).status, 200);
   });
 
-  it('is only for callers that may add networks to the VRF', async () => {
+  it('only callers that may add networks to a VRF can make a plan for it', async () => {
     let scope: Partial<Scope> = { tenant: 'acme' };
     const { post } = await start({ identify: (request, id) => ({ ...anonymous(request, id), ...scope }) });
     const request = { container: '10.0.0.0/16', requirements: [{ min_hosts: 1 }] };

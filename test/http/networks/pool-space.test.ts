@@ -12,7 +12,7 @@ import { startSite } from '../../support/site.ts';
 type Findings = { findings: { rule: string; problem: string; command: string }[] };
 
 describe('shares of a network', () => {
-  it('cover it if they total 100', () => {
+  it('pool shares that total 100 percent cover the whole network', () => {
     const origin = { at: 0, actor: '', request_id: '' };
     for (const text of ['10.0.0.0/29', '10.0.0.0/27', '10.0.0.0/24', '10.0.0.0/19', 'fd00::/64']) {
       for (const shares of [
@@ -34,14 +34,14 @@ describe('shares of a network', () => {
     }
   });
 
-  it('cover it if they are added one at a time', async () => {
+  it('pool shares that are added one at a time cover the whole network', async () => {
     const { patch, post } = await startSite();
     const { body } = await patch<Network>('/networks/default', { pools: [{ name: 'a', share: 50 }] });
     await patch('/networks/default', { pools: [...(body.pools ?? []), { name: 'b', share: 50 }] });
     for (const vm_id of ['a', 'b']) assert.equal((await post('/ip/allocate', { vm_id })).status, 201);
   });
 
-  it('count only assignable addresses', async () => {
+  it('pool shares count only assignable addresses', async () => {
     const { add, stats } = await startSite();
     const pools = [
       { name: 'a', share: 80 },
@@ -56,7 +56,7 @@ describe('shares of a network', () => {
 });
 
 describe('the space outside the pools', () => {
-  it('is reported as full when a hook gets no address', async () => {
+  it('the space outside the pools is reported as full when a hook gets no address', async () => {
     const { patch, post, stats, api, get } = await startSite({ cidr: '10.0.0.0/29' });
     await patch('/networks/default', { pools: [{ name: 'vip', range: '10.0.0.3-10.0.0.6' }] });
     assert.equal((await post('/ip/allocate', { vm_id: 'a' })).status, 201);
@@ -83,7 +83,7 @@ describe('the space outside the pools', () => {
 });
 
 describe('the remedy for a full network', () => {
-  it('is to grow only if there is room', async () => {
+  it('the check advises growing a full network only if there is room', async () => {
     const { add, give, get } = await startSite();
     const { id } = await add('10.0.0.0/28', { vrf: 'red' });
     await give({ network: id, vm_id: 'a', count: 14 });
@@ -100,7 +100,7 @@ describe('the remedy for a full network', () => {
 });
 
 describe('the report of a large network', () => {
-  it('has exact counts beside the rounded ones', async () => {
+  it('the report of a large network has exact counts beside the rounded ones', async () => {
     const { add, get, stats } = await startSite();
     const { id } = await add('fd00::/56');
     const [row] = (await get<Record<string, unknown>[]>('/report?within=fd00::/56')).body;
@@ -110,7 +110,7 @@ describe('the report of a large network', () => {
     );
   });
 
-  it('has exact counts beside the rounded ones in the summary, the usage, and the forecast', async () => {
+  it('the summary, usage, and forecast have exact counts beside the rounded ones', async () => {
     const { add, get, give, stats } = await startSite();
     const { id } = await add('fd00::/56', { vrf: 'red' });
     await give({ network: id, vm_id: 'a' });

@@ -23,7 +23,7 @@ async function start(pools: readonly object[] = [DHCP, VIP]) {
 }
 
 describe('the pools of a network', () => {
-  it('are returned as configured, and may be sent back', async () => {
+  it("a network's pools are returned as configured, and may be sent back", async () => {
     const { network, get, patch } = await start();
     assert.deepEqual(network.pools, [DHCP, VIP]);
     const { body } = await patch<Network>('/networks/vms', network);
@@ -32,7 +32,7 @@ describe('the pools of a network', () => {
     assert.equal((await get<Network>('/networks/vms')).body.pools, undefined);
   });
 
-  it('give an address to a request that names them; others get one outside', async () => {
+  it('a request that names a pool gets an address in it; others get one outside the pools', async () => {
     const { allocate, post } = await start();
     const { ip, pool } = await allocate('a', { pool: 'dhcp' });
     assert.deepEqual([ip, pool], ['10.1.0.100', 'dhcp']);
@@ -50,7 +50,7 @@ describe('the pools of a network', () => {
     );
   });
 
-  it('give an address to every request if they are the whole network: the first pool does', async () => {
+  it('if pools cover the whole network, a request without a pool gets an address from the first', async () => {
     const { allocate } = await start([
       { name: 'b', share: 50 },
       { name: 'a', share: 50 },
@@ -58,7 +58,7 @@ describe('the pools of a network', () => {
     assert.equal((await allocate('a')).pool, 'b');
   });
 
-  it('limit leases, and the response says so', async () => {
+  it('a pool limits the duration of leases, and the response says so', async () => {
     const { allocate, lasting, post } = await start();
     const usual = await allocate('a', { pool: 'dhcp' });
     assert.deepEqual([lasting(usual), usual.limited_ttl], [3600, undefined]);
@@ -71,7 +71,7 @@ describe('the pools of a network', () => {
     assert.equal(lasting(await allocate('d')), null);
   });
 
-  it('have a quota and a cool-down of their own', async () => {
+  it('a pool has its own quota and cool-down', async () => {
     const { allocate, post, patch } = await start();
     const { id } = await allocate('a', { pool: 'vip' });
     await patch('/networks/vms', { pools: [{ ...VIP, range: '10.1.0.240-10.1.0.249' }] });
@@ -80,7 +80,7 @@ describe('the pools of a network', () => {
     assert.equal((await allocate('b', { pool: 'vip' })).ip, '10.1.0.241');
   });
 
-  it('are counted on their own', async () => {
+  it('each pool has its own usage counts', async () => {
     const { allocate, get, patch } = await start();
     await allocate('a', { pool: 'dhcp' });
     await allocate('b', { pool: 'dhcp', count: 9 });
@@ -94,7 +94,7 @@ describe('the pools of a network', () => {
     ]);
   });
 
-  it('take the first part of the network that fits a share, and stay there', async () => {
+  it('a pool given as a share takes the first part of the network that fits, and stays there', async () => {
     const { network, patch } = await start([
       { name: 'a', share: 10 },
       { name: 'b', range: '10.1.0.20-10.1.0.29' },
@@ -107,7 +107,7 @@ describe('the pools of a network', () => {
     assert.deepEqual(body.pools, [{ name: 'a', range: '10.1.0.30-10.1.0.54' }]);
   });
 
-  it('are 400 if they contradict each other or the network', async () => {
+  it('pools that contradict each other or the network get 400', async () => {
     const { patch } = await start();
     for (const pools of [
       [DHCP, DHCP],

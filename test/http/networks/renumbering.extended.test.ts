@@ -14,7 +14,7 @@ const countsOf = ({ status, waiting, both, moved }: Renumbering) =>
   `${status}: ${waiting} waiting, ${both} both, ${moved} moved`;
 
 describe('a renumbering', () => {
-  it('gives each VM a second address, and releases the first when it is confirmed', async () => {
+  it('a renumbering gives each VM a second address, and releases the first on confirmation', async () => {
     const { post, get, work, confirm, ipsOf } = await start();
     assert.equal(countsOf((await post<Renumbering>(PATH, { to: 'new' })).body), 'running: 2 waiting, 0 both, 0 moved');
     assertError(await confirm('vm-1'), 409, 'renumbering_conflict', 'vm_ids');
@@ -32,7 +32,7 @@ describe('a renumbering', () => {
     assert.equal((await get<{ reason: string }[]>('/history?ip=10.1.0.2')).body[0]?.reason, 'renumbered');
   });
 
-  it('keeps the NIC, size, pool, and attributes', async () => {
+  it("a renumbering keeps each allocation's NIC, size, pool, and attributes", async () => {
     const { patch, give, get, begin } = await start({ pools: [{ name: 'vip', range: '10.2.0.200-10.2.0.220' }] });
     await patch('/networks/default', { pools: [{ name: 'vip', range: '10.1.0.100-10.1.0.120' }] });
     const facts = {
@@ -49,7 +49,7 @@ describe('a renumbering', () => {
     assert.deepEqual(copy, { ...copy, ...facts, expires_at, ip: '10.2.0.200', end_ip: '10.2.0.202' });
   });
 
-  it('moves delegated prefixes', async () => {
+  it('a renumbering moves delegated prefixes', async () => {
     const { add, give, post, work, pool } = await start();
     await add('fd00:1::/48', { name: 'six' });
     const { id } = await add('fd00:2::/48');
@@ -59,7 +59,7 @@ describe('a renumbering', () => {
     assert.equal(pool.network(id).ofVm('router')[0]?.size, 2n ** 72n);
   });
 
-  it('releases the rest on the date, unless it is paused', async () => {
+  it('a renumbering releases the remaining old addresses on its date, unless it is paused', async () => {
     const { begin, patch, pass, work } = await start();
     assert.equal((await begin({ release_at: TOMORROW })).both, 2);
     await patch(PATH, { status: 'paused' });
@@ -73,7 +73,7 @@ describe('a renumbering', () => {
     ['is full', { ranges: ['10.2.0.2'] }, { ranges: [] }],
     ['has reached its quota', { max_addresses: 1 }, { max_addresses: null }],
   ] as const) {
-    it(`leaves a VM its only address while the new network ${name}`, async () => {
+    it(`a renumbering leaves a VM its only address while the new network ${name}`, async () => {
       const { begin, patch, pass, work } = await start(limit);
       assert.match((await begin({ release_at: TOMORROW })).problem ?? '', /^vm-2 /);
       pass(DAY_MS);
@@ -88,7 +88,7 @@ describe('a renumbering', () => {
     });
   }
 
-  it('waits for the operator to release what floats or has no VM', async () => {
+  it('a renumbering waits for the operator to release floating and unowned addresses', async () => {
     const { give, begin, confirm, post, work } = await start();
     const manual = [
       await give({ network: 'default' }),
@@ -101,7 +101,7 @@ describe('a renumbering', () => {
     assert.equal((await work()).status, 'completed');
   });
 
-  it('takes back only unconfirmed addresses when it is aborted', async () => {
+  it('an aborted renumbering takes back only unconfirmed addresses', async () => {
     const { begin, confirm, post, get, work, ips, hook } = await start();
     await begin();
     await confirm('vm-1');
@@ -113,7 +113,7 @@ describe('a renumbering', () => {
     assert.deepEqual([await hook('vm-1'), await hook('vm-3')], ['10.2.0.2', '10.1.0.4']);
   });
 
-  it('refuses what would mix up the addresses of a VM', async () => {
+  it('a renumbering refuses changes that would mix up the addresses of a VM', async () => {
     const { add, give, begin, post, remove } = await start();
     await add('fd00::/64', { name: 'six' });
     await add('10.3.0.0/24', { name: 'other' });
@@ -128,7 +128,7 @@ describe('a renumbering', () => {
     assertError(await remove(PATH), 409, 'renumbering_conflict');
   });
 
-  it('keeps the new network as it is while requests are forwarded to it', async () => {
+  it('a renumbering keeps the new network unchanged while requests are forwarded to it', async () => {
     const { begin, confirm, post, remove } = await start();
     await begin();
     await confirm('vm-1', 'vm-2');
@@ -137,7 +137,7 @@ describe('a renumbering', () => {
     assert.equal((await post('/networks/new/move', { vrf: 'blue' })).status, 200);
   });
 
-  it('survives the deletion of its new network, and ends with its old one', async () => {
+  it('a renumbering survives the deletion of its new network, but ends with its old network', async () => {
     const { post, remove, work, reducers } = await start();
     await post(PATH, { to: 'new' });
     await remove('/networks/new');
@@ -148,7 +148,7 @@ describe('a renumbering', () => {
     assert.ok(!reducers.snapshot().families.includes('plan'));
   });
 
-  it('stays within a tenant, and is hidden from those who do not see both networks', async () => {
+  it('a renumbering stays within a tenant, and is hidden unless the caller sees both networks', async () => {
     let scope: Partial<Scope> = {};
     const { post, get, begin, target } = await start(
       {},
@@ -166,7 +166,7 @@ describe('a renumbering', () => {
     assertError(await post('/ip/allocate', { vm_id: 'vm-3' }), 409, 'network_draining');
   });
 
-  it('keeps an address permanent in a pool with a default lease', async () => {
+  it('a renumbering keeps an address permanent in a pool with a default lease', async () => {
     const { begin, confirm, pass, get } = await start({
       pools: [{ name: 'all', range: '10.2.0.2-10.2.0.254', ttl: 60 }],
     });
@@ -176,7 +176,7 @@ describe('a renumbering', () => {
     assert.equal((await get('/ip/vm-1')).body.ip, '10.2.0.2');
   });
 
-  it('does not let a host take the new address of a VM on another host', async () => {
+  it('a renumbering does not let a host take the new address of a VM on another host', async () => {
     let scope: Partial<Scope> = {};
     const { post } = await start({}, { identify: (request, id) => ({ ...anonymous(request, id), ...scope }) });
     await post(PATH, { to: 'new' });
@@ -186,7 +186,7 @@ describe('a renumbering', () => {
     assert.equal((await post('/allocations', { network: 'new', vm_id: 'vm-1' })).status, 201);
   });
 
-  it('lets a token extend a lease in the network that it does not see, but not shorten it', async () => {
+  it('in a renumbering, a token can extend but not shorten a lease in a network hidden from it', async () => {
     let scope: Partial<Scope> = {};
     const { give, post, begin, pass, ips, target } = await start(
       {},

@@ -29,7 +29,7 @@ async function start(options: Parameters<typeof startSite>[0] = {}) {
 }
 
 describe('a plan that is kept', () => {
-  it('is applied as it was shown, once, in one commit that the audit log has', async () => {
+  it('a saved plan is applied once, as shown, in one commit that appears in the audit log', async () => {
     const { keep, networks, post, get } = await start();
     const plan = await keep([
       { name: 'web', min_hosts: 100 },
@@ -56,7 +56,7 @@ describe('a plan that is kept', () => {
     assert.ok(!('blocks' in (audit[3]?.details ?? {})));
   });
 
-  it('is outdated only if something has its blocks, and then adds nothing until it is made again', async () => {
+  it('a saved plan is outdated only if its blocks are taken, and then adds nothing until remade', async () => {
     const { keep, networks, post, add, remove } = await start();
     const first = await keep([{ min_hosts: 100, count: 2 }]);
     const second = await keep([{ prefix_length: 25, count: 3 }]);
@@ -73,7 +73,7 @@ describe('a plan that is kept', () => {
     assertError(await post(`/plans/${third.id}/apply`), 409, 'plan_outdated');
   });
 
-  it('cannot be rebased while it is being applied', async (t) => {
+  it('a saved plan cannot be rebased while it is being applied', async (t) => {
     const store = new MemoryStore();
     const { keep, plans } = await start({ store });
     const { id } = await keep([{ prefix_length: 24 }]);
@@ -92,7 +92,7 @@ describe('a plan that is kept', () => {
     assert.deepEqual(await plans.get(SCOPE, id), (await applied).result);
   });
 
-  it('adds containers with what lies in them, also where there was none', async () => {
+  it('a saved plan adds containers with their contents, even where no container existed', async () => {
     const { keep, post, get } = await start();
     const blueprint = [{ region: ['eu', 'us'] }];
     const plan = await keep([{ name: 'web', min_hosts: 100 }], { container: '10.64.0.0/12', name: 'corp', blueprint });
@@ -103,14 +103,14 @@ describe('a plan that is kept', () => {
     assert.equal((await get<Network>('/networks/us-web')).body.region, 'us');
   });
 
-  it('adds nothing to space that has been blocked since', async () => {
+  it('a saved plan adds nothing to space that has been blocked since it was made', async () => {
     const { keep, post, add } = await start();
     const { id } = await keep([{ prefix_length: 24 }], { container: '10.64.0.0/16' });
     await add('10.64.0.0/12', { kind: 'container', status: 'blocked' });
     assertError(await post(`/plans/${id}/apply`), 409, 'plan_outdated');
   });
 
-  it('is listed, and discarded', async () => {
+  it('a saved plan can be listed and discarded', async () => {
     const { keep, get, remove } = await start();
     const { id } = await keep([{ min_hosts: 5 }], { name: 'small', description: 'For the lab' });
     const { body } = await get<ListedPlan[]>('/plans');
@@ -122,7 +122,7 @@ describe('a plan that is kept', () => {
     assertError(await get(`/plans/${id}`), 404, 'plan_not_found');
   });
 
-  it('belongs to those who may add networks to its VRF', async () => {
+  it('a saved plan is available only to callers that may add networks to its VRF', async () => {
     let scope: Partial<Scope> = {};
     const { keep, post, get } = await start({
       identify: (request, id) => ({ ...anonymous(request, id), ...scope }),
@@ -137,7 +137,7 @@ describe('a plan that is kept', () => {
     assert.equal((await post(`/plans/${own.id}/apply`)).status, 200);
   });
 
-  it('of one tenant says nothing to the next one, and takes no room from others', async () => {
+  it("a saved plan is hidden from the VRF's next tenant, and takes no room from other plans", async () => {
     let scope: Partial<Scope> = {};
     const { keep, post, get, pass } = await start({
       identify: (request, id) => ({ ...anonymous(request, id), ...scope }),
@@ -159,7 +159,7 @@ describe('a plan that is kept', () => {
     await keep([{ min_hosts: 5 }]);
   });
 
-  it('is applied while addresses are allocated and released all the time, of which none fails', async () => {
+  it('a saved plan is applied without failing concurrent allocations and releases of addresses', async () => {
     const { keep, post, api, networks } = await start();
     const plan = await keep([{ prefix_length: 28, count: 1000 }]);
     let isApplied = false;
@@ -182,7 +182,7 @@ describe('a plan that is kept', () => {
 });
 
 describe('the list of plans', () => {
-  it('has those that add a network which passes all filters', async () => {
+  it('the plan list shows the plans that add a network matching all filters', async () => {
     const { keep, get } = await start();
     const [eu, us] = [
       { purpose: 'vms', cidr: '10.0.1.0/24', region: 'eu', tier: 'prd' },

@@ -20,7 +20,7 @@ async function start() {
 }
 
 describe('a number of hosts', () => {
-  it('is what is left for VMs, in the smallest network that has as many', async () => {
+  it('sizing by hosts picks the smallest network that leaves enough addresses for VMs', async () => {
     const { carve, plan, stats } = await start();
     const cases: [hosts: number, settings: object, length: number][] = [
       [25, { reserve_first: 10, reserve_last: 5 }, 26],
@@ -37,13 +37,13 @@ describe('a number of hosts', () => {
     }
   });
 
-  it('allows for the default gateway, which a link between routers does not get', () => {
+  it('sizing by hosts allows for the default gateway, except on a link between routers', () => {
     const container = { cidr: parseCidr('10.0.0.0/16') ?? assert.fail(), cidrText: '' };
     const lengths = [2, 3, 29, 30].map((hosts) => prefixLengthFor(hosts, container, { defaultGateway: 'first' }));
     assert.deepEqual(lengths, [31, 29, 27, 26]);
   });
 
-  it('allows for the addresses that a cloud keeps', async () => {
+  it('sizing by hosts allows for the addresses that a cloud reserves', async () => {
     const { plan, reducers } = await start();
     const origin = { at: NOW, actor: 'test', request_id: 'r' };
     for (const [type, most] of Object.entries({ aws: 27, azure: 27, gcp: 28, libvirt: 29 })) {
@@ -53,7 +53,7 @@ describe('a number of hosts', () => {
     }
   });
 
-  it('is not overruled by a size that is too small', async () => {
+  it('rejects a prefix that is too small for the requested hosts', async () => {
     const { carve } = await start();
     assertError(await carve({ hosts: 100, prefix_length: 27 }), 400, 'invalid_request', 'hosts');
     assert.equal((await carve({ hosts: 100, cidr: '10.0.0.0/24' })).status, 201);

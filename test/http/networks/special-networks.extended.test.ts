@@ -22,7 +22,7 @@ describe('a network with a special use', () => {
     '::/8',
     '::1/128',
   ]) {
-    it(`${cidr} needs special`, async () => {
+    it(`the special-use network ${cidr} is accepted only with the special flag`, async () => {
       const api = await start();
       assertError(await api.post(NETWORKS).send({ cidr }), 400, 'invalid_request', 'cidr');
       const { id } = (await api.post(NETWORKS).send({ cidr, special: true }).expect(201)).body as { id: string };
@@ -31,7 +31,7 @@ describe('a network with a special use', () => {
   }
 
   for (const cidr of ['169.254.0.0/16', '224.1.0.0/16', '240.0.0.0/8', 'fe80::/64', 'ff00::/8']) {
-    it(`${cidr} is accepted with a warning`, async () => {
+    it(`the special-use network ${cidr} is accepted with a warning`, async () => {
       await (
         await start()
       )
@@ -42,7 +42,7 @@ describe('a network with a special use', () => {
     });
   }
 
-  it('needs special also as the new CIDR of an ordinary network', async () => {
+  it('changing an ordinary network to a special-use CIDR also needs the special flag', async () => {
     const api = await start();
     await api.post(NETWORKS).send({ cidr: '126.0.0.0/24', name: 'a' }).expect(201);
     const change = { cidr: '127.0.0.0/24' };
@@ -54,7 +54,7 @@ describe('a network with a special use', () => {
       .expect('Warning', /loopback/);
   });
 
-  it('is restored from an export', async () => {
+  it('a special-use network is restored from an export', async () => {
     const api = await start();
     await api.post(NETWORKS).send({ cidr: '127.0.0.0/24', name: 'odd', special: true }).expect(201);
     const { text } = await api.get('/api/v1/export').expect(200);
@@ -63,7 +63,7 @@ describe('a network with a special use', () => {
     await other.get(`${NETWORKS}/odd`).expect(200);
   });
 
-  it('is not an ordinary one, such as fc00::/8', async () => {
+  it('an ordinary network such as fc00::/8 does not count as special-use', async () => {
     const response = await (await start()).post(NETWORKS).send({ cidr: 'fc00::/8' }).expect(201);
     assert.equal(response.get('Warning'), undefined);
   });
@@ -78,7 +78,7 @@ describe('the gateway of a network', () => {
     ['10.0.0.7', '10.0.0.7'],
   ];
   for (const [gateway, expected] of gateways) {
-    it(`${String(gateway)} is ${String(expected)}`, async () => {
+    it(`the gateway setting ${String(gateway)} gives the gateway ${String(expected)}`, async () => {
       const api = await start();
       const added = await api.post(NETWORKS).send({ cidr: '10.0.0.0/24', gateway }).expect(201);
       assert.equal((added.body as { gateway: unknown }).gateway, expected);

@@ -23,7 +23,7 @@ async function startNetwork() {
 }
 
 describe('a network that is split', () => {
-  it('has each thing in the part with its address, and a dry run says so before', async () => {
+  it('a split puts everything into the part that contains its address, as a dry run predicts', async () => {
     const { split, get, web, low, high } = await startNetwork();
     const dry = await split({ prefix_length: 25, gateway: 'last', dry_run: true });
     assert.equal(dry.status, 200, dry.text);
@@ -49,7 +49,7 @@ describe('a network that is split', () => {
     assert.equal((await get<unknown[]>(`/networks/${second?.id}/reservations`)).body.length, 1);
   });
 
-  it('can be split again, and a repeated request changes nothing', async () => {
+  it('a split network can be split again, and a repeated request changes nothing', async () => {
     const { split, get } = await startNetwork();
     const once = await split({ prefix_length: 26, gateway: 'none' });
     assert.equal(once.body.after.length, 4);
@@ -58,7 +58,7 @@ describe('a network that is split', () => {
     assert.equal((await get<unknown[]>('/networks')).body.length, 5);
   });
 
-  it('keeps the history of its addresses', async () => {
+  it('a split network keeps the history of its addresses', async () => {
     const { split, get, post, high } = await startNetwork();
     await split({ prefix_length: 25, gateway: 'none' });
     await post(`/allocations/${high.id}/release`);
@@ -75,7 +75,7 @@ describe('a network that is split', () => {
     );
   });
 
-  it('is refused where something would lie in two parts or lose its place, and nothing changes', async () => {
+  it('a split is refused if something would span two parts or lose its place, and changes nothing', async () => {
     const { split, get, give, patch, post, web } = await startNetwork();
     assertError(await split({ prefix_length: 25 }), 400, 'invalid_request', 'gateway');
     assert.match((await split({ prefix_length: 25 })).text, /10\.0\.0\.1 stays in 10\.0\.0\.0\/25/);

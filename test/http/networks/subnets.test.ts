@@ -44,7 +44,7 @@ describe('a network with a subnet for each VM', () => {
     [31, ['10.200.0.1', '10.200.0.0', 31, '10.200.0.0/31', 0], ['10.200.0.3', '10.200.0.2', 31, '10.200.0.2/31', 1]],
     [24, ['10.200.0.2', '10.200.0.1', 24, '10.200.0.0/24', 0], ['10.200.1.2', '10.200.1.1', 24, '10.200.1.0/24', 1]],
   ] as const) {
-    it(`gives each VM a /${subnet_length} with its own gateway`, async () => {
+    it(`subnet_length gives each VM a /${subnet_length} with its own gateway`, async () => {
       const { network, post, get, allocate } = await start({ subnet_length }, '10.200.0.0/16');
       assert.deepEqual([network.subnet_length, network.gateway], [subnet_length, null]);
       const short = await post<Allocation>('/ip/allocate', { vm_id: 'a', network: 'micro' });
@@ -55,7 +55,7 @@ describe('a network with a subnet for each VM', () => {
     });
   }
 
-  it('uses every subnet, and counts subnets', async () => {
+  it('a network with per-VM subnets uses every subnet, and counts in subnets', async () => {
     const { fill, stats, get, allocate, remove } = await start({ subnet_length: 31 }, '10.200.0.0/29');
     assert.equal((await stats('micro')).first_available, '10.200.0.1');
     assert.deepEqual(await fill(), [1, 3, 5, 7]);
@@ -67,7 +67,7 @@ describe('a network with a subnet for each VM', () => {
     assert.equal((await allocate('a')).body.ip, '10.200.0.7');
   });
 
-  it("allocates only the VM's address of a subnet", async () => {
+  it("a network with per-VM subnets allocates only the VM's address in each subnet", async () => {
     const { allocate } = await start();
     for (const ip of ['10.200.0.4', '10.200.0.5', '10.200.0.7']) {
       const response = await allocate('a', { ip });
@@ -83,7 +83,7 @@ describe('a network with a subnet for each VM', () => {
     assert.deepEqual([again.status, again.body], [200, body]);
   });
 
-  it('skips a subnet that is partly excluded, reserved, announced, or outside the ranges', async () => {
+  it('skips a per-VM subnet that is partly excluded, reserved, announced, or outside the ranges', async () => {
     const settings = { ranges: ['10.200.0.1-10.200.0.30'], excluded: ['10.200.0.7'], dns_servers: ['10.200.0.9'] };
     const { post, fill, stats } = await start(settings);
     assert.equal((await post('/networks/micro/reservations', { range: '10.200.0.12', reason: 'x' })).status, 201);
@@ -91,7 +91,7 @@ describe('a network with a subnet for each VM', () => {
     assert.equal((await stats('micro')).reserved_ips, 5);
   });
 
-  it('refuses settings that contradict it', async () => {
+  it('a network with per-VM subnets refuses settings that contradict them', async () => {
     const { post, patch } = await start();
     for (const [field, settings] of [
       ['gateway', { gateway: 'first' }],
@@ -106,7 +106,7 @@ describe('a network with a subnet for each VM', () => {
       assertError(await post('/networks', { ...request, subnet_length: 30 }), 400, 'invalid_request', 'subnet_length');
   });
 
-  it('changes its subnet length only while nothing is allocated or cooling', async () => {
+  it("a network's subnet length can change only while nothing is allocated or cooling down", async () => {
     const { network, allocate, patch, remove, fill, pass } = await start({
       cooldown_seconds: 60,
       sticky_seconds: 600,
@@ -124,7 +124,7 @@ describe('a network with a subnet for each VM', () => {
 });
 
 describe('the features of a network with a subnet for each VM', () => {
-  it('keep a released subnet for its VM, and from others while it cools', async () => {
+  it('keeps a released per-VM subnet for its VM, and from other VMs during the cool-down', async () => {
     const { allocate, remove, pass, fill, get } = await start(
       { cooldown_seconds: 60, sticky_seconds: 600 },
       '10.200.0.0/28',
@@ -139,7 +139,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.deepEqual(await fill(), [10, 14, 2]);
   });
 
-  it('reserve a whole subnet, whichever of its addresses is named', async () => {
+  it('reserving any address of a per-VM subnet reserves the whole subnet', async () => {
     const { allocate, post, remove, fill } = await start({}, '10.200.0.0/28');
     const reserve = (range: string, more: object = {}) =>
       post('/networks/micro/reservations', { range, reason: 'test', ...more });
@@ -155,7 +155,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.equal((await allocate('c')).body.ip, '10.200.0.14');
   });
 
-  it('count the subnets of each pool', async () => {
+  it('the pools of a network with per-VM subnets count in subnets', async () => {
     const { allocate, stats } = await start({ pools: [{ name: 'top', range: '10.200.0.20-10.200.0.31' }] });
     assert.equal((await allocate('a', { pool: 'top' })).body.ip, '10.200.0.22');
     const counts = (await stats('micro')).pools?.map((pool) => [
@@ -169,12 +169,12 @@ describe('the features of a network with a subnet for each VM', () => {
     ]);
   });
 
-  it("give a VM's address from a pool that setup has made for existing guests", async () => {
+  it("with per-VM subnets, a VM can get its address from setup's pool for existing guests", async () => {
     const { allocate } = await start({ pools: [{ name: 'existing-1', range: '10.200.0.8-10.200.0.15' }] });
     assert.equal((await allocate('a', { pool: 'existing-1' })).body.ip, '10.200.0.10');
   });
 
-  it("grant the short call's wish only for the address of a VM", async () => {
+  it('with per-VM subnets, /ip/allocate grants a preferred address only if it is a VM address', async () => {
     const { post } = await start();
     const wish = async (vm_id: string, ip: string) =>
       (await post<Allocation>('/ip/allocate', { vm_id, ip, network: 'micro' })).body;
@@ -184,14 +184,14 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.match(String(warnings), /not the VM's address/);
   });
 
-  it('renumber the VMs of an ordinary network into it', async () => {
+  it('the VMs of an ordinary network can be renumbered into per-VM subnets', async () => {
     const { begin, confirm, ips } = await startRenumberable({ subnet_length: 30, gateway: 'none' });
     await begin();
     assert.equal((await confirm('vm-1', 'vm-2')).body.status, 'completed');
     assert.deepEqual(await ips(''), ['10.2.0.2', '10.2.0.6']);
   });
 
-  it("tie a fixed MAC only to a VM's address", async () => {
+  it("with per-VM subnets, a fixed MAC can be tied only to a VM's address", async () => {
     const mac = '52:54:00:00:00:07';
     const { allocate, patch } = await start({ fixed_macs: { '10.200.0.10': mac } });
     assert.equal((await allocate('a', { mac })).body.ip, '10.200.0.10');
@@ -203,7 +203,7 @@ describe('the features of a network with a subnet for each VM', () => {
     );
   });
 
-  it('find a VM by any address of its subnet, and list and draw subnets', async () => {
+  it('a VM is found by any address of its subnet, and lists and maps show the subnets', async () => {
     const { allocate, get, post } = await start({ excluded: ['10.200.0.21'], cooldown_seconds: 60 });
     await allocate('a', { ip: '10.200.0.6' });
     await post(`/allocations/${(await allocate('b', { ip: '10.200.0.10' })).body.id}/release`);
@@ -236,7 +236,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.equal((await get<NetworkMap>('/networks/micro/map?prefix=10.200.0.4/31')).body.marks, '9');
   });
 
-  it("have the VM's address and subnet in the history", async () => {
+  it('the history shows the address and the per-VM subnet of a VM', async () => {
     const { allocate, get, remove } = await start();
     const { body } = await allocate('a', { ip: '10.200.0.6' });
     assertError(await remove('/ip/release-by-ip/10.200.0.5'), 404, 'allocation_not_found');
@@ -249,7 +249,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.deepEqual((await get<Allocation[]>('/allocations?status=released')).body.map(placeOf), [placeOf(body)]);
   });
 
-  it('give a declared VM its own gateway, also after a replacement, without warnings about DHCP', async () => {
+  it("a declared VM gets its subnet's gateway, also after a replacement, with no DHCP warning", async () => {
     const { api, post, get } = await start({ unique_mac: true });
     const nic = { name: 'eth0', mac: 'auto', networks: ['micro'], primary: true, primary_networks: ['micro'] };
     const declared = await api.put('/api/v1/vms/a').send({ nics: [nic] });
@@ -264,7 +264,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.deepEqual(await addresses(), ['10.200.0.6/30 10.200.0.5']);
   });
 
-  it('resize it without losing a subnet at its former ends', async () => {
+  it('resizing a network with per-VM subnets loses no subnet at its former ends', async () => {
     const { allocate, post, get, fill, stats } = await start({}, '10.200.0.16/29');
     await allocate('a');
     assert.equal((await post('/networks/micro/resize', { cidr: '10.200.0.0/27' })).status, 200);
@@ -286,7 +286,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.equal((await stats('micro')).total_ips, 8);
   });
 
-  it('split and merge it, and no part gets a gateway', async () => {
+  it('a network with per-VM subnets can be split and merged, and no part gets a gateway', async () => {
     const { allocate, post, patch, stats, fill } = await start({ subnet_length: 31 }, '10.200.0.0/29');
     await allocate('a', { ip: '10.200.0.3' });
     const split = (body: object) => post<Reshaped>('/networks/micro/split', body);
@@ -310,14 +310,14 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.deepEqual(await fill(), [1, 5, 7]);
   });
 
-  it('restore it after a deletion', async () => {
+  it('a network with per-VM subnets can be restored after a deletion', async () => {
     const { network, remove, post, allocate } = await start();
     await remove('/networks/micro');
     assert.equal((await post(`/networks/${network.id}/restore`)).status, 200);
     assert.equal((await allocate('a')).body.subnet, '10.200.0.0/30');
   });
 
-  it('carve one that has room for a number of VMs', async () => {
+  it('a network with per-VM subnets can be carved to fit a number of VMs', async () => {
     const { add, post, stats } = await start();
     await add('10.9.0.0/16', { kind: 'container', name: 'site' });
     const carve = async (more: object) =>
@@ -330,7 +330,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.equal((await carve({ reserve_first: 1 }))?.cidr, '10.9.2.0/23');
   });
 
-  it('advise another such network when it is full', async () => {
+  it('the advice for a full network with per-VM subnets is to add another of the same kind', async () => {
     const { add, fill, get } = await start({}, '10.200.0.0/26');
     await fill();
     await add('10.200.0.64/26');
@@ -343,7 +343,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.equal(await command(), `ippool network carve ${id} --length 26 --subnet-length 30`);
   });
 
-  it("keep another network's on-link gateway out of every subnet", async () => {
+  it("keeps another network's on-link gateway out of every per-VM subnet", async () => {
     const { post, patch } = await start();
     const routed = { cidr: '10.9.0.0/24', gateway: '10.200.0.5', gateway_on_link: true };
     assertError(await post('/networks', routed), 409, 'network_overlap', 'gateway');
@@ -353,7 +353,7 @@ describe('the features of a network with a subnet for each VM', () => {
 });
 
 describe('the index in an ordinary network', () => {
-  it('is the position of an IPv4 address, also after a resize', async () => {
+  it("an allocation's index is the position of its IPv4 address, also after a resize", async () => {
     const { add, give, get, patch } = await startSite();
     await add('10.1.1.0/24', { name: 'vms', gateway: 'first' });
     await add('fd00::/64', { name: 'v6' });

@@ -24,7 +24,7 @@ async function start() {
 }
 
 describe('a network in another VRF', () => {
-  it('may have the CIDR and name of a network in the VRF default, once', async () => {
+  it('each VRF may have one network with the same CIDR and name as in the default VRF', async () => {
     const { one, blue, get, post } = await start();
     assert.deepEqual([one.vrf, blue.vrf], ['default', 'blue']);
     assertError(await post('/networks', { cidr: '10.1.0.0/24', vrf: 'blue' }), 409, 'network_overlap', 'cidr');
@@ -39,14 +39,14 @@ describe('a network in another VRF', () => {
     assert.deepEqual(await ids('?vrf=blue'), [blue.id]);
   });
 
-  it('never leaves its VRF', async () => {
+  it('an update cannot change the VRF of a network', async () => {
     const { blue, patch } = await start();
     assertError(await patch(`/networks/${blue.id}`, { vrf: 'default' }), 400, 'invalid_request', 'vrf');
     assert.equal((await patch<Network>(`/networks/${blue.id}`, { vrf: 'blue', drain: true })).body.vrf, 'blue');
   });
 
   for (const vrf of ['', '-a', 'a-', 'a/b', 'a b', 'a'.repeat(65), 7]) {
-    it(`is refused with the name ${JSON.stringify(vrf)}`, async () => {
+    it(`the VRF name ${JSON.stringify(vrf)} is refused`, async () => {
       const { post, get } = await start();
       assertError(await post('/networks', { cidr: '10.9.0.0/24', vrf }), 400, 'invalid_request', 'vrf');
       const query = encodeURIComponent(String(vrf));
@@ -54,7 +54,7 @@ describe('a network in another VRF', () => {
     });
   }
 
-  it('is found by its id alone, and by name or CIDR with its VRF', async () => {
+  it('a network is found by its ID alone, or by its name or CIDR together with its VRF', async () => {
     const { one, blue, get, assertAmbiguous } = await start();
     for (const name of ['vms', NAMED]) {
       assertAmbiguous(await get(`/networks/${name}`));
@@ -66,7 +66,7 @@ describe('a network in another VRF', () => {
     assertError(await get(`/networks/${blue.id}?vrf=default`), 404, 'network_not_found');
   });
 
-  it('needs no VRF where it is the only candidate', async () => {
+  it('a network is found without its VRF if it is the only candidate', async () => {
     const { add, get, give, remove } = await start();
     const red = await add('10.7.0.0/24', { name: 'seven', vrf: 'red' });
     assert.equal((await get<Network>('/networks/seven')).body.id, red.id);
@@ -77,7 +77,7 @@ describe('a network in another VRF', () => {
 });
 
 describe('an allocation in another VRF', () => {
-  it('may have the address and time of one in the VRF default, and has another id', async () => {
+  it('allocations with the same address and time in two VRFs have different IDs', async () => {
     const { give, get, post, ips, assertAmbiguous } = await start();
     assertAmbiguous(await post('/allocations', { network: 'vms', vm_id: 'vm-1', ip: '10.1.0.5' }));
     const given: NetworkAllocation[] = [];
@@ -96,7 +96,7 @@ describe('an allocation in another VRF', () => {
     assert.deepEqual(all.map(({ id, vrf }) => [id, vrf]), [[one.id, 'default'], [two.id, 'blue']]); // prettier-ignore
   });
 
-  it('is released by its address with its VRF', async () => {
+  it('an allocation in another VRF is released by its address together with the VRF', async () => {
     const { give, remove, ips, assertAmbiguous } = await start();
     for (const vrf of ['default', 'blue']) await give({ network: 'vms', vrf, vm_id: 'vm-1', ip: '10.1.0.5' });
     assertAmbiguous(await remove('/ip/release-by-ip/10.1.0.5'));
@@ -107,7 +107,7 @@ describe('an allocation in another VRF', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('is listed after those of the VRF default, on every page', async () => {
+  it('allocations of other VRFs are listed after those of the default VRF, on every page', async () => {
     const site = await start();
     for (const vrf of ['blue', 'default']) {
       for (const ip of ['10.1.0.5', '10.1.0.6', '10.1.0.9']) await site.give({ network: 'vms', vrf, ip });
@@ -123,7 +123,7 @@ describe('an allocation in another VRF', () => {
 });
 
 describe('the history of another VRF', () => {
-  it('is found by address with the VRF', async () => {
+  it('the history of another VRF is found by address together with the VRF', async () => {
     const { give, get, remove, assertAmbiguous } = await start();
     for (const vrf of ['default', 'blue']) await give({ network: 'vms', vrf, vm_id: `in-${vrf}`, ip: '10.1.0.5' });
     await remove('/ip/release-by-ip/10.1.0.5?vrf=blue');
@@ -150,7 +150,7 @@ describe('the history of another VRF', () => {
 });
 
 describe('reservations, reconcile and import', () => {
-  it('take the VRF of a network', async () => {
+  it('reservations accept the VRF of their network', async () => {
     const { one, blue, get, post, remove, assertAmbiguous } = await start();
     const body = { range: '10.1.0.8/30', reason: 'printers' };
     assertAmbiguous(await post('/networks/vms/reservations', body));
@@ -161,14 +161,14 @@ describe('reservations, reconcile and import', () => {
     assert.equal((await remove(`/networks/vms/reservations/${made.id}?vrf=blue`)).status, 204);
   });
 
-  it('compare the allocations of one VRF', async () => {
+  it('reconcile can compare the allocations of a single VRF', async () => {
     const { give, post } = await start();
     for (const vrf of ['default', 'blue']) await give({ network: 'vms', vrf, vm_id: `in-${vrf}` });
     const { body } = await post<ReconcileResponse>('/reconcile', { vrf: 'blue', live: ['in-default'], force: true });
     assert.deepEqual([body.checked, body.missing.map(({ vm_id, vrf }) => [vm_id, vrf])], [1, [['in-blue', 'blue']]]);
   });
 
-  it('derive different MAC addresses from equal addresses', async () => {
+  it('equal addresses in different VRFs get different derived MAC addresses', async () => {
     const { give } = await start();
     const [one, blue] = [
       await give({ network: 'vms', vrf: 'default', vm_id: 'vm-1', mac: 'auto' }),
@@ -178,7 +178,7 @@ describe('reservations, reconcile and import', () => {
     assert.notEqual(one.mac, blue.mac);
   });
 
-  it('import a network and its allocations into a VRF', async () => {
+  it('imports a network and its allocations into a VRF', async () => {
     const { post, ips } = await start();
     const rows = (vrf?: string) => ({ allocations: [{ ip: '10.1.0.5', vm_id: 'vm-1', vrf }] });
     const { refused } = assertError(await post('/import', rows()), 409, 'import_refused');

@@ -89,7 +89,7 @@ const CAUSES: Readonly<Record<(typeof RULE_NAMES)[number], (site: Site) => Promi
 const start = (options: AppOptions = {}) => startSite({ name: 'vms', ...options });
 
 describe('GET /check', () => {
-  it('finds nothing in a new network', async () => {
+  it('GET /check finds nothing in a new network', async () => {
     const { findings, counts, networks } = await check(await start());
     assert.deepEqual(
       { findings, counts, networks },
@@ -97,7 +97,7 @@ describe('GET /check', () => {
     );
   });
 
-  it('finds what each rule is for, with a command that exists', async () => {
+  it('GET /check triggers each rule, and suggests a command that exists', async () => {
     const site = await start();
     for (const rule of RULE_NAMES) await CAUSES[rule](site);
     site.pass(100 * DAY_MS);
@@ -116,7 +116,7 @@ describe('GET /check', () => {
     assert.deepEqual(again.findings, findings);
   });
 
-  it('lists a former address as soon as its VM is gone from all networks', async () => {
+  it('GET /check lists a former address as soon as its VM is gone from all networks', async () => {
     const site = await start();
     const listed = async () => (await check(site, '?severity=warning')).findings.flatMap(({ objects }) => objects);
     await site.add('10.7.0.0/24', { name: 'other' });
@@ -129,7 +129,7 @@ describe('GET /check', () => {
     assert.deepEqual(await listed(), []);
   });
 
-  it('says how a network grows, shrinks, and how scattered the free space is', async () => {
+  it('GET /check says how to grow or shrink a network, and how fragmented the free space is', async () => {
     const site = await start();
     for (const rule of ['undersized', 'oversized', 'fragmentation'] as const) await CAUSES[rule](site);
     site.pass(100 * DAY_MS);
@@ -141,14 +141,14 @@ describe('GET /check', () => {
     assert.match(findings.find(({ rule }) => rule === 'fragmentation')?.problem ?? '', /\(88 %\).* \/20,.* \/17$/);
   });
 
-  it('judges one container by what is in it', async () => {
+  it('GET /check judges a single container by its contents', async () => {
     const site = await startSite();
     await CAUSES.fragmentation(site);
     const { findings, networks } = await check(site, '?network=scattered');
     assert.deepEqual([findings.map(({ rule }) => rule), networks], [['fragmentation'], 8]);
   });
 
-  it('has rules that are off, for all or for a tenant', async () => {
+  it('check rules can be turned off, globally or for a tenant', async () => {
     const switches = new RuleSwitches(['naming=off', 'acme/naming=on', 'globex/empty_container=off']);
     const site = await start({ checks: { switches, names: /^vm/u } });
     for (const [vrf, second] of [
@@ -164,7 +164,7 @@ describe('GET /check', () => {
     assert.throws(() => new RuleSwitches(['nameing=off']), /naming/);
   });
 
-  it('lists the most severe first, and counts what is not listed', async () => {
+  it('GET /check lists the most severe findings first, and counts those it omits', async () => {
     const site = await start();
     for (const rule of ['naming', 'special_use', 'duplicate_mac'] as const) await CAUSES[rule](site);
     const { findings, counts } = await check(site);
@@ -177,7 +177,7 @@ describe('GET /check', () => {
     assert.equal((await check(site, '?network=default')).findings.length, 1);
   });
 
-  it('lets others work between its steps', async () => {
+  it('GET /check lets other requests run between its steps', async () => {
     const site = await start({ cidr: '10.0.0.0/16' });
     const origin = { at: site.clock.now, actor: 'setup', request_id: 's-1' };
     for (let n = 0; n < 40_000; n++) {

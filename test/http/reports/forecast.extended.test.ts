@@ -8,7 +8,7 @@ import { startSite } from '../../support/site.ts';
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 describe('GET /api/v1/networks/{network}/forecast', () => {
-  it('says when the network is full, once it has two weeks of history', async () => {
+  it('the forecast says when a network will be full, once it has two weeks of history', async () => {
     const { post, get, pass, clock, usage } = await startSite({ cidr: '10.0.0.0/24' });
     const dayIn = (days: number) => new Date(clock.now + days * DAY_MS).toISOString().slice(0, 10);
     for (let day = 0; day < 60; day++) {
@@ -40,7 +40,7 @@ describe('GET /api/v1/networks/{network}/forecast', () => {
     );
   });
 
-  it('takes no trend from the days before a merge, a split, or a restore', async () => {
+  it('the forecast ignores the days before a merge, a split, or a restore', async () => {
     const { add, post, get, patch, remove, pass, allocations } = await startSite();
     for (const [name, cidr] of Object.entries({ a: '10.0.0.0/25', b: '10.0.0.128/25', c: '10.0.1.0/24' }))
       await add(cidr, { name });

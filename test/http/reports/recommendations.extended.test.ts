@@ -21,14 +21,14 @@ async function start() {
 }
 
 describe('the plan of a recommendation', () => {
-  it('resizes a full network', async () => {
+  it('a recommended plan resizes a full network', async () => {
     const { add, give, apply, children } = await start();
     await give({ network: (await add('10.0.0.0/28')).id, count: 13 });
     await apply('resize');
     assert.deepEqual(await children(), ['10.0.0.0/27']);
   });
 
-  it('adds a similar network instead if it cannot grow', async () => {
+  it('a recommended plan adds a similar network if a full network cannot grow', async () => {
     const { add, give, get, apply } = await start();
     const copied = { team: 'web', 'local-to': 'hv1' };
     const labels = { ...copied, 'ippool/netbox': 'created' };
@@ -40,14 +40,14 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual([body.site, body.vlan, body.labels], ['ams1', 7, copied]);
   });
 
-  it('merges neighbors', async () => {
+  it('a recommended plan merges adjacent networks', async () => {
     const { add, apply, children } = await start();
     for (const cidr of ['10.0.0.0/24', '10.0.1.0/24']) await add(cidr);
     await apply('consolidate');
     assert.deepEqual(await children(), ['10.0.0.0/23']);
   });
 
-  it('reclaims only what is unused', async () => {
+  it('a recommended plan reclaims only unused space', async () => {
     const { add, give, patch, post, apply } = await start();
     await add('10.1.0.0/24', { status: 'deprecated' });
     await post('/networks/default/reservations', { range: '172.16.0.8-172.16.0.9', reason: 'later', vm_id: 'gone' });
@@ -61,7 +61,7 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual(await apply('reclaim'), []);
   });
 
-  it('doubles the largest free block by renumbering the fewest VMs', async () => {
+  it('a recommended plan doubles the largest free block by renumbering the fewest VMs', async () => {
     const { add, give, apply, remove, pool, container } = await start();
     for (let third = 16; third < 256; third += 32) {
       const { id } = await add(`10.0.${third}.0/24`);
@@ -78,7 +78,7 @@ describe('the plan of a recommendation', () => {
     assert.equal(largest(), 19);
   });
 
-  it('does not merge away a network to which requests are forwarded', async () => {
+  it('a recommended plan does not merge away a network to which requests are forwarded', async () => {
     const { add, post, apply, renumberingJob } = await start();
     for (const cidr of ['10.0.0.0/24', '10.0.1.0/24']) await add(cidr);
     await post('/networks/default/renumbering', { to: '10.0.1.0/24' });
@@ -86,7 +86,7 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual(await apply('consolidate'), []);
   });
 
-  it('renumbers no network that has pools, or that a tenant or a renumbering names', async () => {
+  it('a recommended plan renumbers no network with pools, or named by a tenant or a renumbering', async () => {
     const { add, give, patch, post, apply } = await start();
     for (let third = 16; third < 256; third += 32) {
       const { id } = await add(`10.0.${third}.0/24`, { name: `n${third}` });

@@ -5,7 +5,7 @@ import { assertError } from '../../support/error-response.ts';
 import { seededRandom, startSite } from '../../support/site.ts';
 
 describe('GET /api/v1/search', () => {
-  it('finds what has the text somewhere, in whatever case, and nothing else', async () => {
+  it('a search finds exactly the entries that contain the text, ignoring case', async () => {
     const { give, get, add, post, api } = await startSite();
     await add('10.1.0.0/16', { name: 'one' });
     await add('fd00::/64', { name: 'two' });
@@ -49,7 +49,7 @@ describe('GET /api/v1/search', () => {
     }
   });
 
-  it('finds an address, a network, a MAC, and metadata', async () => {
+  it('a search finds an address, a network, a MAC, and metadata', async () => {
     const { give, get, add, patch } = await startSite();
     const { id } = await add('10.1.0.0/24', { name: 'racks', site: 'ams1', labels: { team: 'web' } });
     const { ip, mac } = await give({ network: 'racks', vm_id: 'vm-1', mac: 'auto' });
@@ -67,7 +67,7 @@ describe('GET /api/v1/search', () => {
     assert.deepEqual(await search('ams1'), [[], []]);
   });
 
-  it('is 400 without a text of two characters', async () => {
+  it('a search for fewer than two characters gets 400', async () => {
     const { api } = await startSite();
     for (const query of ['', '?q=', '?q=a', `?q=${'a'.repeat(129)}`])
       assertError(await api.get(`/api/v1/search${query}`), 400, 'invalid_request', 'q');
@@ -75,7 +75,7 @@ describe('GET /api/v1/search', () => {
 });
 
 describe('GET /api/v1/networks/{network}/addresses/{ip}', () => {
-  it('says what an address is, why it is not available, and which ones are', async () => {
+  it('an address lookup shows its state, why it is unavailable, and free alternatives', async () => {
     const { give, get, add, post, patch } = await startSite();
     const settings = { gateway: 'first', excluded: ['10.1.0.2'], cooldown_seconds: 60, strategy: 'lowest' };
     await add('10.1.0.0/28', { name: 'lab', ...settings });
@@ -119,7 +119,7 @@ describe('GET /api/v1/networks/{network}/addresses/{ip}', () => {
     assert.deepEqual([(await of(6)).state, (await of(6)).available, (await of(6)).alternatives], ['free', false, []]);
   });
 
-  it('names no alternative that a quota forbids', async () => {
+  it('an address lookup suggests no alternative that a quota forbids', async () => {
     const { give, get, add, patch } = await startSite();
     const pools = [{ name: 'vip', range: '10.1.0.2-10.1.0.12', max_addresses: 1 }];
     await add('10.1.0.0/28', { name: 'lab', gateway: 'none', pools });
@@ -131,7 +131,7 @@ describe('GET /api/v1/networks/{network}/addresses/{ip}', () => {
     assert.deepEqual(await alternatives(), []);
   });
 
-  it('is 400 for an address of another network', async () => {
+  it('looking up an address outside the given network gets 400', async () => {
     const { get } = await startSite();
     assertError(await get('/networks/default/addresses/10.9.0.1'), 400, 'invalid_address', 'ip');
   });

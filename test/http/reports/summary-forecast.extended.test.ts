@@ -6,7 +6,7 @@ import { startSite } from '../../support/site.ts';
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 describe('GET /api/v1/summary/forecast', () => {
-  it('ranks growing networks by the day on which they are full, and shows a limited caller only its own', async () => {
+  it('the forecast ranks networks by when they fill up, and shows a limited caller only its own', async () => {
     const { post, get, pass, forecasts } = await startSite({ cidr: '10.0.0.0/24' });
     await post('/networks', { cidr: '10.1.0.0/26', account: 'aws:1' });
     await post('/networks', { cidr: '10.2.0.0/29' });
@@ -33,7 +33,7 @@ describe('GET /api/v1/summary/forecast', () => {
     assert.deepEqual([all.days.at(-1)?.added, own.days.at(-1)?.added], [2, 1]);
   });
 
-  it('lists the older of two equal networks first, as the usage of groups does', async () => {
+  it('the forecast lists the older of two equal networks first, as the usage report does', async () => {
     const { add, give, get, pass } = await startSite();
     const cidrs = ['10.2.0.0/26', '10.1.0.0/26'];
     await add(cidrs[0], { site: 'older' });

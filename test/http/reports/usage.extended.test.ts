@@ -28,7 +28,7 @@ const stepsOf = (group: UseOfGroup | undefined) =>
   );
 
 describe('GET /usage', () => {
-  it('adds up the networks of a tenant, an account, or a label, and says when they were created', async () => {
+  it('the usage report sums networks by tenant, account, or label, with their creation times', async () => {
     const { by } = await start();
     for (const [grouping, name] of Object.entries({ tenant: 'acme', account: 'aws:1', 'label:team': 'web' })) {
       const [group, rest] = await by(grouping);
@@ -41,7 +41,7 @@ describe('GET /usage', () => {
     }
   });
 
-  it('counts each pool by itself', async () => {
+  it('the usage report counts each pool separately', async () => {
     const { id, by } = await start();
     const [pool, another] = await by('pool');
     assert.deepEqual([pool?.name, pool?.capacity, another], [`${id}/vip`, 10, undefined]);

@@ -52,11 +52,11 @@ describe('http.bodyReader', () => {
     assert.equal(ctx.request.body, value);
   });
 
-  it('does not blame the JSON if the client has disconnected', async () => {
+  it('does not report invalid JSON if the client has disconnected in the middle of the body', async () => {
     await assert.rejects(read(contextOf(new PassThrough().destroy(), 2)), { code: 'invalid_request' });
   });
 
-  it('has the same result for a plain body, which koa-bodyparser parses, and for a chunked one', async (t) => {
+  it('a plain body and a chunked body are parsed to the same result', async (t) => {
     const { handler } = await createTestApp({ isHot: false });
     const server = await listen(handler, '127.0.0.1', 0);
     t.after(() => server.close());

@@ -10,7 +10,7 @@ const BOMB = gzipSync(Buffer.alloc(256e6, ' '));
 const MAX_MB = 100;
 
 describe('a body that grows', () => {
-  it('by decompression is refused at the limit of the route, and never held in memory', async () => {
+  it("a decompression bomb is refused at the route's size limit, and never held in memory", async () => {
     const { api } = await startSite();
     const before = process.memoryUsage().arrayBuffers;
     for (const path of ['/ip/allocate', '/allocations/bulk', '/import']) {
@@ -26,7 +26,7 @@ describe('a body that grows', () => {
     assert.ok(grown < MAX_MB, `${grown} MB`);
   });
 
-  it('by nesting is refused before it is parsed, which would take seconds', async () => {
+  it('a deeply nested body is refused before it is parsed, which would take seconds', async () => {
     const { api } = await startSite();
     const length = 7e6;
     for (const [open, close] of [
@@ -47,7 +47,7 @@ describe('a body that grows', () => {
     await api.get('/readyz').expect(200);
   });
 
-  it('by unknown names is accepted, and what follows them still counts', async () => {
+  it('a body with very many unknown fields is accepted, and the fields after them still count', async () => {
     const { post, get } = await startSite();
     const unknown = Object.fromEntries(Array.from({ length: MAX_NAMES + 1 }, (_, n) => [`x${n}`, 0]));
     const row = { ...unknown, network: 'default', vm_id: 'last', labels: { team: 'web' } };
@@ -59,7 +59,7 @@ describe('a body that grows', () => {
     assert.deepEqual([imported?.ip, imported?.labels], [next, row.labels]);
   });
 
-  it('by unknown names is still refused for a filter or a condition that follows them', async () => {
+  it('a filter or condition after very many unknown fields is still refused', async () => {
     const { post } = await startSite();
     const unknown = Object.fromEntries(Array.from({ length: MAX_NAMES }, (_, n) => [`x${n}`, 0]));
     // A word that asks for something, a parameter of another call, and a setting of an allocation.
@@ -69,7 +69,7 @@ describe('a body that grows', () => {
     }
   });
 
-  it('by the count or the blueprint of a plan is refused before it is multiplied', async () => {
+  it('a plan with a huge count or blueprint is refused before it is expanded', async () => {
     const { post } = await startSite();
     const labels = Object.fromEntries(Array.from({ length: 32 }, (_, n) => [`key-${n}`, 'x'.repeat(255)]));
     const plan = (count: number, more: object = {}) =>

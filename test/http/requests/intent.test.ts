@@ -9,7 +9,7 @@ const assertRefused = (response: Parameters<typeof assertError>[0], field: strin
   assertError(response, 400, 'invalid_request', field);
 
 describe('a request for a dry run that a call does not offer', () => {
-  it('is refused in every spelling, and in an item of a list', async () => {
+  it('an unsupported dry run is refused in every spelling, and in an item of a list', async () => {
     const { post, ips } = await startSite();
     const body = { network: 'default', vm_id: 'a' };
     for (const name of ['dry_run', 'dryRun', 'dry-run', 'DRYRUN', 'validate_only']) {
@@ -23,7 +23,7 @@ describe('a request for a dry run that a call does not offer', () => {
     assert.equal((await post('/allocations?dry_run=false', { ...body, dry_run: false })).status, 201);
   });
 
-  it('is refused in the body of a release, whatever its content type', async () => {
+  it('an unsupported dry run is refused in the body of a release, whatever the content type', async () => {
     const { api, give, ips } = await startSite();
     const { ip } = await give({ network: 'default', vm_id: 'a' });
     for (const body of ['{"dry_run":true}', 'dry_run=true'])
@@ -31,7 +31,7 @@ describe('a request for a dry run that a call does not offer', () => {
     assert.deepEqual(await ips(''), [ip]);
   });
 
-  it('is refused by the API for OVN-Kubernetes', async () => {
+  it('the API for OVN-Kubernetes refuses a dry run', async () => {
     const { api, pool } = await startSite();
     const path = '/ovn/v1/networks/blue/clusters/one';
     const body = { subnets: ['10.9.0.0/24'] };
@@ -48,7 +48,7 @@ describe('a request for a dry run that a call does not offer', () => {
 });
 
 describe('vrf in a body', () => {
-  it('selects the network, as the parameter does', async () => {
+  it('vrf in a body selects the network, as the query parameter does', async () => {
     const { add, post, patch } = await startSite();
     await add('10.0.0.0/16', { kind: 'container', name: 'c', vrf: 'red' });
     const carve = (more: object, query = '') =>
@@ -68,7 +68,7 @@ describe('vrf in a body', () => {
 });
 
 describe('a field of a response that the call cannot set', () => {
-  it('is refused if it differs from what a network or allocation is', async () => {
+  it("a read-only field is refused if it differs from the network's or allocation's value", async () => {
     const { add, give, patch } = await startSite();
     const network = await add('10.0.0.0/24');
     assertRefused(await patch(`/networks/${network.id}`, { ...network, kind: 'container' }), 'kind');
@@ -81,7 +81,7 @@ describe('a field of a response that the call cannot set', () => {
     assert.equal((await patch(`/allocations/${allocation.id}`, allocation)).status, 200);
   });
 
-  it('is only a warning if it repeats what is true anyway', async () => {
+  it('a read-only field that repeats the current value causes only a warning', async () => {
     const { add, give, patch, post } = await startSite();
     await add('10.0.0.0/16', { kind: 'container', name: 'c' });
     const request = { network: 'default', vm_id: 'a', hostname: 'a', ttl: 60 };
@@ -97,7 +97,7 @@ describe('a field of a response that the call cannot set', () => {
     assertRefused(await post(`/allocations/${id}/renew`, { expires_at: '2030-01-01T00:00:00Z' }), 'expires_at');
   });
 
-  it('is refused if it is a setting that was not merely sent back', async () => {
+  it('a setting that a call cannot change is refused, unless it was merely sent back', async () => {
     const { give, patch } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
     assertRefused(await patch(`/allocations/${id}`, { expires_at: '2030-01-01T00:00:00Z' }), 'expires_at');
@@ -105,7 +105,7 @@ describe('a field of a response that the call cannot set', () => {
 });
 
 describe('the list of networks', () => {
-  it('has pages without tree, and of deleted networks', async () => {
+  it('the flat list of networks and the list of deleted networks have pages', async () => {
     const { add, get, remove } = await startSite();
     const pagesOf = async (first: string) => {
       const pages: string[][] = [];
@@ -126,7 +126,7 @@ describe('the list of networks', () => {
 });
 
 describe('an unknown name on a route of the first release', () => {
-  it('is a warning if it is harmless', async () => {
+  it('on a route of the first release, a harmless unknown field causes only a warning', async () => {
     const { api, give } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
     for (const path of ['/allocations', '/ip/allocations', '/networks', '/audit', '/networks/default/reservations'])
@@ -147,7 +147,7 @@ describe('an unknown name on a route of the first release', () => {
       .expect('Warning', /reason/);
   });
 
-  it('is a warning if it is force, whichever call has it and wherever it is', async () => {
+  it('on a route of the first release, an unsupported force causes only a warning', async () => {
     const { api, add, give, post, ips } = await startSite();
     const allocate = (vm_id: string) => give({ network: 'default', vm_id });
     const [, b, c, d] = [await allocate('a'), await allocate('b'), await allocate('c'), await allocate('d')];
@@ -170,14 +170,14 @@ describe('an unknown name on a route of the first release', () => {
     assert.deepEqual(await ips(''), [d.ip]);
   });
 
-  it('does not let an ignored force skip a check', async () => {
+  it('an ignored force parameter does not skip a check', async () => {
     const { give, patch, remove } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a', host: 'hv1' });
     assert.equal((await remove('/ip/release/a?host=hv2&force=true')).status, 409);
     assert.equal((await patch(`/allocations/${id}?force=true`, { vm_id: 'b' })).status, 409);
   });
 
-  it('is refused if it would change the result', async () => {
+  it('an unknown field that would change the result is refused, even on the oldest routes', async () => {
     const { get, give, patch, post, remove } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
     for (const name of ['page', 'offset', 'hostname', 'tenant_id', 'filter', 'createdAfter'])
@@ -194,7 +194,7 @@ describe('the encoding of a body', () => {
     Buffer.concat([Buffer.from('{"network":"default","description":"'), Buffer.from(bytes), Buffer.from('"}')]);
 
   for (const encoding of ['', 'gzip']) {
-    it(`is judged by its bytes (${encoding || 'plain'})`, async () => {
+    it(`the character encoding of a body is judged by its bytes (${encoding || 'plain'})`, async () => {
       const { api } = await startSite();
       const send = (bytes: Buffer) =>
         api

@@ -22,7 +22,7 @@ describe('the error for an invalid ID', () => {
     [['a'], 'a list is not a string'],
   ];
 
-  it('shows the value and its fault, in a body, a list, and a path', async () => {
+  it('the error for an invalid ID shows the value and its fault, in a body, a list, and a path', async () => {
     const { post, get } = await startSite();
     for (const [vm_id, fault] of faults) {
       assertFault(await post('/ip/allocate', { vm_id }), `vm_id is invalid: ${fault}`);
@@ -32,7 +32,7 @@ describe('the error for an invalid ID', () => {
     assertFault(await get('/ip/qemu%2F100'), 'vm_id is invalid: "qemu/100" contains "/"');
   });
 
-  it('does the same for other names', async () => {
+  it('the error for an invalid NIC, host, pool, network, or VRF name shows the value and its fault', async () => {
     const { post, get } = await startSite();
     for (const field of ['nic', 'host', 'hostname', 'pool']) {
       const response = await post('/allocations', { network: 'default', vm_id: 'a', [field]: 'b\r' });

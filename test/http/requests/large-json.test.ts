@@ -35,7 +35,7 @@ function outcomeOf(run: () => unknown): unknown {
 }
 
 describe('parseStepwise', () => {
-  it(`agrees with JSON.parse, wherever the text is divided and however it is damaged, seed ${SEED}`, () => {
+  it(`parseStepwise agrees with JSON.parse, however the text is split or damaged, seed ${SEED}`, () => {
     const random = new Random(SEED);
     const seen = new Set<boolean>();
     for (let round = 0; round < sized(150, 20_000); round++) {
@@ -59,14 +59,14 @@ describe('parseStepwise', () => {
     assert.equal(seen.size, 2);
   });
 
-  it('gives JSON.parse only small pieces of a long list, at any depth', (t) => {
+  it('parseStepwise gives JSON.parse only small pieces of a long list, at any depth', (t) => {
     const value = { listings: [{ resources: Array.from({ length: 20_000 }, (_, id) => ({ id })) }] };
     const parsed = t.mock.method(JSON, 'parse');
     assert.deepEqual(parse(JSON.stringify(value)).value, value);
     assert.ok(parsed.mock.calls.every(({ arguments: [text] }) => text.length < 20_000));
   });
 
-  it('keeps only the essential names after the first ones of an object, and refuses it without knowing them', () => {
+  it('parseStepwise refuses an object with too many keys, unless told which extra keys to keep', () => {
     const objectOf = (length: number) => `{${Array.from({ length }, (_, n) => `"x${n}":0`).join()}}`;
     assert.equal(parse(objectOf(MAX_NAMES)).isAmbiguous, false);
     assert.throws(() => parse(objectOf(MAX_NAMES + 1)), { code: 'invalid_json', message: /10000 names/ });
@@ -74,7 +74,7 @@ describe('parseStepwise', () => {
     assert.deepEqual(Object.keys(value as object).slice(MAX_NAMES - 1), ['x9999', 'x15000']);
   });
 
-  it('gets a large body without its byte order mark, and only if it is UTF-8', async () => {
+  it('a large body is parsed without its byte order mark, and only if it is UTF-8', async () => {
     assert.deepEqual((await parsedBody(Buffer.from(`\ufeff[1${GAP}]`))).value, [1]);
     await assert.rejects(async () => parsedBody(Buffer.from(`["\xff"${GAP}]`, 'latin1')), { code: 'invalid_json' });
   });

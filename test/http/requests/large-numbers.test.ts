@@ -34,7 +34,7 @@ async function start() {
 }
 
 describe('a number beyond 2^53 is text', () => {
-  it('in every response', async () => {
+  it('a number beyond 2^53 is a string in every response', async () => {
     const { get, post } = await start();
     const { id } = (await get<NetworkAllocation[]>('/allocations')).body[0] ?? assert.fail();
     const texts: string[] = [];
@@ -67,7 +67,7 @@ describe('a number beyond 2^53 is text', () => {
     assert.ok(refused.text.includes(`"allocated":"${2n ** 64n}"`));
   });
 
-  it('in the log', async () => {
+  it('a number beyond 2^53 is a string in the log', async () => {
     const { pool } = await start();
     const lines: object[] = [];
     const line = (facts: object | string) => lines.push(typeof facts === 'string' ? {} : facts);
@@ -79,7 +79,7 @@ describe('a number beyond 2^53 is text', () => {
     assert.equal(JSON.stringify(lines).split(`"allocated":"${2n ** 64n}"`).length, 3);
   });
 
-  it('in a CSV file, and on the way back', async () => {
+  it('a number beyond 2^53 stays exact through a CSV export and import', async () => {
     const { get, post } = await start();
     const [allocation = assert.fail()] = (await get<NetworkAllocation[]>('/allocations')).body;
     const cells: Readonly<Record<string, string>> = Object.fromEntries(

@@ -60,7 +60,7 @@ const TABLES = { network: NETWORKS, allocation: ALLOCATIONS };
 for (const [noun, rows] of Object.entries(TABLES)) {
   describe(`a malformed request for a ${noun}`, () => {
     for (const [name, bytes, status, code, field] of rows) {
-      it(`${name} is ${status} and changes nothing`, async () => {
+      it(`a request with ${name} gets ${status} and changes nothing`, async () => {
         const text = typeof bytes === 'string' ? bytes : bytes.toString('latin1');
         const answer = await sendRaw(server.url, text.replace(HELD, held));
         assert.equal(answer.status, status, answer.text.slice(0, 500));
@@ -75,14 +75,14 @@ for (const [noun, rows] of Object.entries(TABLES)) {
 }
 
 describe('the malformed requests for networks and allocations', () => {
-  it('has at least 120 inputs, all different', () => {
+  it('the malformed network and allocation requests cover at least 120 different inputs', () => {
     const rows: readonly Row[] = Object.values(TABLES).flat();
     assert.ok(rows.length >= 120, `only ${rows.length}`);
     assert.equal(new Set(rows.map(([name]) => name)).size, rows.length);
     assert.equal(new Set(rows.map(([, bytes]) => bytes.toString('latin1'))).size, rows.length);
   });
 
-  it('left the server running, without errors in its log', async () => {
+  it('malformed network and allocation requests leave the server running, with no logged error', async () => {
     assert.equal(server.stderr(), '');
     const lines = server.stdout().trim().split('\n');
     assert.deepEqual(

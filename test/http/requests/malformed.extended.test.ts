@@ -48,7 +48,7 @@ const TABLES = { path: PATHS, address: ADDRESSES, query: QUERIES, body: BODIES, 
 for (const [noun, rows] of Object.entries(TABLES)) {
   describe(`a malformed ${noun}`, () => {
     for (const row of rows) {
-      it(`${row[0]} is ${row[2]} and changes nothing`, async () => {
+      it(`the malformed request "${row[0]}" gets ${row[2]} and changes nothing`, async () => {
         assertRefused(await sendRaw(server.url, row[1]), row);
         assert.deepEqual(await state(), unchanged);
       });
@@ -58,7 +58,7 @@ for (const [noun, rows] of Object.entries(TABLES)) {
 
 describe('a request that is never finished', () => {
   // If the client keeps its side open, it is 408: see server/timeouts.integration.test.ts.
-  it('is 400 if the client closes its side, and changes nothing', async () => {
+  it('an unfinished request gets 400 if the client closes its side, and changes nothing', async () => {
     for (const [name, bytes] of UNFINISHED) {
       const answer = await sendRaw(server.url, bytes, { end: true });
       assertRefused(answer, [name, bytes, 400, 'invalid_request']);
@@ -68,7 +68,7 @@ describe('a request that is never finished', () => {
 });
 
 describe('the malformed requests', () => {
-  it('has at least 80 inputs, all different', () => {
+  it('the malformed requests cover at least 80 different inputs', () => {
     const rows = [...Object.values(TABLES).flat(), ...UNFINISHED];
     assert.ok(rows.length >= 80, `only ${rows.length}`);
     assert.equal(new Set(rows.map(([name]) => name)).size, rows.length);
@@ -78,7 +78,7 @@ describe('the malformed requests', () => {
     );
   });
 
-  it('left the server running, without errors in its log', async () => {
+  it('malformed requests leave the server running, without errors in its log', async () => {
     assert.deepEqual(await state(), unchanged);
     assert.equal(server.stderr(), '');
     const levels = server

@@ -41,7 +41,7 @@ describe('an unknown name', () => {
     ],
   ];
   for (const [path, body, field, suggestion] of misspelled) {
-    it(`${field} of POST ${path} is refused, with the name ${suggestion}`, async () => {
+    it(`POST ${path} refuses the unknown field ${field}, and suggests ${suggestion}`, async () => {
       const { api, pool } = await start();
       const details = assertError(await api.post(path).send(body), 400, 'invalid_request', field);
       assert.equal(details.suggestion, suggestion);
@@ -49,7 +49,7 @@ describe('an unknown name', () => {
     });
   }
 
-  it('is refused in a filter or a deletion, which it would widen', async () => {
+  it('an unknown name is refused in a filter or a deletion, where ignoring it would match more', async () => {
     const { api, pool } = await start();
     await api.post(ALLOCATE).send({ vm_id: 'a' }).expect(201);
     const [allocation] = (await api.get(ALLOCATIONS)).body as [{ id: string }];
@@ -64,7 +64,7 @@ describe('an unknown name', () => {
     assert.equal(pool.network('default').count, 1);
   });
 
-  it('is refused in the wrong place, where it would have no effect', async () => {
+  it('a parameter is refused in the wrong part of a request, where it would have no effect', async () => {
     const { api, pool } = await start();
     const refused = await api.post(`${ALLOCATIONS}?vm_id=a`).send({ network: 'default' });
     assertError(refused, 400, 'invalid_request', 'vm_id');
@@ -78,7 +78,7 @@ describe('an unknown name', () => {
     await api.delete('/api/v1/ip/release/a').send({ vm_id: 'a' }).expect(200).expect('Warning', /vm_id/);
   });
 
-  it('is ignored if it resembles an owner only in part', async () => {
+  it('an unknown field that only partly resembles an owner field is ignored with a warning', async () => {
     const { api } = await start();
     const body = { network: 'default', dns_server: '10.0.0.1' };
     await api
@@ -88,7 +88,7 @@ describe('an unknown name', () => {
       .expect('Warning', /dns_server/);
   });
 
-  it('is ignored by a frozen API beside a name with the same stem', async () => {
+  it('a frozen API ignores a field such as hostName beside host, with a warning', async () => {
     const { api } = await start();
     for (const name of ['hostName', 'host_name']) {
       const response = await api.post(ALLOCATE).send({ vm_id: name, host: 'kvm1', [name]: 'web' });
@@ -97,7 +97,7 @@ describe('an unknown name', () => {
     }
   });
 
-  it('is refused by APIs that are only ours', async () => {
+  it("ippool's native APIs refuse unknown fields", async () => {
     const { api } = await start();
     assertError(await api.post(`${NETWORKS}/default/resize`).send({ color: 'red' }), 400, 'invalid_request', 'color');
     assertError(await api.post('/api/v1/tenants').send({ name: 'a', color: 'red' }), 400, 'invalid_request', 'color');
@@ -109,7 +109,7 @@ describe('an unknown name', () => {
     );
   });
 
-  it('is ignored by a frozen API, with a warning, a log line, and a count', async () => {
+  it('a frozen API ignores an unknown field, with a warning, a log line, and a count', async () => {
     const { api, log } = await start();
     assert.equal('ignored_names' in ((await api.get('/api/v1/health')).body as object), false);
     const bodies: [path: string, body: object][] = [
@@ -134,7 +134,7 @@ describe('an unknown name', () => {
     assert.deepEqual(logged, ['color', '???', 'vm_name', 'color', 'verbose']);
   });
 
-  it('is refused in a row of an import if it is misspelled', async () => {
+  it('a misspelled field in a row of an import is refused', async () => {
     const { api } = await start();
     const rows = {
       allocations: [
@@ -149,7 +149,7 @@ describe('an unknown name', () => {
     );
   });
 
-  it('may be one that the API returns', async () => {
+  it('a request may contain the fields that the API returns', async () => {
     const { api } = await start();
     const network = (await api.post(NETWORKS).send({ cidr: '10.0.0.0/24' })).body as object;
     const changed = await api.patch(`${NETWORKS}/10.0.0.0%2F24`).send({ ...network, name: 'vms' });
@@ -160,7 +160,7 @@ describe('an unknown name', () => {
 });
 
 describe("DotMac's names", () => {
-  it('are those of an allocation', async () => {
+  it("an allocation accepts DotMac's field names", async () => {
     const { api } = await start();
     const body = {
       network_id: 'default',
@@ -196,14 +196,14 @@ describe("DotMac's names", () => {
     );
   });
 
-  it('are those of a network', async () => {
+  it("a network accepts DotMac's field names", async () => {
     const { api } = await start();
     const body = { cidr: '10.0.0.0/24', network_name: 'vms', network_type: 'customer', tenant_id: 'acme', tags: ['a'] };
     const { name, tags } = (await api.post(NETWORKS).send(body).expect(201)).body as Record<string, unknown>;
     assert.deepEqual({ name, tags }, { name: 'vms', tags: ['a', 'type:customer', 'tenant:acme'] });
   });
 
-  it('are those of a reservation, whose end is never lost', async () => {
+  it("a reservation accepts DotMac's field names, and never loses its expiry", async () => {
     const { api } = await start();
     const path = `${NETWORKS}/default/reservations`;
     const reserve = (body: object) => api.post(path).send(body);
@@ -230,7 +230,7 @@ describe("DotMac's names", () => {
 });
 
 describe("CloudPAM's names", () => {
-  it('are those of a network or container', async () => {
+  it("a network or container accepts CloudPAM's field names", async () => {
     const { api } = await start();
     const body = { name: 'shop', account_id: 'aws:123456789012', tags: { team: 'web' }, source: 'imported' };
     const add = async (more: object) =>

@@ -36,7 +36,7 @@ describe('a newer field of a lenient call', () => {
     ['post', 'import', { allocations: [{ ip: '172.16.0.9', ptr: true }] }, /ptr is invalid/],
   ];
   for (const [method, path, body, warning] of cases) {
-    it(`does not refuse ${method} ${path} ${JSON.stringify(body)}`, async () => {
+    it(`a newer field does not make ${method} ${path} refuse ${JSON.stringify(body)}`, async () => {
       const response = await (await start())[method](`/api/v1/${path}`).send(body);
       assert.ok(response.ok, response.text);
       assert.match(response.get('Warning') ?? '', warning);
@@ -46,7 +46,7 @@ describe('a newer field of a lenient call', () => {
     });
   }
 
-  it('takes effect if it is a quoted number or boolean', async () => {
+  it('a newer field of a lenient call takes effect if it is a quoted number or boolean', async () => {
     const api = await start();
     const post = (path: string, body: object) => api.post(`/api/v1/${path}`).send(body);
     const { body } = await post('networks', { cidr, subnet_length: '30' });
@@ -60,12 +60,12 @@ describe('a newer field of a lenient call', () => {
     await post('reconcile', { live: [], host: 'hv1', allow_empty: 'true', dry_run: false }).expect(200);
   });
 
-  it('stays a text if the field takes one', async () => {
+  it('a newer text field of a lenient call keeps its value as a string', async () => {
     const { body } = await (await start()).post('/api/v1/networks').send({ cidr, boot_file: '30' });
     assert.equal(body.boot_file, '30');
   });
 
-  it('leaves warnings in the response that may be sent back with it', async () => {
+  it('a response with warnings about ignored fields may be sent back as a request', async () => {
     const api = await start();
     const { body } = await api.post('/api/v1/networks').send({ cidr, color: 'red' });
     assert.deepEqual(body.warnings, ['Unknown names are ignored: color']);
@@ -73,18 +73,18 @@ describe('a newer field of a lenient call', () => {
     assert.equal(again.body.warnings, undefined);
   });
 
-  it('leaves no warnings in the OpenAPI document, which allows no such field', async () => {
+  it('the OpenAPI document gets no warnings field, which its format does not allow', async () => {
     const response = await (await start()).get('/api/v1/openapi.json?v=2').expect(200);
     assert.match(response.get('Warning') ?? '', /ignored: v/);
     assert.equal(response.body.warnings, undefined);
   });
 
-  it('must be valid for a client that prefers strict handling', async () => {
+  it('a newer field must be valid if the client prefers strict handling', async () => {
     const strict = (await start()).post('/api/v1/allocations').set('Prefer', 'wait=5, handling=strict');
     assertError(await strict.send({ network, ptr: true }), 400, 'invalid_request', 'ptr');
   });
 
-  it('is refused if it is a condition that a release would ignore', async () => {
+  it('a newer field is refused if it is a condition that a release would ignore', async () => {
     const api = await start();
     await api
       .put('/api/v1/vms/web?instance=new')
@@ -95,7 +95,7 @@ describe('a newer field of a lenient call', () => {
     await api.get('/api/v1/ip/allocations?instance=old').expect(200, /172\.16\.0\.2/);
   });
 
-  it('breaks no request, to whichever call it is added', () => {
+  it('adding a newer field breaks no request to any lenient call', () => {
     for (const [id, operation] of LENIENT) {
       const grown = {
         ...operation,
@@ -113,7 +113,7 @@ describe('a newer field of a lenient call', () => {
     }
   });
 
-  it('is never entered among the established names', () => {
+  it('the established fields of a lenient call are only those of the first release', () => {
     const released = readFixture('fixture-v0.1.0-568267cc', 'api') as Api;
     for (const [id] of LENIENT) {
       const declared = JSON.stringify([released[id]?.body, released[id]?.parameters]).replaceAll('"query ', '"');
@@ -129,7 +129,7 @@ describe('a newer field of a lenient call', () => {
 // A query takes a request off the fast path.
 for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default']) {
   describe(`the response of POST ${path}`, () => {
-    it('names the call that takes each ignored field', async () => {
+    it('the warning for an ignored field names the call that accepts the field', async () => {
       const fields = { nic: 'eth1', ttl: 60, tags: ['a'] };
       const response = await (
         await start()
@@ -145,7 +145,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       ]);
     });
 
-    it('has no warnings otherwise, even if it is sent back unchanged', async () => {
+    it('a response has no warnings if no field is ignored, even when it is sent back unchanged', async () => {
       const api = await start();
       const allocation = (await api.post(path).send({ vm_id: 'a' })).body as object;
       assert.equal('warnings' in allocation, false);

@@ -21,7 +21,7 @@ const parser = queryParser(
 const parse = (text: string, ignored: string[] = []) => parser(text, ignored);
 
 describe('http.queryParser', () => {
-  it('returns typed values, and lists the unknown names that may be ignored', () => {
+  it('the query parser returns typed values, and lists the unknown names that may be ignored', () => {
     assert.deepEqual(parse(''), {});
     const ignored: string[] = [];
     const text = 'name=a%20b&force&limit=7&at=1970-01-01T00:00:01Z&status=off&id=x&constructor=1&id=y';
@@ -29,7 +29,7 @@ describe('http.queryParser', () => {
     assert.deepEqual(ignored, ['id', 'constructor']);
   });
 
-  it('names a parameter that is malformed or appears twice', () => {
+  it('the query parser names a parameter that is malformed or appears twice', () => {
     const wrong = {
       force: 'force=yes',
       limit: 'limit=11',
@@ -47,7 +47,7 @@ describe('http.queryParser', () => {
     }
   });
 
-  it('refuses a plain + in an id, which would be a blank, and names the remedy', () => {
+  it('the query parser refuses a plain + in an ID, which would be a space, and names the remedy', () => {
     const ids = queryParser([query('vm_id', '', ID_TEXT), query('name', '', TEXT)], () => undefined);
     assert.throws(
       () => ids('name=x&vm_id=a+b', []),
@@ -57,13 +57,13 @@ describe('http.queryParser', () => {
     assert.deepEqual(ids('name=a+b&vm_id=a%20b', []), { name: 'a b', vm_id: 'a b' });
   });
 
-  it('sees a parameter after a thousand others', () => {
+  it('the query parser sees a parameter after a thousand others', () => {
     assert.deepEqual(parse(`${'y=1&'.repeat(1001)}name=a`), { name: 'a' });
   });
 });
 
 describe('http.pathParser', () => {
-  it('returns the declared parameters of the path', () => {
+  it('the path parser returns the declared parameters', () => {
     const texts = { id: 'a', other: 'b' };
     assert.deepEqual(pathParser([path('id', '', TEXT), query('other', '', TEXT)])(texts), { id: 'a' });
   });

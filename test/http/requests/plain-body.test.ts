@@ -11,21 +11,21 @@ function requestOf(...chunks: readonly Buffer[]): IncomingMessage {
 
 // body.test.ts compares it with koa-bodyparser.
 describe('http.readPlainBody', () => {
-  it('decodes a character that is split between two chunks', async () => {
+  it('the body reader decodes a character that is split between two chunks', async () => {
     const bytes = Buffer.from('{"hostname":"é"}');
     const cut = bytes.indexOf(0xc3) + 1;
     const { value } = await readPlainBody(requestOf(bytes.subarray(0, cut), bytes.subarray(cut)), 1024);
     assert.deepEqual(value, { hostname: 'é' });
   });
 
-  it('skips a byte order mark', async () => {
+  it('the body reader skips a byte order mark', async () => {
     const { value } = await readPlainBody(requestOf(Buffer.from('\ufeff{"vm_id":"vm-1"}')), 1024);
     assert.deepEqual(value, { vm_id: 'vm-1' });
   });
 });
 
 describe('http.takePlainBody', () => {
-  it('reads nothing until the whole body is buffered', () => {
+  it('takePlainBody reads nothing until the whole body is buffered', () => {
     const stream = new Readable({ read: () => undefined });
     const request = Object.assign(stream, { headers: { 'content-length': '16' } }) as unknown as IncomingMessage;
     stream.push('{"vm_id":');

@@ -24,7 +24,7 @@ describe('POST /api/v1/allocations', () => {
     ['a lease by its end', { expires_at: '2026-01-03T00:00:00+01:00' }, { expires_at: '2026-01-02T23:00:00.000Z' }],
   ];
   for (const [what, body, expected] of taken) {
-    it(`takes ${what}`, async () => {
+    it(`an allocation request accepts ${what}`, async () => {
       const { give } = await start();
       const allocation = await give({ network: 'six', vm_id: 'a', ...body });
       assert.deepEqual({ ...allocation, ...expected }, allocation);
@@ -48,7 +48,7 @@ describe('POST /api/v1/allocations', () => {
     ['a lease with two ends', { expires_at: '2030-01-01', ttl: 60 }, 'ttl'],
   ];
   for (const [what, body, field] of refused) {
-    it(`refuses ${what}`, async () => {
+    it(`an allocation request refuses ${what}`, async () => {
       const { api, ips } = await start();
       const response = await api.post('/api/v1/allocations').send({ network: 'six', vm_id: 'a', ...body });
       assertError(response, 400, 'invalid_request', field);
@@ -56,7 +56,7 @@ describe('POST /api/v1/allocations', () => {
     });
   }
 
-  it('renews a lease by its end as before, and keeps its duration', async () => {
+  it('a request with an expiry time renews a lease, and keeps its duration', async () => {
     const { give, post, pass } = await start();
     const { id } = await give({ network: 'six', vm_id: 'a', ttl: 60 });
     assert.equal((await post('/allocations', { network: 'six', vm_id: 'a', expires_at: '2030-01-01' })).status, 200);

@@ -16,7 +16,7 @@ async function start() {
 }
 
 describe('a template of networks', () => {
-  it('fits networks of every size that are added or carved', async () => {
+  it('a network template fits added and carved networks of every size', async () => {
     const { add, post, give } = await start();
     const small = await add('10.1.0.0/26', { template: 'vms' });
     const { gateway, excluded, pools, dns_servers } = small;
@@ -35,13 +35,13 @@ describe('a template of networks', () => {
     );
   });
 
-  it('gives way to what a request says, and null is nothing', async () => {
+  it('a request overrides the settings of a network template, and null clears a setting', async () => {
     const { add } = await start();
     const own = await add('10.1.0.0/24', { template: 'vms', reserve_first: 0, pools: null, gateway: 'none' });
     assert.deepEqual([own.gateway, own.excluded, own.pools], [null, ['10.1.0.250-10.1.0.254'], undefined]);
   });
 
-  it('is refused if it does not exist or fit', async () => {
+  it('a network template is refused if it does not exist or does not fit', async () => {
     const { post } = await start();
     const add = (more: object) => post('/networks', { cidr: '10.1.0.0/28', ...more });
     assertError(await add({ template: 'other' }), 400, 'invalid_request', 'template');

@@ -11,7 +11,7 @@ const GET = 'GET / HTTP/1.1\r\nHost: a\r\n\r\n';
 const LAST = 'GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n';
 
 describe('pipelined requests', () => {
-  it('leave no response open when their client disconnects', async (t) => {
+  it('pipelined requests leave no response open when their client disconnects', async (t) => {
     const open = new Set<ServerResponse>();
     const server = new EventEmitter();
     const { url } = await serve(t, (_, response) => {
@@ -27,7 +27,7 @@ describe('pipelined requests', () => {
     assert.equal(open.size, 0);
   });
 
-  it('are served up to a limit, beyond which the connection is closed', async (t) => {
+  it('pipelined requests are served up to a limit, beyond which the connection is closed', async (t) => {
     const { url } = await serve(t, (_, response) => setImmediate(() => response.end()));
     const served = async (count: number) =>
       (await sendRaw(url, GET.repeat(count - 1) + LAST)).text.split('200 OK').length - 1;

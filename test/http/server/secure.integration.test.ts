@@ -94,7 +94,7 @@ const certificateOf = async (port: number): Promise<string> => {
 };
 
 describe('http.secure', () => {
-  it('serves clients that trust its authority, over TLS 1.2 and 1.3', async (t) => {
+  it('the TLS server serves clients that trust its CA, over TLS 1.2 and 1.3', async (t) => {
     const { url, port } = await start(t);
     assert.match(url, /^https:/);
     const trusted = { ca: readFileSync(ours.ca), agent: false as const };
@@ -117,7 +117,7 @@ describe('http.secure', () => {
     }
   });
 
-  it('responds to plain HTTP with an error that names https, and does nothing else', async (t) => {
+  it('the TLS port answers plain HTTP only with an error that names https', async (t) => {
     const { url, pool } = await start(t);
     for (const bytes of [allocate('{"vm_id":"vm-1"}'), Buffer.from(call('GET', '/livez'))]) {
       const { status, headers, body } = await sendRaw(url, bytes);
@@ -130,7 +130,7 @@ describe('http.secure', () => {
 });
 
 describe('http.secure: new certificate files', () => {
-  it('are used for new connections, while an open one goes on', async (t) => {
+  it('new certificate files are used for new connections, while open connections continue', async (t) => {
     const { url, port, put, until } = await start(t);
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     t.after(() => agent.destroy());
@@ -145,7 +145,7 @@ describe('http.secure: new certificate files', () => {
     assert.equal(again.socket, socket);
   });
 
-  it('may be replaced one after the other', async (t) => {
+  it('the certificate and key files may be replaced one after the other', async (t) => {
     const { port, put, until } = await start(t);
     const before = await certificateOf(port);
     put('cert', others.cert);
@@ -156,7 +156,7 @@ describe('http.secure: new certificate files', () => {
     assert.notEqual(await certificateOf(port), before);
   });
 
-  it('that cannot be used leave the old ones in use, and are logged once', async (t) => {
+  it('unusable new certificate files leave the old ones in use, and are logged once', async (t) => {
     const { port, files, logged, until, next } = await start(t);
     const before = await certificateOf(port);
     writeFileSync(files.cert, 'nonsense');
@@ -174,7 +174,7 @@ describe('http.secure: client certificates', () => {
     return { cert: readFileSync(cert), key: readFileSync(key) };
   };
 
-  it('are required for everything but probes', async (t) => {
+  it('client certificates are required for everything but probes', async (t) => {
     const { url, port } = await start(t, ours.ca);
     assert.match((await exchange(port, read(ours))).text, /^HTTP\/1.1 200 /);
     for (const options of [{}, read(others)]) {
@@ -184,7 +184,7 @@ describe('http.secure: client certificates', () => {
     }
   });
 
-  it('are required of a resumed session too', async (t) => {
+  it('client certificates are also required for a resumed TLS session', async (t) => {
     const { port } = await start(t, ours.ca);
     for (const version of ['TLSv1.2', 'TLSv1.3'] as const) {
       const { session } = await exchange(port, { maxVersion: version });
@@ -193,7 +193,7 @@ describe('http.secure: client certificates', () => {
     }
   });
 
-  it('are no longer accepted once their authority is removed', async (t) => {
+  it('client certificates are no longer accepted once their CA is removed', async (t) => {
     const { port, put, until } = await start(t, ours.ca);
     const { text, session } = await exchange(port, read(ours));
     assert.match(text, /^HTTP\/1.1 200 /);

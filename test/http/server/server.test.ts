@@ -30,14 +30,14 @@ describe('the connection', () => {
     assert.deepEqual(statuses(text), [201, 201, 404]);
   });
 
-  it('responds to a valid request before an invalid one that follows it', async (t) => {
+  it('responds to a valid request before the invalid request that is pipelined after it', async (t) => {
     const { url, pool } = await startApp(t);
     const { text } = await sendRaw(url, `${KEPT}NONSENSE\r\n\r\n`);
     assert.deepEqual(statuses(text), [201, 400]); // 400 alone would say that nothing was allocated
     assert.equal(pool.network('default').allocated, 1n);
   });
 
-  it('is read to the end of a refused body, so that the client receives the response', async (t) => {
+  it('reads a refused body to its end, so that the client receives the response', async (t) => {
     const { url } = await startApp(t);
     const body = 'x'.repeat(5_000_000);
     const chunked = post('Transfer-Encoding: chunked\r\n');
@@ -47,14 +47,14 @@ describe('the connection', () => {
     assert.equal((await sendRaw(url, allocate(body, 'Origin: http://evil.example\r\n'))).status, 403);
   });
 
-  it('stays open after an error', async (t) => {
+  it('a connection stays open after an error response', async (t) => {
     const { url } = await startApp(t);
     const big = KEPT.replace('16', '70000').replace('{"vm_id":"vm-1"}', 'x'.repeat(70_000));
     const { text } = await sendRaw(url, KEPT.replace('vm_id', 'other') + big + KEPT + call('GET', '/livez'));
     assert.deepEqual(statuses(text), [400, 413, 201, 200]);
   });
 
-  it('has no body after HEAD, whatever the route', async (t) => {
+  it('a response to HEAD has no body, whatever the route', async (t) => {
     const { url } = await startApp(t);
     const head = 'HEAD /livez HTTP/1.1\r\nHost: a\r\n\r\n';
     const { text } = await sendRaw(url, head + head.replace('livez', 'nowhere') + KEPT + call('GET', '/livez'));
@@ -69,12 +69,12 @@ describe('the connection', () => {
     assert.deepEqual(statuses((await sendRaw(url, allocate('{"vm_id":"vm-1"}', 'Expect: tea\r\n'))).text), [200]);
   });
 
-  it('serves HTTP/1.0, which needs no Host, and closes', async (t) => {
+  it('serves an HTTP/1.0 request without a Host header, and closes the connection', async (t) => {
     const { url } = await startApp(t);
     assert.equal((await sendRaw(url, 'GET /livez HTTP/1.0\r\n\r\n')).status, 200);
   });
 
-  it('does not switch protocols', async (t) => {
+  it('the server does not switch protocols on an Upgrade request', async (t) => {
     const { url } = await startApp(t);
     const upgrade = call('GET', '/livez').replace('Connection: close', 'Connection: Upgrade, close\r\nUpgrade: h2c');
     assert.equal((await sendRaw(url, upgrade)).status, 200);
@@ -88,13 +88,13 @@ describe('the connection', () => {
 });
 
 describe('listen', () => {
-  it('returns the selected port', async (t) => {
+  it('listen returns the selected port', async (t) => {
     const { url } = await startApp(t);
     assert.match(url, /^http:\/\/127\.0\.0\.1:[1-9]\d*$/);
     assert.equal((await fetch(`${url}/livez`)).status, 200);
   });
 
-  it('rejects with listen_failed if it cannot listen', async (t) => {
+  it('listen rejects with listen_failed if it cannot bind', async (t) => {
     const { url } = await startApp(t);
     const refused = (host: string, port: number) =>
       assert.rejects(
@@ -107,7 +107,7 @@ describe('listen', () => {
 });
 
 describe('more connections than permitted', () => {
-  it('close the oldest that is idle, and none with a request', async (t) => {
+  it('closes the oldest idle connection at the limit, and never an active one', async (t) => {
     const waiting = new EventEmitter<{ request: [ServerResponse] }>();
     const handler = (request: IncomingMessage, response: ServerResponse) =>
       request.url === '/slow' ? waiting.emit('request', response) : response.end('ok');
@@ -128,7 +128,7 @@ describe('more connections than permitted', () => {
 });
 
 describe('close', () => {
-  it('refuses new connections, finishes active requests, and closes idle connections', async (t) => {
+  it('closing the server refuses new connections, finishes active requests, and closes idle ones', async (t) => {
     const forced = t.mock.method(Server.prototype, 'closeAllConnections');
     const underWay = new EventEmitter<{ slow: [ServerResponse] }>();
     const server = await listen(

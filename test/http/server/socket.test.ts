@@ -37,7 +37,7 @@ const refused = (remedy: RegExp) => (error: unknown) =>
   error instanceof PoolError && error.code === 'listen_failed' && remedy.test(error.message);
 
 describe('http.listenOnSocket', () => {
-  it('creates a socket for its user and group, and removes it when it closes', async () => {
+  it('creates a Unix socket for its user and group, and removes it on close', async () => {
     const { path, url, server } = await start('a');
     assert.equal(url, `unix:${path}`);
     assert.equal(statSync(path).mode & 0o777, 0o660);
@@ -48,14 +48,14 @@ describe('http.listenOnSocket', () => {
     assert.equal(existsSync(path), false);
   });
 
-  it('accepts any Host, because web pages cannot reach it', async (t) => {
+  it('a Unix socket accepts any Host header, because web pages cannot reach it', async (t) => {
     const { path, server } = await start('b');
     t.after(() => server.close());
     assert.equal(await allocate(path, { Host: 'docker.example' }), 201);
     assert.equal(await allocate(path, { Host: '%2frun%2fippool.sock' }), 200);
   });
 
-  it('replaces a stale file', async (t) => {
+  it('replaces a stale socket file', async (t) => {
     const path = join(folder, 'c');
     leaveStale(path);
     const { server } = await start('c');
@@ -63,7 +63,7 @@ describe('http.listenOnSocket', () => {
     assert.equal(await allocate(path, { Host: 'a' }), 201);
   });
 
-  it('lets only one of two servers replace a stale file', async (t) => {
+  it('lets only one of two servers replace a stale socket file', async (t) => {
     const path = join(folder, 'race');
     leaveStale(path);
     const starts = await Promise.allSettled([start('race'), start('race')]);
@@ -75,7 +75,7 @@ describe('http.listenOnSocket', () => {
     assert.equal(await allocate(path, { Host: 'a' }), 201);
   });
 
-  it('refuses a socket in use, and keeps it', async (t) => {
+  it('refuses to listen on a socket that is in use, and keeps its file', async (t) => {
     const path = join(folder, 'd');
     const other = createServer((socket) => socket.end());
     await new Promise<void>((resolve) => other.listen(path, resolve));
@@ -84,7 +84,7 @@ describe('http.listenOnSocket', () => {
     assert.equal(statSync(path).isSocket(), true);
   });
 
-  it('refuses a file that is not a socket, and a missing folder', async () => {
+  it('refuses a socket path that is an ordinary file or in a missing folder', async () => {
     writeFileSync(join(folder, 'e'), 'precious');
     await assert.rejects(start('e'), refused(/is not a socket/));
     assert.equal(readFileSync(join(folder, 'e'), 'utf8'), 'precious');

@@ -23,13 +23,13 @@ const STALLED = `${LIST}?vm_id_prefix=vm`;
 const MANY = 50_000;
 
 describe('an idle connection', () => {
-  it('is closed after the five seconds that the response announces', async (t) => {
+  it('an idle connection is closed after the five seconds that the response announces', async (t) => {
     const { url } = await serve(t, (await createTestApp()).handler);
     const { status, headers } = await sendRaw(url, 'GET /livez HTTP/1.1\r\nHost: a\r\n\r\n'); // reads until it is closed
     assert.deepEqual([status, headers.get('keep-alive')], [200, 'timeout=5']);
   });
 
-  it('stays open for a request that arrived while the server was paused', async (t) => {
+  it('an idle connection stays open for a request that arrived while the server was paused', async (t) => {
     const stalledMs = 1000;
     const server = await listen((_, response) => response.end('done'), '127.0.0.1', 0, { stalledMs });
     t.after(() => server.close());
@@ -47,7 +47,7 @@ describe('an idle connection', () => {
 });
 
 describe('a request that is never finished', () => {
-  it('is 408 after the timeout of its part, and changes nothing', async (t) => {
+  it('an unfinished request gets 408 after the header or body timeout, and changes nothing', async (t) => {
     const { handler, pool } = await createTestApp();
     const { url } = await serve(t, handler);
     await Promise.all(UNFINISHED.map(async (row) => assertRefused(await sendRaw(url, row[1]), row)));
@@ -56,7 +56,7 @@ describe('a request that is never finished', () => {
 });
 
 describe('a client that does not read', () => {
-  it('is disconnected after a timeout, and does not block others', async (t) => {
+  it('a client that does not read is disconnected after a timeout, and does not block others', async (t) => {
     const { handler, pool } = await createTestApp({ cidr: '10.0.0.0/16' });
     for (let n = 0; n < MANY; n++) {
       const ip = `10.0.${(n >> 8) + 1}.${n & 255}`;
@@ -90,7 +90,7 @@ describe('a client that does not read', () => {
 });
 
 describe('a client that waits for a long report', () => {
-  it('stays connected', async (t) => {
+  it('a client that waits for a long report stays connected', async (t) => {
     const answer = ({ socket }: IncomingMessage, response: ServerResponse) =>
       socket.once('timeout', () => setImmediate(() => response.end('done')));
     const server = await listen(answer, '127.0.0.1', 0, { stalledMs: 1000 });

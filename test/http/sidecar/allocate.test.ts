@@ -25,14 +25,14 @@ async function start(options?: Parameters<typeof createTestApp>[0]) {
 }
 
 describe('POST /api/v1/ip/allocate', () => {
-  it('responds with 201, the address, its network, and the time', async () => {
+  it('/ip/allocate responds with 201, the address, its network, and the time', async () => {
     const { allocate } = await start();
     const answer = await allocate({ vm_id: 'vm-1' });
     assert.equal(answer.status, 201);
     assert.deepEqual(answer.body, HELD);
   });
 
-  it('responds with 200 and the same allocation if the VM already has an address', async () => {
+  it('/ip/allocate responds with 200 and the same allocation if the VM already has an address', async () => {
     const { allocate, clock } = await start();
     await allocate({ vm_id: 'vm-1' });
     clock.now = NOW + 60_000;
@@ -49,7 +49,7 @@ describe('POST /api/v1/ip/allocate', () => {
     for (const never of ['172.16.0.0', '172.16.0.1', '172.16.0.255']) assert.equal(given.has(never), false);
   });
 
-  it('responds with 503 and Retry-After if the pool is exhausted, and still returns existing allocations', async () => {
+  it('an exhausted pool gives 503 with Retry-After, but still returns existing allocations', async () => {
     const { allocate, api } = await start({ cidr: '10.0.0.0/30' });
     assert.equal((await allocate({ vm_id: 'vm-1' })).status, 201);
     const answer = await allocate({ vm_id: 'vm-2' });
@@ -61,7 +61,7 @@ describe('POST /api/v1/ip/allocate', () => {
     assert.equal((await allocate({ vm_id: 'vm-2' })).status, 201);
   });
 
-  it('accepts a body without a Content-Type, and with those that clients send', async () => {
+  it('/ip/allocate accepts a body without a Content-Type, or with those that common clients send', async () => {
     const { api } = await start();
     const untyped = api.post(ALLOCATE);
     untyped.write('{"vm_id":"vm-1"}'); // send() would name a type
@@ -70,12 +70,12 @@ describe('POST /api/v1/ip/allocate', () => {
     for (const type of types) await api.post(ALLOCATE).set('Content-Type', type).send('{"vm_id":"vm-1"}').expect(200);
   });
 
-  it('ignores a byte order mark and unknown members', async () => {
+  it('/ip/allocate ignores a byte order mark and unknown fields', async () => {
     const { api } = await start();
     await api.post(ALLOCATE).type('json').send('\ufeff{"vm_id":"vm-1","tags":{"vm_id":"no"}}').expect(201);
   });
 
-  it('accepts a compressed body', async () => {
+  it('/ip/allocate accepts a compressed body', async () => {
     const { api } = await start();
     const sending = api.post(ALLOCATE).type('json').set('Content-Encoding', 'gzip');
     sending.write(gzipSync('{"vm_id":"vm-1"}'));
@@ -84,7 +84,7 @@ describe('POST /api/v1/ip/allocate', () => {
 });
 
 describe('the hostname of an allocation', () => {
-  it('is stored, is in every response, and stays after a repeated request without one', async () => {
+  it('a hostname is stored, appears in every response, and survives a request that omits it', async () => {
     const { allocate, api } = await start();
     const first = await allocate({ vm_id: 'vm-1', hostname: 'web-1.example.net' });
     assert.deepEqual(first.body, { ...HELD, hostname: 'web-1.example.net' });
@@ -95,7 +95,7 @@ describe('the hostname of an allocation', () => {
     assert.deepEqual((await api.get('/api/v1/ip/allocations')).body, [{ ...HELD, hostname: 'web-1.example.net' }]);
   });
 
-  it('is replaced by a repeated request with another', async () => {
+  it('a repeated request with another hostname replaces the stored hostname', async () => {
     const { allocate, api } = await start();
     await allocate({ vm_id: 'vm-1', hostname: 'old' });
     const changed = await allocate({ vm_id: 'vm-1', hostname: 'new' });
@@ -104,12 +104,12 @@ describe('the hostname of an allocation', () => {
     assert.deepEqual((await api.get('/api/v1/ip/vm-1')).body, { ...HELD, hostname: 'new' });
   });
 
-  it('is absent if it is null or missing', async () => {
+  it('an allocation has no hostname if the field is null or missing', async () => {
     const { allocate } = await start();
     assert.deepEqual((await allocate({ vm_id: 'vm-1', hostname: null })).body, HELD);
   });
 
-  it('is removed with the allocation: the next owner does not inherit it', async () => {
+  it('a hostname is removed with its allocation, so the next owner does not inherit it', async () => {
     const { allocate, api } = await start({ cidr: '10.0.0.0/30' });
     await allocate({ vm_id: 'vm-1', hostname: 'old' });
     await api.delete('/api/v1/ip/release/vm-1').expect(200);
@@ -120,21 +120,21 @@ describe('the hostname of an allocation', () => {
 
   const names = ['a', 'web-1.example.net', '-', 'my_vm', "Ann's VM (test)", 'bücher', '東京 🚀', '<b>"a\\b"</b>'];
   for (const hostname of [...names, 'a'.repeat(255), '🚀'.repeat(255)]) {
-    it(`may be ${hostname.length > 40 ? `${hostname.length} characters` : hostname}`, async () => {
+    it(`a hostname may be ${hostname.length > 40 ? `${hostname.length} characters` : hostname}`, async () => {
       const { allocate } = await start();
       const response = await allocate({ vm_id: 'vm-1', hostname });
       assert.deepEqual([response.status, response.body], [201, { ...HELD, hostname }]);
     });
   }
 
-  it('may be empty, which means none', async () => {
+  it('an empty hostname means no hostname', async () => {
     const { allocate } = await start();
     assert.deepEqual((await allocate({ vm_id: 'vm-1', hostname: '' })).body, HELD);
   });
 
   const unprintable = ['a\n', '\u0000', '\u001b[2J', '\u0085', 'a\u2028b', 'a\u202eb', 'a\ud800', '\ufeffa'];
   for (const hostname of [...unprintable, 'a'.repeat(256), 7, true, {}, []]) {
-    it(`may not be ${JSON.stringify(hostname).slice(0, 30)}`, async () => {
+    it(`a hostname may not be ${JSON.stringify(hostname).slice(0, 30)}`, async () => {
       const { allocate, pool } = await start();
       assertError(await allocate({ vm_id: 'vm-1', hostname }), 400, 'invalid_request', 'hostname');
       assert.equal(pool.network('default').allocated, 0n);
@@ -158,7 +158,7 @@ describe('vm_id', () => {
     'allocations2',
   ];
   for (const vm_id of [...good, 'constructor', 'toString', 'b3a9f1de-3c1c-4f77-9c1d-0a1b2c3d4e5f']) {
-    it(`may be ${vm_id.slice(0, 40)}, in a body and in a path`, async () => {
+    it(`vm_id may be ${vm_id.slice(0, 40)}, in a body and in a path`, async () => {
       const { allocate, api } = await start();
       await api.get(`/api/v1/ip/${vm_id}`).expect(404);
       assert.equal((await allocate({ vm_id })).status, 201);
@@ -169,7 +169,7 @@ describe('vm_id', () => {
 
   const bad = ['', '-a', 'a-', '.a', 'a.', 'a b', 'a/b', 'a\\b', 'ä', 'a\u0000', 'a\n', 'a%', 'a'.repeat(129), '..'];
   for (const vm_id of [...bad, '@a', 'a:', ...ROUTE_WORDS, null, 7, true, {}, ['vm-1']]) {
-    it(`may not be ${JSON.stringify(vm_id).slice(0, 30)}`, async () => {
+    it(`vm_id may not be ${JSON.stringify(vm_id).slice(0, 30)}`, async () => {
       const { allocate, api, pool } = await start();
       assertError(await allocate({ vm_id }), 400, 'invalid_request', 'vm_id');
       assert.equal(pool.network('default').allocated, 0n);
@@ -178,7 +178,7 @@ describe('vm_id', () => {
     });
   }
 
-  it('is required', async () => {
+  it('vm_id is required', async () => {
     const { allocate, api } = await start();
     assertError(await allocate({}), 400, 'invalid_request', 'vm_id');
     assertError(await allocate({ VM_ID: 'a' }), 400, 'invalid_request', 'VM_ID'); // a misspelled name

@@ -25,7 +25,7 @@ async function start(options?: Parameters<typeof createTestApp>[0]) {
 }
 
 describe('take_over: false', () => {
-  it('refuses a VM of another host, and changes nothing; without it, the VM moves', async () => {
+  it('take_over: false refuses a VM of another host; without that option, the VM moves', async () => {
     const { allocate, run, list } = await start();
     await run();
     const before = await list();
@@ -37,7 +37,7 @@ describe('take_over: false', () => {
     assert.equal((await list())[0]?.host, 'h2');
   });
 
-  it('accepts a VM without a host, and only the target of a migration', async () => {
+  it('take_over: false accepts a VM without a host, and during a migration only the target', async () => {
     const { allocate, run } = await start();
     await allocate({ vm_id: 'a' }).expect(201);
     await run();
@@ -46,7 +46,7 @@ describe('take_over: false', () => {
     await run({ host: 'h2' });
   });
 
-  it('lets one of several hosts win that start the same VM at once', async () => {
+  it('take_over: false lets only one of several hosts start the same VM at once', async () => {
     const { allocate } = await start();
     const responses = await Promise.all(['h1', 'h2', 'h3'].map((host) => allocate({ ...RUN, host })));
     assert.deepEqual(responses.map(({ status }) => status).sort(), [201, 409, 409]);
@@ -54,7 +54,7 @@ describe('take_over: false', () => {
 });
 
 describe('the lifetime of an allocation', () => {
-  it('is that of the latest run, and only run permits the conditional release', async () => {
+  it('the latest start sets an allocation\'s lifetime, and only "run" allows a conditional release', async () => {
     const { run, end, list } = await start();
     assert.equal((await run({ lifetime: 'kept' })).lifetime, 'kept');
     for (const query of ['', '&network=*'])
@@ -66,7 +66,7 @@ describe('the lifetime of an allocation', () => {
     assert.deepEqual(await list(), []);
   });
 
-  it('is never added to an allocation that somebody else has made', async () => {
+  it('a lifetime is never added to an existing allocation that was made without one', async () => {
     const { allocate, run, end } = await start();
     await allocate({ vm_id: 'a' }).expect(201);
     const { lifetime, warnings } = await run();
@@ -76,8 +76,8 @@ describe('the lifetime of an allocation', () => {
 
   type Site = Awaited<ReturnType<typeof start>>;
   const takers: Record<string, (site: Site, id: string) => PromiseLike<{ ok: boolean; text: string }>> = {
-    'the short call without a lifetime': ({ allocate }) => allocate({ vm_id: 'a' }),
-    'the generic hook': ({ api }) =>
+    'an /ip/allocate call without a lifetime': ({ allocate }) => allocate({ vm_id: 'a' }),
+    'a call of the generic hook': ({ api }) =>
       api.post('/api/v1/allocations/bulk').send({ requests: [{ network: 'default', vm_id: 'a', host: 'h1' }] }),
     'a declaration': ({ api }) => api.put('/api/v1/vms/a').send({ nics: [{ name: 'eth0', networks: ['default'] }] }),
     'a declaration in another network': async ({ api }) => {
@@ -88,7 +88,7 @@ describe('the lifetime of an allocation', () => {
       api.patch(`/api/v1/allocations/${id}`).send({ vm_id: 'b', force: true }),
   };
   for (const [name, take] of Object.entries(takers)) {
-    it(`ends with ${name}`, async () => {
+    it(`an allocation loses its lifetime after ${name}`, async () => {
       const site = await start();
       const { ip } = await site.run();
       const response = await take(site, (await site.list())[0]?.id ?? '');
@@ -101,7 +101,7 @@ describe('the lifetime of an allocation', () => {
     });
   }
 
-  it('outlasts a change of the description', async () => {
+  it("an allocation's lifetime survives a change of the description", async () => {
     const { api, run, list, end } = await start();
     await run();
     await api
@@ -111,7 +111,7 @@ describe('the lifetime of an allocation', () => {
     await end().expect(200);
   });
 
-  it('becomes kept when an operator moves or restores the VM', async () => {
+  it('an allocation\'s lifetime becomes "kept" when an operator moves or restores the VM', async () => {
     const { api, run, list, end } = await start();
     await run();
     await end().expect(200);
@@ -122,7 +122,7 @@ describe('the lifetime of an allocation', () => {
     assert.equal((await list('host=h2'))[0]?.lifetime, 'kept');
   });
 
-  it('survives an export and an import', async () => {
+  it("an allocation's lifetime survives an export and an import", async () => {
     const [source, target] = [await start(), await start()];
     await source.run();
     const exported = (await source.api.get('/api/v1/export').expect(200)).body as object;
@@ -130,7 +130,7 @@ describe('the lifetime of an allocation', () => {
     await target.end().expect(200);
   });
 
-  it('is ignored with a warning while a cluster has a node of an earlier release', async () => {
+  it('a lifetime is ignored with a warning while a cluster has a node of an earlier release', async () => {
     const { run } = await start({ store: Object.assign(new MemoryStore(), { sharedFormat: FORMATS.kinds.log }) });
     const { lifetime, warnings = [] } = await run();
     assert.equal(lifetime, undefined);
@@ -139,7 +139,7 @@ describe('the lifetime of an allocation', () => {
 });
 
 describe('the filters host and lifetime', () => {
-  it('list what a script may reap, one allocation on each line, in all networks', async () => {
+  it('the host and lifetime filters list what a script may reap in all networks, one per line', async () => {
     const { api, allocate, run, list } = await start();
     await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
     await run();
@@ -163,7 +163,7 @@ describe('the filters host and lifetime', () => {
     assert.deepEqual(idsOf(await list('host=h1&status=released')), ['kept']);
   });
 
-  it('refuse an empty host, which would list the VMs of all hosts', async () => {
+  it('the host filter refuses an empty value, which would list the VMs of all hosts', async () => {
     const { api } = await start();
     assertError(await api.get('/api/v1/allocations?host='), 400, 'invalid_request', 'host');
     assertError(await api.get('/api/v1/allocations?lifetime=long'), 400, 'invalid_request', 'lifetime');

@@ -15,7 +15,7 @@ const FILES = [
 ];
 
 describe('http without the hot path', () => {
-  it('passes the same tests', () => {
+  it('the API passes the same tests with the hot path turned off', () => {
     // One process for all: `--test` would start one for each.
     const imports = FILES.map((name) => `import '${new URL(`../${name}.test.ts`, import.meta.url).href}';`);
     const args = ['--import', 'tsx', '--input-type=module', '--eval', imports.join('\n')];

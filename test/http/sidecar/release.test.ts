@@ -13,7 +13,7 @@ async function start(options?: Parameters<typeof createTestApp>[0]) {
 }
 
 describe('DELETE /api/v1/ip/release/{vm_id}', () => {
-  it('releases the address and returns it', async () => {
+  it('a release by VM ID frees the address and returns it', async () => {
     const { api, ipOf } = await start();
     const answer = await api.delete('/api/v1/ip/release/vm-1');
     assert.equal(answer.status, 200);
@@ -21,7 +21,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     assert.equal(await ipOf('vm-1'), undefined);
   });
 
-  it('is 404 if the VM has no address, or no longer has one', async () => {
+  it('a release by VM ID gets 404 if the VM has no address, or no longer has one', async () => {
     const { api } = await start();
     assertError(await api.delete('/api/v1/ip/release/vm-2'), 404, 'allocation_not_found');
     await api.delete('/api/v1/ip/release/vm-1').expect(200);
@@ -30,7 +30,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     assert.equal((again.body as { error: string }).error, 'IP not found'); // clients of the Rust ippool read it
   });
 
-  it('is 404 if the VM has only addresses that this call does not release, and names them', async () => {
+  it("a release gets 404 if the VM has only addresses outside the call's reach, and names them", async () => {
     const { api } = await start();
     const lan = await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
     await api
@@ -59,7 +59,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     }
   });
 
-  it('makes the address the last to be reused', async () => {
+  it('a released address is the last to be reused', async () => {
     const { api } = await start({ cidr: '10.0.0.0/29' }); // five addresses
     await api.delete('/api/v1/ip/release/vm-1').expect(200);
     const given: string[] = [];
@@ -70,13 +70,13 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     assert.deepEqual(given, ['10.0.0.3', '10.0.0.4', '10.0.0.5', '10.0.0.6', '10.0.0.2']);
   });
 
-  it('with ?ip=, releases the address if the VM still has it', async () => {
+  it('a release with ?ip= frees the address if the VM still has it', async () => {
     const { api, ipOf } = await start();
     await api.delete('/api/v1/ip/release/vm-1?ip=172.16.0.2').expect(200);
     assert.equal(await ipOf('vm-1'), undefined);
   });
 
-  it('with ?ip= of an earlier address, is 409 and releases nothing, so that a late retry is harmless', async () => {
+  it('a release with ?ip= of an earlier address gets 409, so that a late retry is harmless', async () => {
     const { api, ipOf } = await start();
     await api.delete('/api/v1/ip/release/vm-1?ip=172.16.0.2').expect(200);
     await api.post('/api/v1/ip/allocate').send({ vm_id: 'vm-1' }).expect(201);
@@ -85,7 +85,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     assert.equal(await ipOf('vm-1'), '172.16.0.3');
   });
 
-  it('refuses an ?ip= that is invalid, duplicate, or after a thousand others, and releases nothing', async () => {
+  it('a release is refused if ?ip= is invalid, repeated, or follows a thousand other parameters', async () => {
     const { api, ipOf } = await start();
     for (const ip of ['', 'x', '172.16.000.2', '0xac100002', '2886729730', '172.16.2', '::ffff:172.16.0.02']) {
       assertError(await api.delete(`/api/v1/ip/release/vm-1?ip=${ip}`), 400, 'invalid_address', 'ip');
@@ -101,7 +101,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
 });
 
 describe('DELETE /api/v1/ip/release-by-ip/{ip}', () => {
-  it('releases the address of any owner', async () => {
+  it('release-by-ip releases the address of any owner', async () => {
     const { api, ipOf } = await start();
     const answer = await api.delete('/api/v1/ip/release-by-ip/172.16.0.2');
     assert.equal(answer.status, 200);
@@ -109,14 +109,14 @@ describe('DELETE /api/v1/ip/release-by-ip/{ip}', () => {
     assert.equal(await ipOf('vm-1'), undefined);
   });
 
-  it('is 404 for an address that is not allocated, or not assignable', async () => {
+  it('release-by-ip gets 404 for an address that is not allocated or not assignable', async () => {
     const { api } = await start();
     for (const ip of ['172.16.0.3', '172.16.0.0', '172.16.0.1', '172.16.0.255']) {
       assertError(await api.delete(`/api/v1/ip/release-by-ip/${ip}`), 404, 'allocation_not_found');
     }
   });
 
-  it('is 400 for an invalid address and for one outside the network', async () => {
+  it('release-by-ip gets 400 for an invalid address or one outside the network', async () => {
     const { api, ipOf } = await start();
     const bad = ['172.16.1.2', '10.0.0.1', '172.16.000.2', '0xac100002', '172.16.2', '172.16.0.2%20', 'vm-1', '::1'];
     for (const ip of [...bad, '172.16.0.256', '172.16.0.2%00', '2886729730', '172.16.0.2.', '+172.16.0.2']) {

@@ -6,7 +6,7 @@ import { PATH, startRenumberable as start } from '../../support/renumbering.ts';
 import { requestOf, SCOPE } from '../../support/service.ts';
 
 describe('a hook that names a renumbered network', () => {
-  it('gets the old address until the VM has moved, and the new one until the renumbering is deleted', async () => {
+  it('in a renumbering, a hook gets the old address until the VM has moved, then the new one', async () => {
     const { begin, hook, confirm, get, post, remove, ipsOf } = await start();
     await begin();
     assert.deepEqual([await hook('vm-1'), await hook('vm-3')], ['10.1.0.2', '10.2.0.4']);
@@ -19,7 +19,7 @@ describe('a hook that names a renumbered network', () => {
     assertError(await post('/ip/allocate', { vm_id: 'vm-2' }), 409, 'network_draining');
   });
 
-  it('may name the new network as well', async () => {
+  it('in a renumbering, a hook may also name the new network', async () => {
     const { begin, post, confirm } = await start();
     const both = async (vm_id: string) => {
       const { body } = await post<DualAllocation>('/ip/allocate', { vm_id, networks: ['default', 'new'] });
@@ -32,7 +32,7 @@ describe('a hook that names a renumbered network', () => {
     assert.deepEqual(await both('vm-3'), ['10.2.0.4', '10.2.0.4']);
   });
 
-  it('releases both addresses of a VM, but only one by address', async () => {
+  it('in a renumbering, a release by VM frees both addresses, and a release by address only one', async () => {
     const { begin, remove, ips } = await start();
     await begin();
     assertError(await remove('/ip/release/vm-2?host=hv-9'), 409, 'host_mismatch');
@@ -41,7 +41,7 @@ describe('a hook that names a renumbered network', () => {
     assert.deepEqual(await ips(''), ['10.2.0.3']);
   });
 
-  it('renews and migrates both addresses', async () => {
+  it('in a renumbering, a hook renews and migrates both addresses of a VM', async () => {
     const { give, begin, post, pass, remove, ipsOf } = await start();
     const { id } = await give({ network: 'default', vm_id: 'vm-3', host: 'hv-1', ttl: 60 });
     await begin();
@@ -52,7 +52,7 @@ describe('a hook that names a renumbered network', () => {
     assert.equal((await remove('/ip/release/vm-3?network=*&host=hv-2')).status, 200);
   });
 
-  it('follows the VM through later renumberings, also back again', async () => {
+  it('a hook that names the old network follows its VM through later renumberings, also back', async () => {
     const { add, begin, confirm, post, patch, work, hook } = await start();
     const move = async (from: string, to: string) => {
       await post(`/networks/${from}/renumbering`, { to });
@@ -69,14 +69,14 @@ describe('a hook that names a renumbered network', () => {
     assert.match(await hook('vm-1'), /^10\.1\./);
   });
 
-  it('keeps the old address if its selector also matches a new network that sorts first', async () => {
+  it('a hook keeps the old address if its selector also matches a new network that sorts first', async () => {
     const { add, patch, begin, post } = await start();
     await patch('/networks/default', { site: 'ams1' });
     await begin({ to: (await add('10.0.0.0/24', { site: 'ams1' })).id });
     assert.equal((await post('/allocations', { vm_id: 'vm-1', select: { site: 'ams1' } })).body.ip, '10.1.0.2');
   });
 
-  it('keeps the current address of a VM that is renumbered back, and releases both', async () => {
+  it('a hook keeps the current address of a VM that is renumbered back, and releases both', async () => {
     const { begin, confirm, post, work, hook, remove, ipsOf } = await start();
     await begin();
     await confirm('vm-1');
@@ -89,7 +89,7 @@ describe('a hook that names a renumbered network', () => {
     assert.deepEqual(await ipsOf('vm-1'), []);
   });
 
-  it('stays within the quota of a new network that its selector does not match', async () => {
+  it('a renumbered hook stays within the quota of a new network that its selector does not match', async () => {
     const { patch, begin, confirm, networkPicker, ips } = await start({ max_addresses: 3 });
     await patch('/networks/default', { site: 'ams1' });
     await begin();
@@ -98,7 +98,7 @@ describe('a hook that names a renumbered network', () => {
     assert.equal((await ips('?network=new')).length, 3);
   });
 
-  it('may name two networks that are forwarded to the same one', async () => {
+  it('a hook may name two networks that are renumbered into the same network', async () => {
     const { add, begin, confirm, post } = await start();
     await begin();
     await confirm('vm-1', 'vm-2');
@@ -114,7 +114,7 @@ describe('a hook that names a renumbered network', () => {
     );
   });
 
-  it('restarts the grace period of both addresses of a VM that was missing', async () => {
+  it('in a renumbering, a hook restarts the grace period of both addresses of a missing VM', async () => {
     const { begin, post, hook, pass, ipsOf } = await start();
     const reconcile = async () => {
       const { status, text } = await post('/reconcile', { live: ['vm-2'], dry_run: false });

@@ -12,7 +12,7 @@ describe('?network= on /api/v1/ip', () => {
     return { ...site, lab, ip: async <T = Allocation>(path: string) => (await site.get<T>(`/ip/${path}`)).body };
   }
 
-  it('allocates, returns, lists, counts, and releases there, and leaves default unchanged', async () => {
+  it('?network= directs every /ip call to that network, and leaves the default network unchanged', async () => {
     const { api, lab, ip, remove } = await start();
     for (const name of ['lab', lab.id, '10.1.0.0%2F24']) {
       const answer = await api.post(`/api/v1/ip/allocate?network=${name}`).send({ vm_id: 'a' });
@@ -29,7 +29,7 @@ describe('?network= on /api/v1/ip', () => {
     assert.equal((await remove('/ip/release/a?network=lab')).status, 200);
   });
 
-  it('is optional for the release of an address', async () => {
+  it('?network= is optional for a release by address', async () => {
     const { give, remove } = await start();
     await give({ network: 'lab', vm_id: 'a' });
     assert.equal((await remove('/ip/release-by-ip/10.1.0.1')).status, 200);
@@ -37,7 +37,7 @@ describe('?network= on /api/v1/ip', () => {
     assertError(await remove('/ip/release-by-ip/10.9.0.1'), 400, 'invalid_address', 'ip');
   });
 
-  it('is 404 for an unknown network, on every route', async () => {
+  it('an unknown ?network= gets 404 on every /ip route', async () => {
     const { api, remove } = await start();
     assertError(await api.post('/api/v1/ip/allocate?network=x').send({ vm_id: 'a' }), 404, 'network_not_found');
     for (const path of ['a', 'allocations', 'allocations?limit=2', 'stats']) {
@@ -48,7 +48,7 @@ describe('?network= on /api/v1/ip', () => {
     assertError(await remove('/ip/release-by-ip/10.1.0.1?network=x'), 404, 'network_not_found');
   });
 
-  it('is 404 on all routes once default is removed, until ?network= names another', async () => {
+  it('without a default network, all /ip routes get 404 unless ?network= names another', async () => {
     const { api, remove } = await start();
     assert.equal((await remove('/networks/default')).status, 204);
     assertError(await api.post('/api/v1/ip/allocate').send({ vm_id: 'a' }), 404, 'network_not_found');
@@ -59,7 +59,7 @@ describe('?network= on /api/v1/ip', () => {
 });
 
 describe('/api/v1/ip on a network of IPv6', () => {
-  it('has the same responses as for IPv4', async () => {
+  it('the /ip routes respond for an IPv6 network as they do for IPv4', async () => {
     const { api, get } = await startSite({ cidr: 'fd00:1::/64' });
     const answer = await api.post('/api/v1/ip/allocate').send({ vm_id: 'a' });
     const held = {

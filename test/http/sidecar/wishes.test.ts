@@ -31,7 +31,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
   }
 
   describe(`ip in POST ${path}`, () => {
-    it('is granted to a new allocation, and does not move the search for the next address', async () => {
+    it('a preferred address is granted to a new allocation, without moving the search cursor', async () => {
       const { allocate } = await start();
       const first = await allocate({ vm_id: 'a', ip: '172.16.0.99' });
       assert.deepEqual([first.ip, first.warnings], ['172.16.0.99', undefined]);
@@ -39,7 +39,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal((await allocate({ vm_id: 'b' })).ip, '172.16.0.2');
     });
 
-    it('never changes the address that a VM has', async () => {
+    it('a preferred address never replaces the address that a VM already has', async () => {
       const { allocate, api } = await start();
       await allocate({ vm_id: 'a' });
       const response = await api.post(path).send({ vm_id: 'a', ip: '172.16.0.99' }).expect(200);
@@ -48,7 +48,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal(response.get('Warning'), '299 - "ip was ignored: a already has 172.16.0.2"');
     });
 
-    it('gives another address and the reason if it is not free, or would never be chosen', async () => {
+    it('an unavailable preferred address yields another address and the reason', async () => {
       const { allocate, api, post, refusalOf } = await start();
       await api
         .patch('/api/v1/networks/default')
@@ -83,7 +83,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal((await allocate({ vm_id: 'gone', ip: '172.16.0.91' })).ip, '172.16.0.91');
     });
 
-    it('leaves a sticky address to its previous owner, which may prefer another', async () => {
+    it('a preferred address is not granted if it is sticky for a previous owner, who may prefer another', async () => {
       const { allocate, api, refusalOf } = await start();
       await api.patch('/api/v1/networks/default').send({ sticky_seconds: 600 }).expect(200);
       await allocate({ vm_id: 'a', ip: '172.16.0.90' });
@@ -92,7 +92,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal((await allocate({ vm_id: 'a', ip: '172.16.0.91' })).ip, '172.16.0.91');
     });
 
-    it('yields to a reservation for the VM, and chooses among its addresses', async () => {
+    it("a VM's reservation overrides a preferred address, which only chooses within the reservation", async () => {
       const { allocate, post, refusalOf } = await start();
       await post('networks/default/reservations', { range: '172.16.0.80', reason: 'fixed', vm_id: 'a' });
       await post('networks/default/reservations', { range: '172.16.0.82-172.16.0.85', reason: 'fixed', vm_id: 'b' });
@@ -100,7 +100,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal((await allocate({ vm_id: 'b', ip: '172.16.0.84' })).ip, '172.16.0.84');
     });
 
-    it('avoids an address at which another device was seen', async () => {
+    it('a preferred address is not granted if another device was seen there', async () => {
       const { allocate, pool, refusalOf, strangers } = await start();
       const at99 = ({ first }: { first: bigint }) =>
         pool.network('default').ipAt(first) === '172.16.0.99' ? first : undefined;
@@ -119,7 +119,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
   });
 
   describe(`mac in POST ${path}`, () => {
-    it('is stored in any notation if the allocation has none, and is then in every response', async () => {
+    it('a MAC in any notation is stored if the allocation has none, and then always returned', async () => {
       const { allocate, api } = await start();
       assert.equal('mac' in (await allocate({ vm_id: 'a' })), false);
       const stored = await allocate({ vm_id: 'a', mac: '52-54-00-00-00-01' });
@@ -130,7 +130,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       await api.get('/api/v1/ip/allocations').expect(200, [stored]);
     });
 
-    it('is ignored with a warning if it cannot be used', async () => {
+    it('an unusable MAC in an allocation request is ignored with a warning', async () => {
       const { allocate } = await start();
       await allocate({ vm_id: 'a', mac: MAC });
       const cases = [
@@ -146,7 +146,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       }
     });
 
-    it('comes from the address where the network ties MACs to addresses', async () => {
+    it('the MAC comes from the address if the network ties MACs to addresses', async () => {
       const { allocate, api } = await start({ cidr: '10.0.0.0/29' });
       const fixed_macs = { '10.0.0.2': MAC, '10.0.0.3': OTHER_MAC, '10.0.0.4': '52:54:00:00:00:03' };
       await api
@@ -167,7 +167,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
 
   describe(`ip and mac in POST ${path}`, () => {
     for (const unique_mac of [false, true]) {
-      it(`go to one of several concurrent requests, all of which succeed; unique_mac is ${unique_mac}`, async () => {
+      it(`concurrent requests for one IP and MAC all succeed, and one gets them (unique_mac ${unique_mac})`, async () => {
         const { allocate, api } = await start();
         await api.patch('/api/v1/networks/default').send({ unique_mac }).expect(200);
         const all = await Promise.all(
@@ -179,7 +179,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       });
     }
 
-    it('apply to several networks: the address where it fits, and one MAC for all', async () => {
+    it('with several networks, a preferred address applies where it fits, and the MAC to all', async () => {
       const { allocate, post } = await start();
       await post('networks', { name: 'v6', cidr: 'fd00::/64' });
       const body = { vm_id: 'a', networks: ['default', 'v6'], ip: 'FD00::99', mac: 'auto' };
@@ -195,7 +195,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal(warnings, undefined);
     });
 
-    it("do not tell a host's token about the VMs of other hosts", async () => {
+    it("a preferred IP or MAC does not tell a host's token about the VMs of other hosts", async () => {
       const { allocate, api, post } = await start();
       await allocate({ vm_id: 'secret-vm', host: 'h2', ip: '172.16.0.99', mac: MAC });
       const { secret: admin } = (await post('tokens', { name: 'admin', role: 'admin' })).body as { secret: string };

@@ -30,7 +30,7 @@ const namesIn = (text: string) =>
     .map((line) => Object.keys(JSON.parse(line) as object)[0]);
 
 describe('GET /api/v1/backup', () => {
-  it('sends everything as lines, with the digests of tokens and not the tokens', async () => {
+  it('a backup streams all data as lines, with token digests instead of the tokens', async () => {
     const { backup, secrets } = await start();
     const { status, text, headers } = await backup('root');
     assert.equal(status, 200);
@@ -41,7 +41,7 @@ describe('GET /api/v1/backup', () => {
     assert.deepEqual(namesIn((await backup('root', '?history=false')).text), ['v', 'state', 'end']);
   });
 
-  it('is refused to all roles but admin and backup: a backup has the networks and tokens of all tenants', async () => {
+  it('a backup is refused to all roles but admin and backup, because it covers all tenants', async () => {
     const { backup, create } = await start();
     await create({ name: 'operator', role: 'operator' });
     await create({ name: 'auditor', role: 'auditor' });
@@ -53,7 +53,7 @@ describe('GET /api/v1/backup', () => {
     }
   });
 
-  it('is all that the role backup permits', async () => {
+  it('the backup role permits nothing but taking a backup', async () => {
     const { api, backup, create, secrets } = await start();
     await create({ name: 'nightly', role: 'backup' });
     const { status, text } = await backup('nightly');
@@ -67,7 +67,7 @@ describe('GET /api/v1/backup', () => {
     }
   });
 
-  it('cannot be limited to a tenant or a network, so such a token is not created', async () => {
+  it('a backup token cannot be limited to a tenant or a network', async () => {
     const { api, secrets } = await start();
     for (const limit of [{ tenant: 'red' }, { networks: ['default'] }, { own: true }]) {
       const token = { name: 'nightly', role: 'backup', ...limit };

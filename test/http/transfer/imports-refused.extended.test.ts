@@ -7,7 +7,7 @@ const A = 'allocations';
 const N = 'networks';
 
 describe('POST /api/v1/import refuses everything and names each row', () => {
-  it('that is invalid', async () => {
+  it('an import with invalid rows is rejected as a whole, and the error names each row', async () => {
     const { refused } = await startIntake();
     const rows = {
       networks: [7, {}, { cidr: '10.1.0.1/24' }, { cidr: '10.1.0.0/24', strategy: 'best' }, { cidr: '16.0.0.0/4' }],
@@ -27,7 +27,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     ]);
   });
 
-  it('without any list, which would be a success that imports nothing', async () => {
+  it('an import without any list is rejected, instead of succeeding with nothing imported', async () => {
     const { api } = await startIntake();
     for (const body of [{}, { format: 'ippool', version: 1 }]) {
       assertError(await api.post('/api/v1/import').send(body), 400, 'invalid_request', 'networks');
@@ -35,7 +35,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     await api.post('/api/v1/import').send({ networks: [] }).expect(200);
   });
 
-  it('with a network that overlaps another, or has its name', async () => {
+  it('an import is rejected if a network overlaps another network or has its name', async () => {
     const { refused } = await startIntake();
     const networks = [
       { cidr: '172.16.0.0/16' },
@@ -54,7 +54,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     ]);
   });
 
-  it('with an address that is already allocated, also by an earlier row', async () => {
+  it('an import is refused if an address is already allocated, even by an earlier row', async () => {
     const { refused } = await startIntake();
     const rows = {
       networks: [{ cidr: '10.1.0.0/24', name: 'vms' }],
@@ -89,7 +89,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     ]);
   });
 
-  it('with an owner that appears twice, or has another address', async () => {
+  it('an import is refused if an owner appears twice or already has another address', async () => {
     const { refused } = await startIntake();
     const allocations = [
       { ip: '172.16.0.9', vm_id: 'vm-1' },
@@ -108,7 +108,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     ]);
   });
 
-  it('with a network that is missing, refused, full, or draining', async () => {
+  it("an import is refused if a row's network is missing, refused, full, or draining", async () => {
     const { refused, add } = await startIntake();
     await add('10.9.0.0/30', { drain: true });
     const rows = {
@@ -131,7 +131,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     ]);
   });
 
-  it('and a body that is not an import', async () => {
+  it('the import route rejects a body that is not an import', async () => {
     const { api } = await startIntake();
     for (const [body, field] of [
       [{ networks: {} }, 'networks'],

@@ -5,7 +5,7 @@ import type { Network } from '../../../src/api/schemas/networks.ts';
 import { at, startIntake } from './imports.ts';
 
 describe('POST /api/v1/import', () => {
-  it('warns of networks with a special use, as POST /networks does, also in an export', async () => {
+  it('an import warns about special-use networks as POST /networks does, also in an export', async () => {
     const { take, get, api, remove } = await startIntake();
     const networks = ['224.1.0.0/16', '10.1.0.0/24', 'fe80::/64'].map((cidr) => ({ cidr }));
     const texts = [
@@ -25,7 +25,7 @@ describe('POST /api/v1/import', () => {
     );
   });
 
-  it('imports networks and their allocations, of both families, at once', async () => {
+  it('imports IPv4 and IPv6 networks and their allocations in one request', async () => {
     const { taken, ips, get, stats } = await startIntake();
     const rows = {
       networks: [
@@ -59,7 +59,7 @@ describe('POST /api/v1/import', () => {
     assert.equal((await stats('vms')).allocated_ips, 10);
   });
 
-  it('reports the result of a dry run, changes nothing, and leaves all addresses free', async () => {
+  it('a dry run of an import reports the result, changes nothing, and leaves all addresses free', async () => {
     const { taken, state, give, ips } = await startIntake();
     const before = await state();
     const rows = { networks: [{ cidr: '10.1.0.0/24', name: 'vms' }], allocations: [at(7), { network: 'vms' }] };
@@ -69,7 +69,7 @@ describe('POST /api/v1/import', () => {
     assert.deepEqual(await ips('?vm_id=other'), ['172.16.0.7']);
   });
 
-  it('leaves all addresses free if it is refused', async () => {
+  it('a refused import leaves all addresses free', async () => {
     const { refused, give, stats } = await startIntake();
     const before = await stats('default');
     await refused({ allocations: [at(7), { network: 'default', count: 16 }, at(1)] });
@@ -78,7 +78,7 @@ describe('POST /api/v1/import', () => {
     assert.equal((await give({ network: 'default', vm_id: 'next' })).ip, '172.16.0.4');
   });
 
-  it('imports an export any number of times without changing it', async () => {
+  it('importing the same export repeatedly changes nothing', async () => {
     const { taken, state, give, add } = await startIntake();
     await add('fd00::/56', { name: 'six', cooldown_seconds: 60 });
     await give({ network: 'six', vm_id: 'vm-1', prefix_length: 64 });
@@ -110,7 +110,7 @@ describe('POST /api/v1/import', () => {
     }
   });
 
-  it('updates existing allocations, and keeps the settings of existing networks', async () => {
+  it('an import updates existing allocations, and keeps the settings of existing networks', async () => {
     const { taken, get } = await startIntake();
     const rows = {
       networks: [{ cidr: '172.16.0.0/24', name: 'other', strategy: 'lowest' }],

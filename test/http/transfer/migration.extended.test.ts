@@ -26,7 +26,7 @@ async function site() {
 const IP = '172.16.0.2';
 
 describe('the address of a VM that migrates from host a to host b', () => {
-  it('stays when the source stops the VM after the target started it', async () => {
+  it('a migrating VM keeps its address when the source stops it after the target started it', async () => {
     const { report, stopped, runsOn } = await site();
     assert.deepEqual(await report({ host: 'a' }), [201, IP]);
     assert.deepEqual(await report({ host: 'b', migrating: true }), [200, IP]);
@@ -37,7 +37,7 @@ describe('the address of a VM that migrates from host a to host b', () => {
     assert.deepEqual(await stopped('b'), [200, undefined, undefined]);
   });
 
-  it('stays when the migration fails and the target stops the VM', async () => {
+  it('a VM keeps its address when its migration fails and the target stops it', async () => {
     const { report, stopped, runsOn } = await site();
     await report({ host: 'a' });
     await report({ host: 'b', migrating: true });
@@ -46,7 +46,7 @@ describe('the address of a VM that migrates from host a to host b', () => {
     assert.equal((await stopped('a'))[0], 200);
   });
 
-  it('belongs to the target once it reports the end', async () => {
+  it("a migrating VM's address belongs to the target once the target reports completion", async () => {
     const { report, stopped, runsOn } = await site();
     await report({ host: 'a' });
     await report({ host: 'b', migrating: true });
@@ -55,7 +55,7 @@ describe('the address of a VM that migrates from host a to host b', () => {
     assert.deepEqual(await stopped('a'), [409, 'host_mismatch', 'b']);
   });
 
-  it('belongs to the host that starts the VM again after a crash, and to none where none is named', async () => {
+  it('an address belongs to the host that restarts its VM after a crash, or to none if unnamed', async () => {
     const { send, report, stopped, runsOn } = await site();
     await report({ host: 'a' });
     await report({ host: 'c' });
@@ -66,7 +66,7 @@ describe('the address of a VM that migrates from host a to host b', () => {
     assert.equal((await stopped('a'))[0], 200);
   });
 
-  it('needs a host to migrate to', async () => {
+  it('a migration needs a target host', async () => {
     const { send } = await site();
     const response = await send.post('/api/v1/ip/allocate').send({ vm_id: 'vm', migrating: true });
     assert.deepEqual([response.status, (response.body as { details: object }).details], [400, { field: 'migrating' }]);
@@ -74,7 +74,7 @@ describe('the address of a VM that migrates from host a to host b', () => {
 });
 
 describe('the release of a VM', () => {
-  it('states what the VM still has, and with network=* releases everything', async () => {
+  it('a release says which addresses the VM still has, and network=* releases them all', async () => {
     const { send } = await site();
     const six = await send.post('/api/v1/networks').send({ cidr: 'fd00::/64', name: 'six' });
     const network_id = (six.body as { id: string }).id;

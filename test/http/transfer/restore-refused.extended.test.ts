@@ -22,7 +22,7 @@ const exported = (rows: { networks: unknown[]; allocations?: unknown[] }) => ({
 });
 
 describe('POST /api/v1/import of an export', () => {
-  it('refuses networks that no service can have', async () => {
+  it('restoring an export refuses networks with impossible settings', async () => {
     const { refused } = await startIntake();
     const networks = [
       network('a', '10.1.0.0/24', { name: 'vms' }),
@@ -47,7 +47,7 @@ describe('POST /api/v1/import of an export', () => {
     ]);
   });
 
-  it('refuses times, leases, and prefixes that no allocation can have', async () => {
+  it('restoring an export refuses allocations with impossible times, leases, or prefixes', async () => {
     const { refused } = await startIntake();
     const allocations = [
       allocation('10.1.0.1', { allocated_at: '9999-01-01' }),
@@ -65,7 +65,7 @@ describe('POST /api/v1/import of an export', () => {
     ]);
   });
 
-  it('keeps ids and names, and ends no lease early, when the clock of the other machine is ahead', async () => {
+  it('an export from a machine whose clock is ahead keeps its IDs and names, and no lease ends early', async () => {
     const { taken, give, get, post } = await startIntake();
     const leased = await give({ network: 'default', vm_id: 'leased', ttl: 60 });
     const allocated_at = new Date(Date.parse(leased.allocated_at) + 300_000).toISOString();
@@ -79,7 +79,7 @@ describe('POST /api/v1/import of an export', () => {
     assert.equal((await get<NetworkAllocation[]>('/allocations?vm_id=leased')).body.length, 1);
   });
 
-  it('replaces an unused network once, whose id and CIDR go to two others', async () => {
+  it('a restore replaces an unused network only once if two others take its ID and its CIDR', async () => {
     const { taken, post, get } = await startIntake();
     const { id } = (await post<Network>('/networks', { cidr: '10.9.0.0/24' })).body;
     const networks = [network('x', '10.9.0.0/24'), network(id, '10.1.0.0/24'), network('y', '10.2.0.0/24')];
@@ -92,7 +92,7 @@ describe('POST /api/v1/import of an export', () => {
     ]);
   });
 
-  it('refuses to replace a network that an earlier row keeps', async () => {
+  it('a restore refuses to replace a network that an earlier row keeps', async () => {
     const { refused, post, get } = await startIntake();
     const { id } = (await post<Network>('/networks', { cidr: '10.9.0.0/24' })).body;
     const kept = (await get<{ networks: { id: string }[] }>('/export')).body.networks.filter((each) => each.id === id);

@@ -8,7 +8,7 @@ const NONE = { aliases: undefined, ptr: undefined };
 const namesIn = ({ aliases, ptr }) => ({ aliases, ptr });
 
 describe('the aliases and the PTR name of a VM', () => {
-  it('survive a declaration that does not mention them, even in another network, and can be removed', async () => {
+  it("a VM's aliases and PTR name survive a declaration that omits them, and can be removed", async () => {
     const { declare, get } = await startVmSite();
     await declare('web', [nic('eth0')], NAMES);
     assert.deepEqual(namesIn(await declare('web', [nic('eth0')], { hostname: 'other' })), NAMES);
@@ -18,7 +18,7 @@ describe('the aliases and the PTR name of a VM', () => {
     assert.deepEqual(namesIn(await declare('web', [...nics, nic('eth2')], { aliases: null, ptr: '' })), NONE);
   });
 
-  it('go to all its addresses, except floating ones and those with another host name', async () => {
+  it("a VM's aliases and PTR name go to all its addresses, except floating or differently named ones", async () => {
     const { declare, give, patch, vm } = await startVmSite();
     await patch('/networks/lan', { domain: 'vm.test' });
     await declare('web', [nic('eth0')], { hostname: 'web' });
@@ -35,7 +35,7 @@ describe('the aliases and the PTR name of a VM', () => {
     assert.deepEqual([await resolve('www'), await resolve('lb')], [undefined, ['10.1.0.5']]);
   });
 
-  it('go to another VM with an address only if its host name does', async () => {
+  it('aliases and the PTR name follow an address to another VM only if its host name does', async () => {
     const { declare, patch } = await startVmSite();
     const { nics } = await declare('mail', [nic('eth0')], { hostname: 'mail', ...NAMES });
     const handOver = async (change: object) => {
@@ -47,7 +47,7 @@ describe('the aliases and the PTR name of a VM', () => {
     assert.deepEqual(await handOver({ vm_id: 'web', hostname: 'web' }), NONE);
   });
 
-  it('are refused if they are invalid', async () => {
+  it('invalid aliases and PTR names are refused', async () => {
     const { put, get } = await startVmSite();
     const aliases = [['*.web'], ['a b'], ['a\n'], [''], ['a'.repeat(64)], Array(17).fill('a'), 'www'];
     for (const names of [...aliases.map((each) => ({ aliases: each })), { ptr: 'mx' }, { ptr: 'a_b.example.org' }]) {

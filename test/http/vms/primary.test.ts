@@ -14,7 +14,7 @@ const primaryOf = ({ nics }: Vm) => [
 ];
 
 describe('the primary NIC', () => {
-  it('stays until a declaration chooses another one, or none', async () => {
+  it('the primary NIC stays until a declaration chooses another NIC, or none', async () => {
     const { declare } = await startVmSite();
     const steps = [
       [[eth0, eth1], []],
@@ -43,7 +43,7 @@ describe('the primary NIC', () => {
     for (const [nics, expected] of steps) assert.deepEqual(primaryOf(await declare('web1', [...nics])), expected);
   });
 
-  it('takes its gateway from the chosen network', async () => {
+  it('the primary NIC takes its gateway from the chosen network', async () => {
     const { declare } = await startVmSite();
     const both = async (more: object) =>
       primaryOf(await declare('web1', [nic('eth0', { networks: ['lan', 'wan'], ...more })]));
@@ -52,7 +52,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(await both({ primary_networks: [] }), ['eth0', '10.1.0.0/24', '10.2.0.0/24']);
   });
 
-  it('takes its gateway from the network for which the chosen one is exchanged', async () => {
+  it('the primary NIC takes its gateway from the network that replaces the chosen network', async () => {
     const { add, declare } = await startVmSite();
     await add('10.3.0.0/24', { name: 'wan2', gateway: 'first' });
     await declare('web1', [nic('eth0', { networks: ['lan', 'wan'], primary_networks: ['wan'] })]);
@@ -62,7 +62,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(primaryOf(await declare('web1', [extended], { replace: true })), ['eth0', '10.3.0.0/24']);
   });
 
-  it('stays when it is renamed through its allocation, unless the address goes to another MAC', async () => {
+  it('a NIC stays primary when renamed through its allocation, unless the address changes its MAC', async () => {
     const { declare, patch, vm } = await startVmSite();
     const { nics } = await declare('web1', [eth0, { ...eth1, primary: true }]);
     const path = `/allocations/${nics[1]!.addresses[0]!.allocation_id}`;
@@ -72,14 +72,14 @@ describe('the primary NIC', () => {
     assert.deepEqual(primaryOf(await vm('web1')), []);
   });
 
-  it('does not move to another VM with an address', async () => {
+  it('the primary flag does not move to another VM with an address', async () => {
     const { declare, patch, vm } = await startVmSite();
     const { nics } = await declare('web1', [{ ...eth0, primary: true }]);
     await patch(`/allocations/${nics[0]!.addresses[0]!.allocation_id}`, { vm_id: 'web2', force: true });
     assert.deepEqual(primaryOf(await vm('web2')), []);
   });
 
-  it('is refused if it is ambiguous or cannot work', async () => {
+  it('a choice of primary NIC is refused if it is ambiguous or cannot work', async () => {
     const { put, add } = await startVmSite();
     await add('10.3.0.0/24', { name: 'storage', gateway: 'none' });
     const refused = async (field: string, ...nics: object[]) =>

@@ -19,7 +19,7 @@ async function start(more = {}) {
 }
 
 describe('replacing an address', () => {
-  it('keeps everything else, and reserves the old address until a user removes the reservation', async () => {
+  it('replacing an address keeps the attributes, and reserves the old address until a user frees it', async () => {
     const { replace, stored, post, remove, give, pass } = await start({ ttl: 600, role: 'web' });
     const before = stored();
     pass(1000);
@@ -33,7 +33,7 @@ describe('replacing an address', () => {
     await give(other);
   });
 
-  it('outlasts a release: the VM gets its former address only if no other is left', async () => {
+  it('after a replacement and a release, a VM gets its former address only if no other is left', async () => {
     const { replace, patch, remove, give } = await start();
     const restart = async () => {
       await remove('/ip/release/web?network=*');
@@ -49,7 +49,7 @@ describe('replacing an address', () => {
     assert.equal(await restart(), OLD);
   });
 
-  it('outlasts a release if the new address is in a pool', async () => {
+  it('a replacement survives a release if the new address is in a pool', async () => {
     const { replace, patch, remove, give } = await start();
     const pools = [{ name: 'static', range: '10.1.0.40-10.1.0.60' }];
     assert.equal((await patch('/networks/lan', { sticky_seconds: 600, pools })).status, 200);
@@ -58,7 +58,7 @@ describe('replacing an address', () => {
     assert.equal((await give({ network: 'lan', vm_id: 'web' })).ip, NEW);
   });
 
-  it('can be previewed, repeated, and undone, despite a cool-down and a full quota', async () => {
+  it('an address replacement can be previewed, repeated, and undone, despite cool-down and quota', async () => {
     const { replace, reserved, patch, ips } = await start();
     assert.equal((await patch('/networks/lan', { cooldown_seconds: 600, max_addresses: 1 })).status, 200);
     assert.deepEqual(ipsOf((await replace([NEW], {}, '?dry_run=true')).body), { '': [NEW] });
@@ -69,7 +69,7 @@ describe('replacing an address', () => {
     assert.deepEqual([await ips(''), await reserved()], [[OLD], [NEW]]);
   });
 
-  it('replaces all addresses of a request or none', async () => {
+  it('a replacement changes all addresses of a request or none', async () => {
     const { replace, give, reserved, vm } = await start();
     await give({ network: 'lan6', vm_id: 'web', ip: 'fd00:1::5' });
     await give({ network: 'lan6', vm_id: 'other', ip: 'fd00:1::6' });
@@ -85,7 +85,7 @@ describe('replacing an address', () => {
     assert.deepEqual(ipsOf((await replace([NEW, 'FD00:1::7'])).body), { '': [NEW, 'fd00:1::7'] });
   });
 
-  it('needs the name or MAC of one of several NICs, and never takes a floating address', async () => {
+  it('a replacement needs a name or MAC if there are several NICs, and skips floating addresses', async () => {
     const { replace, give } = await start();
     await give({ network: 'lan', vm_id: 'web', nic: 'vip', ip: '10.1.0.99', floating: true });
     assert.equal((await replace([NEW], { nic: 'vip' })).body.code, 'address_mismatch');
@@ -98,7 +98,7 @@ describe('replacing an address', () => {
     assert.deepEqual(ipsOf(body), { '': ['10.1.0.61'], eth1: ['10.1.0.60'], vip: ['10.1.0.99'] });
   });
 
-  it('is refused during a migration and a renumbering', async () => {
+  it('replacing an address is refused during a migration or a renumbering', async () => {
     const { replace, declare, put, post } = await start();
     const codes = async () =>
       [await replace([NEW]), await put('web', { nics: [nic('eth0', { ips: [NEW] })], replace: true })].map(
@@ -111,7 +111,7 @@ describe('replacing an address', () => {
     assert.deepEqual(await codes(), ['renumbering_conflict', 'renumbering_conflict']);
   });
 
-  it('has the lease of a pool only inside that pool', async () => {
+  it("a replaced address gets a pool's lease only if it is inside that pool", async () => {
     const { replace, patch, stored } = await start();
     await patch('/networks/lan', { pools: [{ name: 'leased', range: '10.1.0.50-10.1.0.59', ttl: 60 }] });
     await replace([NEW]);
@@ -120,7 +120,7 @@ describe('replacing an address', () => {
     assert.equal(stored()[0].expires_at, undefined);
   });
 
-  it('does not let an allocator collect reservations beyond a quota', async () => {
+  it('replacements do not let an allocator token collect reservations beyond its quota', async () => {
     const { replace, patch, limit } = await start();
     await patch('/networks/lan', { max_addresses: 5 });
     limit({ role: 'allocator' });
@@ -129,7 +129,7 @@ describe('replacing an address', () => {
     assert.equal((await replace([NEW])).status, 200);
   });
 
-  it('frees no address and loses no MAC when a declaration renames the NIC or changes its network', async () => {
+  it('a replacement frees no address and loses no MAC if the NIC is renamed or changes network', async () => {
     const { declare, put, reserved } = await start();
     await declare('web', [nic('net0')]);
     const unspecific = await put('web', { nics: [nic('net0', { networks: ['wan'] })], replace: true });
@@ -138,27 +138,27 @@ describe('replacing an address', () => {
     assert.deepEqual([nics[0].mac, await reserved()], [MAC, [OLD]]);
   });
 
-  it('does not rely on a reservation that expires', async () => {
+  it('an address replacement does not rely on a reservation that expires', async () => {
     const { post, replace } = await start();
     await post('/networks/lan/reservations', { range: OLD, vm_id: 'web', reason: 'brief', ttl: 60 });
     assert.equal((await replace([NEW])).body.code, 'reservation_overlap');
   });
 
-  it('refuses one new address for two NICs', async () => {
+  it('a replacement refuses one new address for two NICs', async () => {
     const { declare, put } = await start();
     await declare('web', [nic('eth0'), nic('eth1')]);
     const nics = ['eth0', 'eth1'].map((name) => nic(name, { ips: [NEW] }));
     assert.equal((await put('web', { nics, replace: true })).body.code, 'invalid_request');
   });
 
-  it('gives a fixed MAC to a whole NIC or not at all', async () => {
+  it('an address replacement gives a fixed MAC to a whole NIC or not at all', async () => {
     const { patch, give, replace } = await start({ mac: null });
     await give({ network: 'lan6', vm_id: 'web' });
     await patch('/networks/lan', { fixed_macs: { [NEW]: MAC } });
     assert.equal((await replace([NEW])).body.code, 'address_mismatch');
   });
 
-  it('warns if the NIC keeps the fixed MAC of its old address, which no other VM can then get', async () => {
+  it('a replacement warns if the NIC keeps the fixed MAC of its old address, which blocks that address', async () => {
     const { patch, put, post, remove, replace } = await start({ nic: 'eth0' });
     const changed = await patch('/networks/lan', { ranges: [OLD, NEW], fixed_macs: { [OLD]: MAC } });
     assert.equal(changed.status, 200, changed.text);
@@ -176,7 +176,7 @@ describe('replacing an address', () => {
     assert.equal((await other()).body.ip, OLD);
   });
 
-  it('names the declaration that changes an address and its fixed MAC together', async () => {
+  it('a replacement points to the declaration that changes an address and its fixed MAC together', async () => {
     const { patch, put, replace } = await start({ nic: 'eth0' });
     await patch('/networks/lan', { fixed_macs: { [OLD]: MAC, [NEW]: OTHER_MAC } });
     const { code, error } = (await replace([NEW])).body;
@@ -186,13 +186,13 @@ describe('replacing an address', () => {
     assert.deepEqual([ipsOf(body), body.nics[0].mac, headers.warning], [{ eth0: [NEW] }, OTHER_MAC, undefined]);
   });
 
-  it('derives a missing MAC from the new address', async () => {
+  it('a replacement derives a missing MAC from the new address', async () => {
     const { declare } = await start({ mac: null });
     const { nics } = await declare('web', [nic('eth0', { ips: [NEW], mac: 'auto' })], { replace: true });
     assert.equal(nics[0].mac, '02:69:0a:01:00:32');
   });
 
-  it('works in a declaration only with replace, also into another network', async () => {
+  it("a declaration changes a VM's address only with replace, also into another network", async () => {
     const { declare, put, stored, reserved } = await start();
     const replaced = await declare('web', [nic('eth0', { ips: [NEW] })], { replace: true, hostname: 'new' });
     assert.deepEqual(ipsOf(replaced), { eth0: [NEW] });

@@ -12,7 +12,7 @@ async function start() {
 }
 
 describe('restoring a VM', () => {
-  it('brings back its addresses, ranges, prefixes, and metadata during a cool-down, once', async () => {
+  it('restoring a VM brings back its addresses, ranges, prefixes, and metadata during a cool-down', async () => {
     const { give, remove, restore, pool, patch, ips, pass } = await start();
     await patch('/networks/lan', { cooldown_seconds: 600 });
     await give({ network: 'lan', vm_id: 'web', count: 4, tags: ['a'], description: 'd', labels: { b: 'c' }, ttl: 60 });
@@ -26,7 +26,7 @@ describe('restoring a VM', () => {
     assert.deepEqual([both.map(({ restored }) => restored).sort(), stored()], [[false, true], before]);
   });
 
-  it('leaves out floating addresses, expired leases, and what the VM had lost before', async () => {
+  it('restoring a VM omits floating addresses, expired leases, and addresses it had lost earlier', async () => {
     const { give, declare, remove, restore, pass } = await start();
     await give({ network: 'lan', vm_id: 'web', nic: 'vip', ip: '10.1.0.99', floating: true });
     await give({ network: 'lan', vm_id: 'web', nic: 'brief', ip: '10.1.0.98', ttl: 5 });
@@ -42,7 +42,7 @@ describe('restoring a VM', () => {
     ]);
   });
 
-  it('restores nothing if an address is taken, and names every new owner', async () => {
+  it('a VM is not restored if one of its addresses is taken, and the error names the new owners', async () => {
     const { give, remove, restore, ips } = await start();
     await remove('/vms/web');
     await give({ network: 'lan', vm_id: 'db', hostname: 'sql', ip: LAN });
@@ -54,7 +54,7 @@ describe('restoring a VM', () => {
     );
   });
 
-  it('obeys unique MACs, quotas, and the status of a network', async () => {
+  it('restoring a VM obeys unique MACs, quotas, and the status of a network', async () => {
     const { give, remove, restore, patch } = await start();
     await remove('/vms/web');
     await give({ network: 'lan', vm_id: 'db', mac: MAC });
@@ -68,7 +68,7 @@ describe('restoring a VM', () => {
     }
   });
 
-  it('refuses a VM that exists, never existed, or has expired', async () => {
+  it('refuses to restore a VM that exists, never existed, or has expired', async () => {
     const { declare, remove, restore, pass } = await start();
     assert.deepEqual(
       [(await restore()).code, (await restore('nobody')).code],
@@ -81,7 +81,7 @@ describe('restoring a VM', () => {
     assert.equal((await restore()).code, 'allocation_not_found');
   });
 
-  it('finds an address after a split, but not after its network was deleted', async () => {
+  it('restoring a VM finds an address after a split, but not after its network was deleted', async () => {
     const { post, remove, restore } = await start();
     await remove('/vms/web');
     assert.equal((await post('/networks/lan/split', { prefix_length: 25, gateway: 'first' })).status, 200);
@@ -90,7 +90,7 @@ describe('restoring a VM', () => {
     assert.equal((await restore()).code, 'network_not_found');
   });
 
-  it('keeps to the networks of a token, and ignores the same ID in another VRF', async () => {
+  it("restoring a VM keeps to the token's networks, and ignores the same ID in another VRF", async () => {
     const { add, give, remove, restore, limit, wan } = await start();
     await remove('/vms/web');
     const blue = await add('10.1.0.0/24', { vrf: 'blue' });

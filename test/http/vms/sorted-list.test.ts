@@ -19,28 +19,28 @@ async function startVms() {
 }
 
 describe('GET /api/v1/vms', () => {
-  it('sorts by name and by host', async () => {
+  it('the VM list sorts by name and by host', async () => {
     const { ids } = await startVms();
     assert.equal(await ids('sort=name'), 'mail b a');
     assert.equal(await ids('sort=-name'), 'a b mail');
     assert.equal(await ids('sort=-host'), 'b a mail');
   });
 
-  it('finds a VM once by any of its addresses and texts', async () => {
+  it('the VM list finds a VM once, by any of its addresses or texts', async () => {
     const { ids } = await startVms();
     assert.equal(await ids('q=WEB&sort=name'), 'b a');
     for (const q of ['10.2.0.5', 'a-storage', 'hv-1']) assert.equal(await ids(`q=${q}`), 'a', q);
     assert.equal(await ids('q=52-54-00-00-00-0B'), 'b');
   });
 
-  it('continues a sorted list after a VM that has gone meanwhile', async () => {
+  it('a sorted VM list continues from a cursor whose VM has been removed', async () => {
     const { get, remove, ids } = await startVms();
     const link = (await get('/vms?sort=name&limit=1')).get('Link') ?? '';
     await remove('/vms/mail');
     assert.equal(await ids(/\?([^>]+)>/.exec(link)?.[1] ?? ''), 'b');
   });
 
-  it('reads the addresses of a VM once, however many it has, and none for an address without a VM', async (t) => {
+  it("the VM list reads each VM's addresses only once, and skips addresses without a VM", async (t) => {
     const { give, ids } = await startVms();
     for (let n = 0; n < 20; n++) await give({ network: 'storage', vm_id: 'router', nic: `eth${n}` });
     const { mock } = t.mock.method(Network.prototype, 'ofVm');
@@ -49,7 +49,7 @@ describe('GET /api/v1/vms', () => {
     assert.deepEqual([readsOf('router'), readsOf('')], [readsOf('mail'), 0]);
   });
 
-  it("has the host name of an address only if it is not the VM's", async () => {
+  it("a VM's address shows its host name only if that differs from the VM's host name", async () => {
     const { body } = await (await startVms()).get<Vm>('/vms/a');
     assert.deepEqual(
       body.nics.flatMap(({ addresses }) => addresses.map(({ hostname }) => hostname)),

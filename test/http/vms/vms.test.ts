@@ -8,7 +8,7 @@ const UUID = '0b5f7a2c-9d3e-4f6a-8b1c-2d4e6f8a0b1c';
 const WAN = { networks: ['wan'] };
 
 describe('PUT /vms/{vm_id}', () => {
-  it('allocates every address with its network settings, and changes nothing when repeated', async () => {
+  it('PUT of a VM allocates every address with its network settings, and is idempotent', async () => {
     const { put, patch, vm, feed } = await startVmSite();
     const settings = {
       dns_servers: ['10.9.0.53'],
@@ -42,7 +42,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual([second.status, second.body, feed.position], [200, first.body, position]);
   });
 
-  it('gives all addresses of a NIC one MAC, which stays when the NIC changes networks', async () => {
+  it('PUT of a VM gives all addresses of a NIC one MAC, which stays when the NIC changes networks', async () => {
     const { declare, ips } = await startVmSite();
     const { mac } = (await declare('a', [nic('eth0', { networks: ['lan', 'lan6'], mac: 'auto' })])).nics[0]!;
     assert.deepEqual(await ips(`?mac=${mac}`), ['10.1.0.2', 'fd00:1::2']);
@@ -50,7 +50,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(await ips(`?mac=${mac}`), ['10.2.0.2']);
   });
 
-  it('releases only what an earlier PUT declared, and never a floating address', async () => {
+  it('PUT of a VM releases only what an earlier PUT declared, and never a floating address', async () => {
     const { declare, give } = await startVmSite();
     await declare('a', [nic('eth0'), nic('eth1', WAN), nic('eth2', { ips: ['10.1.0.9'] })]);
     await give({ network: 'lan', vm_id: 'a', nic: 'extra', ip: '10.1.0.50' });
@@ -63,7 +63,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(vm), { eth0: ['10.1.0.2'], extra: ['10.1.0.50'], ha: ['10.2.0.9'] });
   });
 
-  it('does not release a declared address that has become floating, or that another VM has adopted', async () => {
+  it('PUT of a VM does not release an address that became floating or that another VM adopted', async () => {
     const { declare, post, patch } = await startVmSite();
     const before = await declare('a', [nic('vip'), nic('eth1', WAN)]);
     await post('/allocations', { network: 'lan', vm_id: 'a', nic: 'vip', ip: '10.1.0.2', floating: true });
@@ -72,7 +72,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await declare('b', [nic('eth0')])), { eth0: ['10.1.0.3'], eth1: ['10.2.0.2'] });
   });
 
-  it("adopts a hook's unnamed address by its MAC, with its ID, host, and labels", async () => {
+  it("PUT of a VM adopts a hook's unnamed address by its MAC, with its ID, host, and labels", async () => {
     const { declare, give, get } = await startVmSite();
     const { id } = await give({ network: 'lan', vm_id: 'a', mac: MAC, host: 'hv1', labels: { team: 'web' } });
     const vm = await declare('a', [nic('eth0', { mac: 'auto' }), nic('eth1', { mac: MAC })]);
@@ -81,7 +81,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual([body.nic, body.host, body.labels?.team], ['eth1', 'hv1', 'web']);
   });
 
-  it('gives a hook the declared address, by its MAC or as the first NIC', async () => {
+  it('a hook gets the address that a PUT declared, by its MAC or as the first NIC', async () => {
     const { declare, post, get, vm } = await startVmSite();
     await declare('web', [nic('eth0', { mac: MAC }), nic('eth1', { mac: OTHER_MAC })]);
     const hook = { network: 'lan', vm_id: 'web' };
@@ -97,7 +97,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await vm('web')), { eth0: ['10.1.0.2'], eth1: ['10.1.0.3'], '': ['10.1.0.4'] });
   });
 
-  it('adopts an unnamed address without a MAC, but not one with another MAC', async () => {
+  it('PUT of a VM adopts an unnamed address without a MAC, but not one with another MAC', async () => {
     const { declare, give } = await startVmSite();
     await give({ network: 'lan', vm_id: 'a' });
     await give({ network: 'wan', vm_id: 'b', mac: OTHER_MAC });
@@ -111,7 +111,7 @@ describe('PUT /vms/{vm_id}', () => {
     });
   });
 
-  it('follows the MAC when a NIC is renamed, and refuses to guess when name and MAC disagree', async () => {
+  it('PUT of a VM follows the MAC of a renamed NIC, and refuses if name and MAC disagree', async () => {
     const { declare, put, vm } = await startVmSite();
     await declare('a', [nic('eth0', { mac: MAC }), nic('eth1', { mac: OTHER_MAC })]);
     const renamed = { eth0: ['10.1.0.2'], ens4: ['10.1.0.3'] };
@@ -121,7 +121,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await vm('a')), renamed);
   });
 
-  it('allocates requested addresses and from pools, and never replaces an address', async () => {
+  it('PUT of a VM allocates requested addresses and from pools, and never replaces an address', async () => {
     const { declare, put, patch } = await startVmSite();
     await patch('/networks/wan', { pools: [{ name: 'db', range: '10.2.0.100-10.2.0.109' }] });
     const nics = [
@@ -141,7 +141,7 @@ describe('PUT /vms/{vm_id}', () => {
     assertError(await put('b', { nics: [nic('eth0', { ips: ['10.1.0.2'] })] }), 409, 'address_taken', 'ip');
   });
 
-  it('changes nothing if one network is full or over its quota, and a dry run says so', async () => {
+  it('PUT of a VM changes nothing if one network is full or over quota, as a dry run predicts', async () => {
     const { declare, put, vm, add, patch } = await startVmSite();
     await add('10.3.0.1/32', { name: 'tiny' });
     await patch('/networks/wan', { max_addresses: 1 });
@@ -154,7 +154,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await vm('a')), { old: ['10.1.0.2'] });
   });
 
-  it('reports a dry run like the real request', async () => {
+  it("a dry run of a VM's PUT responds like the real request", async () => {
     const { declare, feed } = await startVmSite();
     await declare('a', [nic('eth0')]);
     const { position } = feed;
@@ -163,7 +163,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(dry, { ...(await declare('a', [nic('eth1', WAN)])), dry_run: true });
   });
 
-  it('renews a lease only with ttl, and replaces one that has expired', async () => {
+  it('PUT of a VM renews a lease only with ttl, and replaces one that has expired', async () => {
     const { declare, pass, get } = await startVmSite();
     const endOf = async (more: object) => (await declare('a', [nic('eth0')], more)).nics[0]!.addresses[0]!.expires_at;
     const first = await endOf({ ttl: 60 });
@@ -176,7 +176,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.equal(await endOf({}), null);
   });
 
-  it('treats a UUID in either case as one VM', async () => {
+  it('PUT of a VM treats a UUID in either case as one VM', async () => {
     const { declare, get, remove, ips } = await startVmSite();
     await declare(UUID.toUpperCase(), [nic('eth0')]);
     const vm = await declare(UUID, [nic('eth0'), nic('eth1', WAN)]);
@@ -186,7 +186,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('refuses invalid bodies and names the field', async () => {
+  it('PUT of a VM refuses invalid bodies and names the field', async () => {
     const { put, ips } = await startVmSite();
     const cases: [object, string][] = [
       [{ hostname: 'a' }, 'nics'],
@@ -220,7 +220,7 @@ describe('a VM on a host', () => {
   const NICS = [nic('eth0')];
   const placeOf = ({ host, migrating_to }: Vm) => [host, migrating_to];
 
-  it('is taken over only by a migration or by force', async () => {
+  it('another host takes over a VM only by a migration or by force', async () => {
     const { declare, put, give, get } = await startVmSite();
     const { id } = await give({ network: 'wan', vm_id: 'a', nic: 'extra', host: 'hv1' });
     for (const more of [{}, { migrating: false }])
@@ -230,7 +230,7 @@ describe('a VM on a host', () => {
     assert.equal((await get(`/allocations/${id}`)).body.host, 'hv2', 'all addresses move');
   });
 
-  it('keeps its addresses through a migration, whoever repeats the PUT', async () => {
+  it('a VM keeps its addresses through a migration, whoever repeats the PUT', async () => {
     const { declare, remove, vm } = await startVmSite();
     await declare('a', NICS, { host: 'hv1' });
     await declare('a', NICS, { host: 'hv2', migrating: true });
@@ -245,7 +245,7 @@ describe('a VM on a host', () => {
     assert.equal((await remove('/vms/a?host=hv2')).status, 200);
   });
 
-  it('loses no address to a PUT during a migration, or to one that begins or ends it', async () => {
+  it('a VM loses no address to a PUT that begins, ends, or arrives during a migration', async () => {
     const { declare, put, vm, limit } = await startVmSite();
     const both = [...NICS, nic('eth1', WAN)];
     const refuses = async (body: object) => {
@@ -265,7 +265,7 @@ describe('a VM on a host', () => {
     assert.deepEqual(ipsOf(await declare('a', NICS)), { eth0: ['10.1.0.2'] });
   });
 
-  it("is hidden from another host's token until it is handed over", async () => {
+  it("a VM is hidden from another host's token until it is handed over", async () => {
     const { declare, put, get, remove, limit } = await startVmSite();
     limit({ host: 'hv1' });
     assert.equal((await declare('a', NICS)).host, 'hv1');
@@ -287,7 +287,7 @@ describe('a VM on a host', () => {
 });
 
 describe('a VM in several scopes', () => {
-  it('shows and releases nothing outside the networks of a token', async () => {
+  it("a limited token neither sees nor releases a VM's addresses outside its networks", async () => {
     const { declare, remove, vm, limit, ips } = await startVmSite();
     await declare('a', [nic('eth0'), nic('eth1', WAN)]);
     limit({ networks: new Set(['default']) });
@@ -298,7 +298,7 @@ describe('a VM in several scopes', () => {
     assert.deepEqual(await ips(''), ['10.2.0.2']);
   });
 
-  it('is not confused with a VM of the same ID in another VRF', async () => {
+  it('a VM is not confused with a VM of the same ID in another VRF', async () => {
     const { declare, put, remove, add, vm, ips } = await startVmSite();
     await add('10.7.0.0/24', { name: 'lan', vrf: 'blue' });
     await declare('a', [nic('eth0', { vrf: 'blue' })], { host: 'hv1' });
@@ -322,7 +322,7 @@ describe('VMs of two tenants with the same ID in a shared VRF', () => {
   }
   const DMZ = { networks: ['dmz'] };
 
-  it("are not released by each other's requests, and a limited token changes one", async () => {
+  it("two tenants with the same VM ID cannot release or change each other's VM", async () => {
     const { declare, put, remove, limit, ips } = await startTenants();
     await declare('a', [nic('eth0', WAN)]);
     for (const nics of [[nic('eth0', DMZ)], [nic('eth0')]]) {
@@ -342,7 +342,7 @@ describe('VMs of two tenants with the same ID in a shared VRF', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('do not share a host, a host name, or a MAC', async () => {
+  it("two tenants' VMs with the same ID do not share a host, a host name, or a MAC", async () => {
     const { declare, give, get } = await startTenants();
     const { id } = await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: MAC, host: 'hv1', hostname: 'beta' });
     await declare('a', [nic('eth0', DMZ)], { host: 'hv2', force: true });
@@ -351,7 +351,7 @@ describe('VMs of two tenants with the same ID in a shared VRF', () => {
     assertError(await get('/vms/a/config'), 400, 'invalid_request', 'nic');
   });
 
-  it('are one VM for a PUT that lists the networks of both', async () => {
+  it("two tenants' VMs with the same ID are one VM for a PUT that lists the networks of both", async () => {
     const { declare, put, post } = await startTenants();
     const before = await declare('a', [nic('eth0', { networks: ['lan', 'wan'], mac: MAC })]);
     assert.deepEqual(ipsOf(before), { eth0: ['10.1.0.2', '10.2.0.2'] });
@@ -365,7 +365,7 @@ describe('addresses with the same NIC name and different MACs', () => {
   const macsOf = ({ nics }: Vm) => nics.map(({ mac, addresses }) => [mac, ...addresses.map(({ ip }) => ip)]);
 
   for (const name of [undefined, 'eth0']) {
-    it(`are separate NICs, which need names for a configuration (${name ?? 'unnamed'})`, async () => {
+    it(`one NIC name with two MACs is two NICs, which a configuration needs named (${name ?? 'unnamed'})`, async () => {
       const { declare, give, get, vm } = await startVmSite();
       await give({ network: 'lan', vm_id: 'a', nic: name, mac: MAC });
       await give({ network: 'wan', vm_id: 'a', nic: name, mac: OTHER_MAC });
@@ -383,7 +383,7 @@ describe('addresses with the same NIC name and different MACs', () => {
     });
   }
 
-  it('become one NIC only if the PUT chooses the MAC', async () => {
+  it('addresses with one NIC name and different MACs become one NIC only if a PUT picks the MAC', async () => {
     const { declare, put, give } = await startVmSite();
     await give({ network: 'lan', vm_id: 'a', nic: 'eth0', mac: MAC });
     await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: OTHER_MAC });
@@ -394,7 +394,7 @@ describe('addresses with the same NIC name and different MACs', () => {
     ]);
   });
 
-  it('stay one NIC if the others are floating or have no MAC', async () => {
+  it('addresses with one NIC name stay one NIC if the extra ones are floating or have no MAC', async () => {
     const { give, vm } = await startVmSite();
     await give({ network: 'lan', vm_id: 'a', nic: 'eth0', ip: '10.1.0.9', floating: true, mac: OTHER_MAC });
     await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: MAC });
@@ -413,7 +413,7 @@ describe('a VM during a renumbering', () => {
     return site;
   }
 
-  it('keeps both addresses, whatever a PUT lists, until the renumbering releases one', async () => {
+  it('a VM keeps both addresses, whatever a PUT lists, until the renumbering releases one', async () => {
     const { declare, post } = await renumbered((site) => site.declare('a', [nic('eth0')]));
     for (const nics of [[nic('eth0')], [nic('eth0', WAN)], [nic('eth0', { networks: ['lan', 'wan'] })], []]) {
       const addresses = (await declare('a', nics)).nics[0]!.addresses.map(({ ip, replaced_by }) => [ip, replaced_by]);
@@ -427,7 +427,7 @@ describe('a VM during a renumbering', () => {
     assert.deepEqual(ipsOf(await declare('b', [nic('eth0')])), { eth0: ['10.2.0.3'] });
   });
 
-  it('renames both addresses when it adopts one, so that they stay a pair', async () => {
+  it('in a renumbering, a PUT that adopts one address renames both, so that they stay a pair', async () => {
     const { declare, post, ips } = await renumbered(({ give }) => give({ network: 'lan', vm_id: 'a', mac: MAC }));
     assert.deepEqual(ipsOf(await declare('a', [nic('eth0', { mac: MAC })])), { eth0: ['10.1.0.2', '10.2.0.2'] });
     await post('/networks/lan/renumbering/confirm', { vm_ids: ['a'] });
@@ -436,7 +436,7 @@ describe('a VM during a renumbering', () => {
 });
 
 describe('DELETE /vms/{vm_id}', () => {
-  it('releases everything, unless it is a dry run, and then responds 404', async () => {
+  it('deleting a VM releases everything, except in a dry run, and a second attempt gets 404', async () => {
     const { declare, give, remove, ips } = await startVmSite();
     await declare('a', [nic('eth0')]);
     await give({ network: 'wan', vm_id: 'a', nic: 'ha', ip: '10.2.0.9', floating: true });
@@ -447,7 +447,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assertError(await remove('/vms/a'), 404, 'allocation_not_found');
   });
 
-  it('releases nothing for an instance that another one has replaced', async () => {
+  it('deleting a VM instance that has been replaced by another releases nothing', async () => {
     const { declare, give, remove, ips, feed } = await startVmSite();
     await declare('a?instance=old', [nic('eth0')]);
     await give({ network: 'wan', vm_id: 'a', nic: 'extra' });
@@ -462,7 +462,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('releases everything unless both requests name an instance', async () => {
+  it('deleting a VM releases everything unless both the PUT and the DELETE name an instance', async () => {
     const { declare, remove, ips } = await startVmSite();
     await declare('a?instance=one', [nic('eth0')]);
     await declare('b', [nic('eth0')]);
@@ -471,7 +471,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('releases what a replaced instance has in another VRF than its successor', async () => {
+  it('deleting a replaced instance releases its addresses in a VRF that its successor does not use', async () => {
     const { add, declare, remove, vm } = await startVmSite();
     await add('10.3.0.0/24', { name: 'far', vrf: 'blue', gateway: 'first' });
     await declare('a?instance=old', [nic('eth0')]);
@@ -480,7 +480,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await vm('a')), { eth0: ['10.3.0.2'] });
   });
 
-  it('follows the instance of floating and unlisted addresses, but not to another VM', async () => {
+  it("floating and unlisted addresses follow their VM's instance, but not to another VM", async () => {
     const { declare, give, post, remove, ips } = await startVmSite();
     const floating = { network: 'wan', nic: 'ha', ip: '10.2.0.9', floating: true };
     await give({ ...floating, vm_id: 'a' });
@@ -499,7 +499,7 @@ describe('DELETE /vms/{vm_id}', () => {
 });
 
 describe('GET /vms/{vm_id}/config', () => {
-  it('has only the new address during a renumbering, and only the old one while it is aborted', async () => {
+  it("a VM's config has only the new address in a renumbering, and only the old one in an abort", async () => {
     const { declare, post, get, pass, renumberingJob } = await startVmSite();
     await declare('a', [nic('eth0')]);
     await post('/networks/lan/renumbering', { to: 'wan' });
@@ -513,7 +513,7 @@ describe('GET /vms/{vm_id}/config', () => {
 });
 
 describe('GET /vms', () => {
-  it('lists each VM once, by host, network, or name, in pages', async () => {
+  it('lists each VM once, filtered by host, network, or name, in pages', async () => {
     const { declare, give, get } = await startVmSite();
     await declare('a', [nic('eth0', { networks: ['lan', 'lan6'] }), nic('eth1', WAN)], {
       host: 'hv1',
