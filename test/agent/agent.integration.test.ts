@@ -21,7 +21,7 @@ async function start(t: TestContext) {
 }
 
 describe('an agent', () => {
-  it('starts known VMs from its cache, repairs its files, and tells the service its news later', async (t) => {
+  it('an agent starts known VMs from its cache, repairs its files, and reports to the service later', async (t) => {
     const { admin, hv } = await start(t);
     await hv.boot(2);
     await hv.stop();
@@ -42,7 +42,7 @@ describe('an agent', () => {
     assert.equal(await hv.boot(3), '10.9.0.3');
   });
 
-  it('starts a VM from its cache with a lease, but never with an address that floats (rule 1)', async (t) => {
+  it('an agent starts a cached VM that has a lease, but never with a floating address (rule 1)', async (t) => {
     const { admin, hv, serves } = await start(t);
     await admin.vms.set('vm1', { ttl: 3600, nics: [{ name: 'eth0', networks: ['lan'] }] });
     await admin.allocations.create({
@@ -62,7 +62,7 @@ describe('an agent', () => {
     await assert.rejects(hv.boot(2), { code: 'store_unavailable' });
   });
 
-  it('follows a rename, a floating address that moves, and the settings of a network', async (t) => {
+  it('an agent follows a rename, a moved floating address, and changed network settings', async (t) => {
     const { admin, hv, hostOf } = await start(t);
     const other = await hostOf('hv2');
     await other.boot(2);
@@ -79,7 +79,7 @@ describe('an agent', () => {
     });
   });
 
-  it('follows a renumbering, and holds the old address while the guest may use it', async (t) => {
+  it('an agent follows a renumbering, and holds the old address while the guest may use it', async (t) => {
     const { app, admin, hv, serves, holds } = await start(t);
     await admin.networks.add({
       name: 'next',
@@ -100,7 +100,7 @@ describe('an agent', () => {
     await holds(0);
   });
 
-  it('adds and removes a NIC', async (t) => {
+  it('an agent adds and removes a NIC', async (t) => {
     const { admin, hv } = await start(t);
     await hv.agent.starts.addNic(hv.vm(1, 2));
     assert.deepEqual(hv.lines('dhcp'), [line(1, '10.9.0.2'), line(2, '10.9.0.3')]);
@@ -112,7 +112,7 @@ describe('an agent', () => {
     );
   });
 
-  it('does not undo the release of a reserved address', async (t) => {
+  it('an agent does not undo the release of a reserved address', async (t) => {
     const { admin, hv, serves } = await start(t);
     await hv.agent.vms.stopped('vm1');
     await admin.networks.reserve('lan', { range: '10.9.0.2', reason: 'web', vm_id: 'vm1', nic: 'eth0' });
@@ -121,7 +121,7 @@ describe('an agent', () => {
     await assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' });
   });
 
-  it('neither releases nor confirms while it cannot remove an entry', async (t) => {
+  it('an agent neither releases nor confirms anything while it cannot remove a dnsmasq entry', async (t) => {
     const { admin, hv, holds } = await start(t);
     await hv.boot(2);
     await hv.agent.vms.stopped('vm2');
@@ -142,7 +142,7 @@ describe('an agent', () => {
     await eventually(() => assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' }));
   });
 
-  it('keeps serving a running guest whose address the pool has given away, and says so', async (t) => {
+  it('an agent keeps serving a running guest whose address the pool has given away, and reports it', async (t) => {
     const { admin, hv, hostOf } = await start(t);
     await hv.stop();
     await admin.hosts.declareDead('hv1', { force: true });
@@ -155,7 +155,7 @@ describe('an agent', () => {
     await eventually(() => assert.deepEqual([hv.lines('dhcp'), hv.agent.status().problems], [[], []]));
   });
 
-  it('keeps serving a network that was renamed, and leaves the files alone without the pool and its cache', async (t) => {
+  it('an agent keeps serving a renamed network, and leaves its files alone without service and cache', async (t) => {
     const { admin, hv } = await start(t);
     await admin.networks.update('lan', { name: 'other' });
     await eventually(() => assert.match(hv.agent.status().bindings[0]?.problem ?? '', /lan not found/));
@@ -167,7 +167,7 @@ describe('an agent', () => {
     assert.deepEqual(hv.lines('dhcp'), [line(1, '10.9.0.2')]);
   });
 
-  it('waits for a service that is starting', async (t) => {
+  it('an agent waits for a service that is starting', async (t) => {
     const { app, hv } = await start(t);
     app.health.phase = 'loading';
     const booted = hv.boot(2);
@@ -176,7 +176,7 @@ describe('an agent', () => {
     assert.equal(await booted, '10.9.0.3');
   });
 
-  it('starts 100 VMs at once, each with an address of its own', async (t) => {
+  it('an agent starts 100 VMs at once, each with its own address', async (t) => {
     const { admin, hv } = await start(t);
     await admin.networks.update('lan', { cidr: '10.9.0.0/24' });
     for (const { id } of await admin.networks.reservations('lan')) await admin.networks.unreserve('lan', id);
@@ -184,7 +184,7 @@ describe('an agent', () => {
     assert.deepEqual([new Set(ips).size, hv.lines('dhcp').length, hv.lines('hosts').length], [100, 101, 101]);
   });
 
-  it('refuses a start in a full network, and a second agent on its folders', async (t) => {
+  it('an agent refuses a start in a full network, and a second agent on its folders', async (t) => {
     const { hv } = await start(t);
     await Promise.all([2, 3, 4, 5].map((vm) => hv.boot(vm)));
     await assert.rejects(hv.boot(6), { code: 'pool_exhausted' });

@@ -21,7 +21,7 @@ function booting(t: TestContext, problem?: string) {
 }
 
 describe('a segment after a boot', () => {
-  it('lets a start wait a little for the address of its bridge', async (t) => {
+  it('after a boot, a VM start waits briefly for the bridge to get its address', async (t) => {
     const { segment, dnsmasq, pass } = booting(t);
     const early = segment.confirm([ENTRY]);
     await pass(6);
@@ -33,7 +33,7 @@ describe('a segment after a boot', () => {
     assert.equal(await late, undefined);
   });
 
-  it('warns of a missing dnsmasq only after two minutes', async (t) => {
+  it('after a boot, the agent warns of a missing dnsmasq only after two minutes', async (t) => {
     const { segment, warnings, pass } = booting(t, 'not running');
     await segment.keeper.start();
     await pass(119);

@@ -20,7 +20,7 @@ async function start(t: TestContext, lan: object = {}) {
 }
 
 describe('a VM that may be running on another host (rule 3)', () => {
-  it('does not start on the source of a migration whose end has not been reported', async (t) => {
+  it('a VM does not start on the source of a migration whose end has not been reported', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv2.agent.starts.receive(hv2.vm(1));
     await hv2.agent.starts.addNic(hv2.vm(1, 11));
@@ -37,7 +37,7 @@ describe('a VM that may be running on another host (rule 3)', () => {
     assert.deepEqual([host, migrating_to], ['hv1', null]);
   });
 
-  it('does not start from the cache after a migration that the service could not report', async (t) => {
+  it('a VM does not start from the cache after a migration that the service could not report', async (t) => {
     const { hv1 } = await start(t);
     await hv1.cutOff();
     await hv1.agent.vms.stopped('vm1');
@@ -50,7 +50,7 @@ describe('a VM that may be running on another host (rule 3)', () => {
     assert.equal(await hv1.boot(1), IP);
   });
 
-  it('does not start with an address that is held for that host, but may migrate with it', async (t) => {
+  it('a VM cannot start with an address that is held for another host, but may migrate with it', async (t) => {
     const { admin, hv2 } = await start(t);
     await admin.vms.delete('vm1');
     await assert.rejects(hv2.boot(1), { code: 'host_mismatch', message: /hv1/ });
@@ -59,7 +59,7 @@ describe('a VM that may be running on another host (rule 3)', () => {
 });
 
 describe('an address that an agent may be serving (rule 1)', () => {
-  it('leaves the cache before the agent asks for its release', async (t) => {
+  it("an address leaves the agent's cache before the agent asks for its release", async (t) => {
     const { app, admin, hv1 } = await start(t);
     const { handler } = app;
     let isCut = false;
@@ -77,7 +77,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
     await assert.rejects(hv1.boot(1), { code: 'store_unavailable' });
   });
 
-  it('is held if it is released before it expires', async (t) => {
+  it('an address that an agent may be serving is held if it is released before it expires', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await admin.vms.set('vm1', { ttl: 86_400, nics: ETH0 });
     await hv1.caughtUp();
@@ -92,7 +92,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
     await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
   });
 
-  it('is held if its lease is shortened', async (t) => {
+  it('an address that an agent may be serving is held if its lease is shortened', async (t) => {
     const { app, admin, hv1 } = await start(t);
     await admin.vms.set('vm1', { ttl: 86_400, nics: ETH0 });
     await hv1.caughtUp();
@@ -106,7 +106,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
     });
   });
 
-  it('does not go back to its former VM with the import of an old export', async (t) => {
+  it('importing an old export does not return a served address to its former VM', async (t) => {
     const { admin, hv1 } = await start(t);
     const exported = JSON.parse(await text(admin.export()));
     await hv1.agent.vms.release('vm1');
@@ -115,7 +115,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
     await assert.rejects(admin.import(exported), { code: 'address_reserved', message: /hv1/ });
   });
 
-  it('keeps its network from being split, moved, or deleted, until the host is gone', async (t) => {
+  it('a served address keeps its network from being split, moved, or deleted until the host is gone', async (t) => {
     const { admin, hv1 } = await start(t, { cidr: '10.9.0.0/24' });
     await hv1.stop();
     const inUse = { code: 'network_in_use', message: /hv1/ };
@@ -131,7 +131,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
 });
 
 describe('a known VM', () => {
-  it('keeps an address from a pool with leases for as long as it runs', async (t) => {
+  it('a VM keeps an expiring address from a pool for as long as the VM runs', async (t) => {
     const { app, admin, hv1 } = await start(t, { pools: [{ name: 'short', range: '10.9.0.2-10.9.0.6', ttl: 3600 }] });
     await hv1.boot(2);
     await hv1.agent.vms.stopped('vm2');
@@ -144,7 +144,7 @@ describe('a known VM', () => {
     assert.equal(await endOf('vm2'), end);
   });
 
-  it('starts after its network has lost the name by which the agent knows it', async (t) => {
+  it('a known VM starts after its network has lost the name by which the agent knows it', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.networks.update('lan', { name: 'other' });
     assert.equal(await hv1.boot(1), IP);
@@ -153,7 +153,7 @@ describe('a known VM', () => {
     assert.equal((await admin.hosts.get('hv1')).held_addresses, 1);
   });
 
-  it('starts after the token of its host has been revoked', async (t) => {
+  it("a known VM starts after its host's token has been revoked", async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.tokens.revoke('hv1');
     assert.equal((await hv1.agent.starts.start(hv1.vm(1))).isCached, true);

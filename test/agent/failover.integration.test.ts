@@ -68,7 +68,7 @@ async function watchStarts(t: TestContext, url: string, onStart: (status?: numbe
 }
 
 describe('agents with several nodes', () => {
-  it('spread over three nodes, and keep starting VMs while one fails', { skip: missingEtcd() }, async (t) => {
+  it('agents spread over three nodes, and keep starting VMs if one fails', { skip: missingEtcd() }, async (t) => {
     const { etcd, links, urls, nodes, hosts, admin, startNode } = await startSite(t);
     const addresses: (string | undefined)[] = [];
     const inUse = () => hosts.map(({ agent }) => urls.indexOf(agent.status().server));
@@ -95,13 +95,13 @@ describe('agents with several nodes', () => {
         assert.deepEqual(inUse(), [0, 0, 1, 1, 2, 2]);
       });
 
-    await t.test('all nodes work', async () => {
+    await t.test('agents start VMs while all nodes work', async () => {
       await bootOn(hosts);
       await expectNames();
       await expectSpread();
     });
 
-    await t.test('a node is killed during starts, together with the leader of etcd, and returns', async () => {
+    await t.test('VMs start while a node is killed together with the etcd leader, and then returns', async () => {
       const statuses = await Promise.all(etcd.endpoints.map((url) => new EtcdGateway(url).status()));
       const index = Math.max(
         0,
@@ -120,7 +120,7 @@ describe('agents with several nodes', () => {
       await expectSpread();
     });
 
-    await t.test('a node hangs, and later finds the requests that were repeated elsewhere', async () => {
+    await t.test('VMs start while a node hangs, and later receives requests that were repeated elsewhere', async () => {
       nodes[1].child.kill('SIGSTOP');
       await bootOn(hosts);
       await expectNames();
@@ -129,7 +129,7 @@ describe('agents with several nodes', () => {
       await expectSpread();
     });
 
-    await t.test('a node loses etcd while its feeds stay open, and one of its agents is idle', async () => {
+    await t.test('VMs start while a node loses etcd with its feeds open, and one of its agents is idle', async () => {
       links[2].cut();
       await bootOn(hosts.slice(0, -1));
       await expectNames();
@@ -145,7 +145,7 @@ describe('agents with several nodes', () => {
     }
   });
 
-  it('allocate once for a start whose node fails after it has committed', async (t) => {
+  it('a VM start allocates only once if its node fails after the commit', async (t) => {
     const { url, tokenOf } = await startLan(t);
     const lost: unknown[] = [];
     const failing = await watchStarts(t, url, (status) => {
@@ -160,7 +160,7 @@ describe('agents with several nodes', () => {
 });
 
 describe('an agent with one node', () => {
-  it('starts a new VM although etcd pauses for a moment', { skip: missingEtcd() }, async (t) => {
+  it('an agent with one node starts a new VM although etcd pauses briefly', { skip: missingEtcd() }, async (t) => {
     const etcd = await startEtcd({ flags: ['--unsafe-no-fsync'] }); // so that a busy disk causes no other pause
     t.after(() => etcd.stop());
     const node = await startServer({ args: ['--etcd', etcd.endpoints[0]], env: REAL_LIMITS_ENV });
@@ -186,7 +186,7 @@ describe('an agent with one node', () => {
     assert.deepEqual([await host.start(1), await host.start(2), statuses[0]], ['10.9.0.2', '10.9.0.3', 503]);
   });
 
-  it('waits for the database only for a limited time, and only if a hook would be refused', async (t) => {
+  it('an agent waits for the database only for a limited time, and only if a hook would be refused', async (t) => {
     const { app, url, tokenOf } = await startLan(t);
     const host = await new LibvirtHost(t, 'hv1', url, await tokenOf('hv1')).startAgent();
     const { handler } = app;

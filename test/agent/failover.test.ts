@@ -60,13 +60,13 @@ function clusterOf(t: TestContext, nodes: Record<string, Behavior>) {
 describe('the ranking of nodes', () => {
   const hosts = Array.from({ length: 3000 }, (_, index) => `hv${index}`);
 
-  it('spreads hosts evenly over their first and second choices', () => {
+  it('node ranking spreads hosts evenly over their first and second choices', () => {
     const orders = hosts.map((host) => rankNodes(SERVERS, host).join());
     const counts = [...new Set(orders)].map((order) => orders.filter((each) => each === order).length);
     assert.ok(counts.length === 6 && counts.every((count) => Math.abs(count - 500) < 75), String(counts));
   });
 
-  it('depends neither on the order of the list nor on its other nodes', () => {
+  it('node ranking depends neither on the order of the list nor on the other nodes in it', () => {
     for (const host of hosts.slice(0, 50)) {
       const ranked = rankNodes(['http://d', ...SERVERS.toReversed()], host);
       assert.deepEqual(
@@ -91,7 +91,7 @@ describe('an agent with several nodes', () => {
     'refuses the token': answers(401, 'unauthorized'),
   };
   for (const [name, behavior] of Object.entries(FAILURES))
-    it(`leaves a node that ${name}, and stays on the next`, async (t) => {
+    it(`an agent fails over from a node that ${name}, and stays on the next node`, async (t) => {
       const { failover, asked, request } = clusterOf(t, { [FIRST]: behavior });
       assert.deepEqual([(await request()).status, (await request()).status], [200, 200]);
       assert.deepEqual([asked, failover.server], [[FIRST, SECOND, SECOND], SECOND]);
@@ -103,32 +103,32 @@ describe('an agent with several nodes', () => {
     stale_request: 409,
     internal: 500,
   }))
-    it(`accepts ${code} as the answer`, async (t) => {
+    it(`an agent accepts the error ${code} without trying another node`, async (t) => {
       const { asked, request } = clusterOf(t, { [FIRST]: answers(status, code) });
       assert.deepEqual([JSON.parse(await (await request()).text()), asked], [{ code }, [FIRST]]);
     });
 
-  it('names every node if none responds, and prefers a refusal to that', async (t) => {
+  it("an agent names every node if none responds, but reports a node's refusal if there is one", async (t) => {
     const { nodes, request } = clusterOf(t, { [FIRST]: isDown, [SECOND]: isDown, [THIRD]: isDown });
     await assert.rejects(request(), ({ message }: Error) => SERVERS.every((server) => message.includes(server)));
     nodes[SECOND] = answers(503, 'store_unavailable');
     assert.equal((await request()).status, 503);
   });
 
-  it('waits for an election', async (t) => {
+  it('an agent waits for a leader election in the cluster', async (t) => {
     const elects = () => (Date.now() < 3000 ? answers(503, 'store_unavailable') : answers(200))();
     const { request } = clusterOf(t, { [FIRST]: isDown, [SECOND]: elects, [THIRD]: elects });
     assert.equal((await request()).status, 200);
   });
 
-  it('does not ask a silent node again during an election', async (t) => {
+  it('an agent does not ask a silent node again during an election', async (t) => {
     const elects = () => (Date.now() < 7000 ? answers(503, 'store_unavailable') : answers(200))();
     const { request, asked } = clusterOf(t, { [FIRST]: hangs, [SECOND]: elects, [THIRD]: elects });
     assert.equal((await request()).status, 200);
     assert.equal(asked.lastIndexOf(FIRST), 0);
   });
 
-  it('stops when its caller gives up, and begins the next request with the node that it has interrupted', async (t) => {
+  it('an aborted request stops failing over, and the next request starts at the interrupted node', async (t) => {
     const { nodes, asked, send } = clusterOf(t, { [FIRST]: isDown, [SECOND]: hangs });
     const caller = new AbortController();
     const response = send(caller.signal);
@@ -140,7 +140,7 @@ describe('an agent with several nodes', () => {
     assert.deepEqual(asked, [FIRST, SECOND, SECOND]);
   });
 
-  it('does not go back for a late response', async (t) => {
+  it('an agent does not switch back to a node because of a late response', async (t) => {
     const late = new PassThrough();
     const { failover, nodes, send } = clusterOf(t, { [FIRST]: () => Promise.resolve(responseOf(200, late)) });
     const response = send();
@@ -151,13 +151,13 @@ describe('an agent with several nodes', () => {
     assert.equal(failover.server, SECOND);
   });
 
-  it('moves with its feed when a node is full', async (t) => {
+  it('an agent moves its feed to another node when its node is overloaded', async (t) => {
     const { failover, follow } = clusterOf(t, { [FIRST]: answers(503, 'overloaded'), [SECOND]: staysOpen });
     await follow();
     assert.equal(failover.server, SECOND);
   });
 
-  it('keeps its feed until another node answers a request that has failed', async (t) => {
+  it('an agent keeps its feed open until another node answers a failed request', async (t) => {
     const { nodes, request, follow } = clusterOf(t, { [FIRST]: staysOpen, [SECOND]: isDown, [THIRD]: isDown });
     const feed = await follow();
     nodes[FIRST] = answers(503, 'store_unavailable');
@@ -168,7 +168,7 @@ describe('an agent with several nodes', () => {
     assert.equal(feed.state, 'ended');
   });
 
-  it('stays on its node when the list changes, and leaves it with its feed when it is dropped', async (t) => {
+  it('an agent stays on its node when the node list changes, and leaves if that node is removed', async (t) => {
     const { failover, asked, request, follow } = clusterOf(t, { [FIRST]: staysOpen });
     failover.setServers([FIRST]);
     const feed = await follow();
@@ -179,7 +179,7 @@ describe('an agent with several nodes', () => {
     assert.deepEqual([asked, feed.state], [[FIRST, THIRD], 'ended']);
   });
 
-  it('returns to the best node that is ready, after a pause', async (t) => {
+  it('an agent returns to its preferred ready node after a pause', async (t) => {
     const { failover, nodes, request } = clusterOf(t, { [FIRST]: answers(503, 'loading'), [SECOND]: isDown });
     const serverAfter = async (minutes: number) => {
       t.mock.timers.tick(minutes * MINUTE_MS);
@@ -198,7 +198,7 @@ describe('a node without a quorum', () => {
   const body = JSON.stringify({ code: 'store_unavailable', details: { lost_quorum: { reached: 1, total: 3 } } });
   const isAlone: Behavior = () => Promise.resolve(responseOf(503, new PassThrough().end(body)));
 
-  it('is asked first and only once, while the silent nodes are only probed', async (t) => {
+  it('an agent asks a node without a quorum first and only once, and only probes the silent nodes', async (t) => {
     const { asked, request } = clusterOf(t, { [FIRST]: isDown, [SECOND]: isAlone, [THIRD]: isDown });
     assert.match(await (await request()).text(), /reaches only 1 of 3/);
     assert.deepEqual(asked.splice(0), [FIRST, SECOND, `${THIRD}/readyz`]);
@@ -206,7 +206,7 @@ describe('a node without a quorum', () => {
     assert.deepEqual(asked, [SECOND, `${FIRST}/readyz`, `${THIRD}/readyz`]);
   });
 
-  it('does not keep the agent from a majority of other nodes', async (t) => {
+  it('a node without a quorum does not keep the agent from reaching a majority of other nodes', async (t) => {
     const { failover, request } = clusterOf(t, { [FIRST]: isAlone });
     assert.deepEqual([(await request()).status, failover.server], [200, SECOND]);
   });

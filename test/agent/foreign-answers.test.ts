@@ -25,7 +25,7 @@ async function start(t: TestContext) {
 }
 
 describe('a known VM', () => {
-  it('starts if anything but the service answers, or the error is about neither the VM nor its host', async (t) => {
+  it('a known VM starts if something else answers for the service, or on an unrelated error', async (t) => {
     const { hv, answer } = await start(t);
     const answers = [
       ...[400, 403, 404, 405, 407, 421].map((status) => [status, '<html>nginx</html>'] as const),
@@ -44,7 +44,7 @@ describe('a known VM', () => {
     }
   });
 
-  it('starts if the service does not know the name in its URL', async (t) => {
+  it('a known VM starts if the service does not recognize the host name in its URL', async (t) => {
     const { app, hv } = await start(t);
     const { handler } = app;
     app.handler = (request, response) => {
@@ -55,7 +55,7 @@ describe('a known VM', () => {
     assert.equal(await hv.boot(1), IP);
   });
 
-  it('waits for the report of another host, if the service refuses it only until then', async (t) => {
+  it("a known VM waits for another host's report if the service refuses the start only until then", async (t) => {
     const { app, hv } = await start(t);
     const { handler } = app;
     app.handler = (request, response) => {
@@ -66,7 +66,7 @@ describe('a known VM', () => {
     assert.equal((await hv.agent.starts.start(hv.vm(1))).isCached, false);
   });
 
-  it('is refused if the service refuses it or its host, also behind a proxy that replaces the body', async (t) => {
+  it('a known VM is refused if the service refuses it or its host, even if a proxy replaces the body', async (t) => {
     const { hv, answer } = await start(t);
     const conflicts = ['host_mismatch', 'address_taken', 'address_reserved', 'address_mismatch', 'mac_taken'];
     const answers = [
@@ -87,7 +87,7 @@ describe('a known VM', () => {
 });
 
 describe('the 404 of a proxy', () => {
-  it('is named when it keeps a new VM from starting', async (t) => {
+  it("a proxy's 404 is named in the error when it keeps a new VM from starting", async (t) => {
     const { hv, answer } = await start(t);
     answer(404, '<html>nginx</html>');
     await assert.rejects(hv.boot(2), {
@@ -95,7 +95,7 @@ describe('the 404 of a proxy', () => {
     });
   });
 
-  it('does not make the agent give up an address that the pool has lost', async (t) => {
+  it("a proxy's 404 does not make the agent give up an address that the pool has lost", async (t) => {
     const { admin, hv, answer } = await start(t);
     await hv.stop();
     await admin.hosts.declareDead('hv1', { force: true });

@@ -38,7 +38,7 @@ async function start(t: TestContext) {
 }
 
 describe('a released address that is still served under the former ID of its VM', () => {
-  it('stays held until it is withdrawn', async (t) => {
+  it("a released address served under its VM's former ID stays held until the agent withdraws it", async (t) => {
     const { hv, settle, repair } = await start(t);
     assert.equal(await settle(), 1);
     await repair();
@@ -46,7 +46,7 @@ describe('a released address that is still served under the former ID of its VM'
     assert.deepEqual(servedBy(hv), []);
   });
 
-  it('stays held for a guest that may have leased it meanwhile', async (t) => {
+  it("a released address served under a VM's former ID stays held for a guest that may have leased it", async (t) => {
     const { admin, hv, boot, settle, repair } = await start(t);
     await settle();
     await admin.allocations.create({ network: 'lan', vm_id: UUID, host: 'hv1', mac: macOf(1), ip: '10.9.0.5' });

@@ -45,7 +45,7 @@ async function start(t: TestContext) {
 }
 
 describe('a host with a full disk', () => {
-  it('starts a known VM, with and without the service, and no new one until there is space', async (t) => {
+  it('a host with a full disk starts known VMs, with or without the service, but no new VMs', async (t) => {
     const { admin, hv } = await start(t);
     const repair = fillDisk(t, hv);
     assert.equal(await hv.boot(1), IP);
@@ -63,7 +63,7 @@ describe('a host with a full disk', () => {
     assert.equal(await hv.boot(2), '10.9.0.3');
   });
 
-  it('stops serving a floating address that has moved, and lets no start wait for a name', async (t) => {
+  it('a host with a full disk stops serving a moved floating address, and no start waits for DNS', async (t) => {
     const { admin, hv } = await start(t);
     const floating = { network: 'lan', floating: true, ip: '10.9.0.6', nic: 'vip', mac: macOf(9), host: 'hv1' };
     const { id } = await admin.allocations.create({ ...floating, vm_id: 'vm1', hostname: 'vip' });
@@ -80,7 +80,7 @@ describe('a host with a full disk', () => {
     assert.equal((await hv.agent.starts.start(hv.vm(1))).failure, undefined);
   });
 
-  it('withdraws a released address, and confirms its hold only when that is written', async (t) => {
+  it('a host with a full disk withdraws a released address, but confirms the hold only after saving', async (t) => {
     const { admin, hv, held } = await start(t);
     const repair = fillDisk(t, hv);
     await admin.vms.delete('vm1');
@@ -99,7 +99,7 @@ describe('a host with a full disk', () => {
     assert.deepEqual(hv.agent.status().problems, []);
   });
 
-  it('serves a further address, and releases a deleted VM, only when that is written', async (t) => {
+  it('a host with a full disk serves a new address, or releases a deleted VM, only after saving', async (t) => {
     const { admin, hv } = await start(t);
     await hv.boot(2);
     const repair = fillDisk(t, hv);
@@ -115,7 +115,7 @@ describe('a host with a full disk', () => {
     await eventually(() => assert.equal(hv.agent.records.find('vm2'), undefined));
   });
 
-  it('keeps the hold of a guest whose start it has forgotten', async (t) => {
+  it('a host with a full disk keeps the hold of a guest whose start it could not record', async (t) => {
     const { admin, hv, held } = await start(t);
     const repair = fillDisk(t, hv);
     await hv.boot(1);
@@ -130,7 +130,7 @@ describe('a host with a full disk', () => {
     assert.equal(await held(), 1);
   });
 
-  it('does not start a VM that has migrated away, even after a reboot without the service', async (t) => {
+  it('a host with a full disk does not start a VM that has migrated away, even after an offline reboot', async (t) => {
     const { hv } = await start(t);
     const repair = fillDisk(t, hv);
     await hv.boot(1);
@@ -145,14 +145,14 @@ describe('a host with a full disk', () => {
     assert.deepEqual(fs.readdirSync(`${hv.settings.state_dir}/vms`), ['vm1.json']);
   });
 
-  it('does not trust an outdated record from the arrival of a guest either', () => {
+  it("an agent does not trust an outdated record of a guest's arrival by migration", () => {
     for (const arrival of [{ state: 'incoming' }, { state: 'running', news: { hasArrived: true } }] as const) {
       const record = { ...newRecord('vm1'), ...arrival };
       assert.deepEqual([ranHereLast(record, 'hv1'), ranHereLast(asOutdated(record), 'hv1')], [true, false]);
     }
   });
 
-  it('registers its VMs after a restore', async (t) => {
+  it('a host with a full disk registers its VMs after a restore', async (t) => {
     const { app, admin, hv } = await start(t);
     await hv.stop();
     await admin.hosts.declareDead('hv1', { force: true });

@@ -37,7 +37,7 @@ async function start(t: TestContext, prepare?: (site: Awaited<ReturnType<typeof 
 }
 
 describe('the address of a guest that is not running', () => {
-  it('is held until the hypervisor has listed its images, and then for a saved guest, which gets it back', async (t) => {
+  it("a stopped guest's address is held until its images are listed, and then for a saved guest", async (t) => {
     const { admin, hv, keptBy, nextAddress } = await start(t);
     await hv.agent.vms.stopped('vm1');
     await admin.vms.delete('vm1');
@@ -50,7 +50,7 @@ describe('the address of a guest that is not running', () => {
     await keptBy([]);
   });
 
-  it('is held for a snapshot, and for a guest that may have been reverted to it', async (t) => {
+  it("a stopped guest's address is held for a snapshot, and for a guest that may have reverted to it", async (t) => {
     const { admin, hv, keptBy } = await start(t);
     await hv.inspect({ vm1: [SNAPSHOT] });
     await hv.agent.vms.stopped('vm1');
@@ -71,7 +71,7 @@ describe('the address of a guest that is not running', () => {
     [{ kind: 'saved' }, undefined],
     [SNAPSHOT, false],
   ] as const) {
-    it(`is not resumed from a ${image.kind} image after it has gone to another VM (resumes: ${resumes})`, async (t) => {
+    it(`a ${image.kind} image is not resumed after its address has gone to another VM (resumes: ${resumes})`, async (t) => {
       const { admin, hv, nextAddress } = await start(t);
       await hv.agent.vms.stopped('vm1');
       await hv.inspect({ vm1: [image] });
@@ -89,7 +89,7 @@ describe('the address of a guest that is not running', () => {
     });
   }
 
-  it('is not resumed from a file that nobody knows', async (t) => {
+  it('a guest is not resumed from an unknown save file', async (t) => {
     const { admin, hv } = await start(t);
     await assert.rejects(hv.agent.starts.start(hv.vm(2), { resumes: true }), { code: 'address_mismatch' });
     await assert.rejects(admin.vms.get('vm2'), { code: 'allocation_not_found' });
@@ -97,7 +97,7 @@ describe('the address of a guest that is not running', () => {
 });
 
 describe('the address of a running guest', () => {
-  it('is held after its NIC has a new one, until the guest has renewed that lease', async (t) => {
+  it("a running guest's old address is held until the guest has renewed its lease with the new one", async (t) => {
     const { admin, hv, keptBy } = await start(t);
     const lease = (expiry: number) =>
       writeFileSync(join(hv.settings.bindings[0]?.dnsmasq ?? '', 'leases'), `${expiry} ${macOf(1)} 10.9.0.5 * *\n`);
@@ -114,7 +114,7 @@ describe('the address of a running guest', () => {
     await keptBy([]);
   });
 
-  it('follows it to the target of a migration', async (t) => {
+  it("a running guest's address follows the guest to the target of a migration", async (t) => {
     const { admin, hv, hostOf, keptBy } = await start(t);
     // Hypervisors report UUIDs. The token of hv2 could not take a VM that a user has entered under a name.
     const id = '0b2f4a0e-1c5d-4e7a-9f3b-6d8c2e1a7b90';
@@ -132,7 +132,7 @@ describe('the address of a running guest', () => {
     await keptBy(['running'], 'hv2');
   });
 
-  it('is not confirmed by an agent that has lost its cache', async (t) => {
+  it("an agent that has lost its cache does not confirm the release of a running guest's address", async (t) => {
     const { admin, hv, keptBy } = await start(t);
     await admin.vms.delete('vm1');
     await hv.stop();
@@ -144,7 +144,7 @@ describe('the address of a running guest', () => {
     await keptBy(['running']);
   });
 
-  it('is held when its lease expires while the agent is down, and served while the service is', async (t) => {
+  it("a running guest's address is held if it expires without the agent, and served without the service", async (t) => {
     const { app, admin, hv, keptBy } = await start(t);
     await admin.vms.set('vm1', { ttl: 6, nics: [ETH0] });
     await eventually(() => assert.deepEqual(hv.lines('dhcp'), [`${SERVED},2m`]));
@@ -163,7 +163,7 @@ describe('the address of a running guest', () => {
     await keptBy(['running']);
   });
 
-  it('survives a release that arrives after the VM has started again', async (t) => {
+  it("a running guest's address survives a release that arrives after the VM has restarted", async (t) => {
     const { admin, hv } = await start(t);
     const { epoch } = await admin.hosts.getVm('hv1', 'vm1');
     await hv.agent.vms.stopped('vm1');
@@ -174,7 +174,7 @@ describe('the address of a running guest', () => {
 });
 
 describe('an agent that has not asked its hypervisor', () => {
-  it('releases nothing, not even what it has seen deleted before it restarted', async (t) => {
+  it('an agent releases nothing until it has queried its hypervisor, not even VMs it saw deleted', async (t) => {
     const { admin, hv } = await start(t);
     await hv.cutOff();
     await hv.agent.vms.release('vm1');
@@ -186,7 +186,7 @@ describe('an agent that has not asked its hypervisor', () => {
 });
 
 describe('a VM whose guest may have migrated away', () => {
-  it('starts from the cache only once its stop is explained', async (t) => {
+  it('a VM that may have migrated away starts from the cache only once the cause of its stop is known', async (t) => {
     const { hv } = await start(t);
     await hv.cutOff();
     await hv.agent.vms.stopped('vm1', { mayHaveLeft: true });
@@ -197,7 +197,7 @@ describe('a VM whose guest may have migrated away', () => {
 });
 
 describe('a clone of a host', () => {
-  it('starts nothing, confirms nothing, and serves only its running guests, until it replaces the host', async (t) => {
+  it('a cloned host starts and confirms nothing, and serves only running guests, until it is accepted', async (t) => {
     const { admin, hv, hostOf, keptBy } = await start(t);
     await hv.boot(2);
     const clone = hostOf('hv1', 'dmi:00000002');
@@ -223,7 +223,7 @@ describe('a clone of a host', () => {
 });
 
 describe('a snapshot with an address in a network that its host no longer serves', () => {
-  it('does not keep its VM from starting', async (t) => {
+  it("a snapshot's address in a network that is no longer served does not keep its VM from starting", async (t) => {
     const other = { name: 'new', cidr: '10.8.0.0/24', unique_mac: true };
     const { admin, hv } = await start(t, (site) => site.admin.networks.add(other));
     await hv.agent.vms.stopped('vm1');
@@ -238,7 +238,7 @@ describe('a snapshot with an address in a network that its host no longer serves
 });
 
 describe('an agent whose report is too large for an older service', () => {
-  it('reports without the details', async (t) => {
+  it('an agent omits the details if its report is too large for an older service', async (t) => {
     const { app, hv } = await start(t);
     const { handler } = app;
     const statuses: number[] = [];

@@ -51,7 +51,7 @@ async function start(t: TestContext) {
 }
 
 describe('a VM whose host returns after it was declared dead', () => {
-  it('is named with both addresses for a day, even if the agent restarts before the VM does', async (t) => {
+  it('a VM that lost its address on a dead host is reported for a day, even across agent restarts', async (t) => {
     const { admin, hv1, clock, loseAddress, messages } = await start(t);
     await hv1.agent.vms.stopped('vm1');
     await loseAddress();
@@ -65,7 +65,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     for (const text of (await messages()).slice(0, 2)) assert.doesNotMatch(text, /has lost/);
   });
 
-  it('is named for as long as its guest runs with the old address, but not to a limited token', async (t) => {
+  it('a VM is reported while its guest runs with a lost address, but not to a limited token', async (t) => {
     const { admin, clientWith, hv1, clock, loseAddress, messages } = await start(t);
     await loseAddress();
     await hv1.start();
@@ -79,7 +79,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     for (const text of await messages()) assert.match(text, RENUMBERED);
   });
 
-  it('is no longer called running if it has stopped while the list was not kept, as under an older release', async (t) => {
+  it('a VM with a lost address is not reported as running if it stopped under an older release', async (t) => {
     const { hv1, loseAddress, messages } = await start(t);
     await loseAddress();
     await hv1.start();
@@ -97,7 +97,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     assert.match((await messages())[0], /at its next start/);
   });
 
-  it('starts although the list is damaged, and the log does not promise to restore the list', async (t) => {
+  it('a VM starts although the list of lost addresses is damaged, and the log promises no repair', async (t) => {
     const { hv1, messages } = await start(t);
     await hv1.stop();
     writeFileSync(join(hv1.settings.state_dir, 'lost.json'), '{');
@@ -106,7 +106,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     assert.match((await messages())[2], /Ignoring \S+lost\.json: .* Delete the file/);
   });
 
-  it('is named if it starts before the agent has compared it with the pool', async (t) => {
+  it('a VM with a lost address is reported if it starts before the agent has checked the pool', async (t) => {
     const { hv1, loseAddress, messages } = await start(t);
     await hv1.agent.vms.stopped('vm1');
     await loseAddress();
@@ -116,7 +116,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     for (const text of await messages()) assert.match(text, RENUMBERED);
   });
 
-  it('is counted if the report has no room for its name', async (t) => {
+  it('VMs with lost addresses are counted if the report has no room for their names', async (t) => {
     const { hv1 } = await start(t);
     const { records } = hv1.agent;
     const [entry] = records.find('vm1')!.dhcp;
@@ -126,7 +126,7 @@ describe('a VM whose host returns after it was declared dead', () => {
   });
 
   for (const fate of ['is still free', 'has moved with it'])
-    it(`is not named if its address ${fate}`, async (t) => {
+    it(`a VM on a host that was declared dead is not reported if its address ${fate}`, async (t) => {
       const { admin, hv1, hv2, die, messages } = await start(t);
       await hv1.agent.vms.stopped('vm1');
       await die();
@@ -136,7 +136,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     });
 });
 
-it('reads the lost.json of version 2', async (t) => {
+it('the agent reads version 2 of lost.json', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-lost-'));
   t.after(() => rmSync(dir, { recursive: true }));
   copyFileSync(new URL('fixture-v2-lost/lost.json', import.meta.url), join(dir, 'lost.json'));

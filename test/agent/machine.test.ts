@@ -27,7 +27,7 @@ function nic(name: string, address: string, more: Files = { 'device/vendor': '' 
 }
 
 describe('the marks of a machine', () => {
-  it('stay the same when a NIC is renamed or bonded, and ignore interfaces that a reboot may change', (t) => {
+  it("a machine's identity survives renaming or bonding a NIC, and ignores unstable interfaces", (t) => {
     const marks = marksOf(t, board('A'), nic('eth0', '00:01'));
     assert.equal(marks.filter((mark) => MACHINE_MARK.test(mark)).length, 2);
     const bonded = { 'device/vendor': '', addr_assign_type: '3', 'bonding_slave/perm_hwaddr': '00:01' };
@@ -40,7 +40,7 @@ describe('the marks of a machine', () => {
     assert.deepEqual(marksOf(t), []);
   });
 
-  it('leave out the USB interface of a management controller, unless there is no other NIC', (t) => {
+  it("a machine's identity omits a management controller's USB interface, unless it is the only NIC", (t) => {
     const usb = nic('usb1/x', '00:07');
     const marks = (...parts: Files[]) => {
       const sys = sysOf(t, usb, ...parts);
@@ -51,7 +51,7 @@ describe('the marks of a machine', () => {
     assert.equal(marks().length, 1);
   });
 
-  it('tell a clone from a machine with another NIC', (t) => {
+  it("a machine's identity distinguishes a clone from the same machine with another NIC", (t) => {
     const original = marksOf(t, board('a'), nic('eth0', '00:01'), nic('eth1', '00:02'));
     const isSame = (...parts: Files[]) => isSameMachine(original, marksOf(t, ...parts));
     assert.deepEqual(

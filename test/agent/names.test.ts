@@ -8,7 +8,7 @@ import { Hypervisor } from './site.ts';
 const serves = (host: Hypervisor, ...lines: string[]) => eventually(() => assert.deepEqual(host.lines('hosts'), lines));
 
 describe('the aliases that an agent serves', () => {
-  it('survive a start, give way to a VM that starts, and catch up after an outage', async (t) => {
+  it("a VM's aliases survive its start, yield to a starting VM's name, and catch up after an outage", async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const host = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await host.boot(1);
@@ -24,7 +24,7 @@ describe('the aliases that an agent serves', () => {
     await serves(host, '10.9.0.2 web1 shop', '10.9.0.3 web2');
   });
 
-  it('cannot be taken by another tenant, and neither can its host names', async (t) => {
+  it("another tenant cannot take a VM's aliases or host names", async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     await admin.networks.add({ cidr: '10.9.1.0/29', name: 'acme', unique_mac: true });
     await admin.tokens.setTenant({ name: 'acme', networks: ['acme'] });
@@ -41,7 +41,7 @@ describe('the aliases that an agent serves', () => {
 });
 
 describe('the bridges of a host', () => {
-  it('share the names of one DNS domain, but not across tenants or VRFs, and never their DHCP', async (t) => {
+  it("a host's bridges share the names of one DNS domain, but not across tenants or VRFs, nor DHCP", async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const host = new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') });
     await admin.networks.update('lan', { domain: 'vm.test' });

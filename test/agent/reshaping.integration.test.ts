@@ -15,7 +15,7 @@ async function start(t: TestContext, binding: string) {
 }
 
 describe('a network that an agent serves', () => {
-  it('cannot be split, merged, or moved, and a dry run says so', async (t) => {
+  it('a network that an agent serves cannot be split, merged, or moved, and a dry run says so', async (t) => {
     const { admin } = await start(t, 'lan');
     await admin.networks.update('lan', { cidr: '10.9.0.0/25' });
     for (const { id } of await admin.networks.reservations('lan')) await admin.networks.unreserve('lan', id);
@@ -29,7 +29,7 @@ describe('a network that an agent serves', () => {
     }
   });
 
-  it('has its current options under its former CIDR too, which dnsmasq knows until its restart', async (t) => {
+  it("a resized network's options also apply to its former CIDR, which dnsmasq uses until it restarts", async (t) => {
     const { admin, hv } = await start(t, 'lan');
     await admin.networks.update('lan', { cidr: '10.9.0.0/24', mtu: 1400, domain: 'vm.test' });
     await eventually(() => {
@@ -39,7 +39,7 @@ describe('a network that an agent serves', () => {
   });
 
   for (const binding of ['lan', '10.9.0.0/29']) {
-    it(`can be resized if the agent knows it as ${binding}`, async (t) => {
+    it(`a network can be resized if the agent knows it as ${binding}`, async (t) => {
       const { admin, hv } = await start(t, binding);
       await admin.networks.resize('lan', { cidr: '10.9.0.0/24' });
       await eventually(() => assert.deepEqual(hv.agent.status().bindings[0]?.networks, ['10.9.0.0/24']));

@@ -39,7 +39,7 @@ function forgetEpoch(hv: Hypervisor): void {
 }
 
 describe('a VM that is newer than a restored backup, and that two hosts remember', () => {
-  it('stays with the host that has registered it, and the host where it is stopped gives it up', async (t) => {
+  it('after a restore, a VM stays with the host that registered it, not a host where it is stopped', async (t) => {
     const { stale, current, recovered, holder } = await start(t);
     await current.start();
     await recovered('current');
@@ -49,7 +49,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     await assert.rejects(stale.boot(1), { code: 'host_mismatch' });
   });
 
-  it('goes to the host with the later start, even if the other one has registered it first', async (t) => {
+  it('after a restore, a VM goes to the host with the later start, even if the other registered first', async (t) => {
     const { stale, current, recovered, holder } = await start(t);
     await stale.start();
     await recovered('stale');
@@ -61,7 +61,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     await assert.rejects(stale.boot(1), { code: 'host_mismatch' });
   });
 
-  it('is given up by a host to which it was only assigned, so that the restore can end', async (t) => {
+  it('after a restore, a host gives up a VM that was only assigned to it, so the restore can end', async (t) => {
     const { stale, current, recovered, holder } = await start(t);
     for (const hv of [stale, current]) forgetEpoch(hv);
     editCache(stale, (text) => text.replace('"state":"stopped"', '"state":"unknown"'));
@@ -72,7 +72,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     assert.deepEqual([await holder(), current.lines('dhcp'), stale.lines('dhcp')], ['current', SERVED, []]);
   });
 
-  it('keeps the address that the other host has served, because its guest may have leased it from there', async (t) => {
+  it('after a restore, a VM keeps the address that another host served, as its guest may have leased it', async (t) => {
     const { admin, stale, current, recovered } = await start(t);
     editCache(stale, (text) => text.replaceAll('10.9.0.2', '10.9.0.7'));
     await current.start();
@@ -87,7 +87,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     );
   });
 
-  it('waits for an operator if its epochs are unknown, and keeps its address on the host where it runs', async (t) => {
+  it('after a restore, a VM with unknown epochs waits for an operator, and keeps its running address', async (t) => {
     const { admin, stale, current, recovered, holder } = await start(t);
     for (const hv of [stale, current]) forgetEpoch(hv);
     await stale.start();
@@ -106,7 +106,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
 });
 
 describe('an address that a restored backup gives to a deleted VM', () => {
-  it('is the only one in dispute, and goes to its guest after the release that its host advises', async (t) => {
+  it('an address that a backup gives to a deleted VM blocks no others, and the advised release frees it', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
     const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
@@ -131,7 +131,7 @@ describe('an address that a restored backup gives to a deleted VM', () => {
     assert.equal(await hv2.boot(3), '10.9.0.2');
   });
 
-  it('stays in dispute when its host loses its cache, and is held once the other lease has expired', async (t) => {
+  it('a disputed address stays disputed after a cache loss, and is held once the other lease expires', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1'), hasHypervisor: true }).start();
     await hv.boot(1);
@@ -164,7 +164,7 @@ describe('an address that a restored backup gives to a deleted VM', () => {
 });
 
 describe('a replaced address that a restored backup gives to another VM', () => {
-  it('is named by its host, and is held again once an operator has released it', async (t) => {
+  it('a replaced address that a backup gives to another VM is reported, and held again once released', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -183,7 +183,7 @@ describe('a replaced address that a restored backup gives to another VM', () => 
 });
 
 describe('a lost address that is held for another running guest of the host', () => {
-  it('is registered after the restart that the host advises', async (t) => {
+  it('a lost address that is held for another guest is registered after the advised VM restart', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -204,7 +204,7 @@ describe('a lost address that is held for another running guest of the host', ()
 });
 
 describe('a released address that another host has taken for itself', () => {
-  it('stays held for its guest, and does not keep a restore from ending', async (t) => {
+  it('a released address that another host has taken stays held, and does not keep a restore open', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -239,7 +239,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
   }
 
   for (const ip of ['10.9.0.2', '10.9.0.5']) {
-    it(`registers it only for its domain after a restore, and keeps ${ip} from other VMs`, async (t) => {
+    it(`after a restore, a NIC cached under two IDs registers only for its domain, and keeps ${ip}`, async (t) => {
       const { admin, hv, restore, recovered } = await remembering(t, ip);
       await restore();
       await recovered();
@@ -248,7 +248,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
     });
   }
 
-  it('gives up the entered ID even if it was cached before a resize', async (t) => {
+  it("a host gives up a NIC's manually entered VM ID even if it was cached before a resize", async (t) => {
     const { hv, restore, recovered } = await remembering(t, '10.9.0.2');
     editCache(hv, (text) => text.replaceAll('10.9.0.0/29', '10.9.0.0/30'), 'entered');
     await restore();
@@ -256,7 +256,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
     assert.deepEqual(hv.lines('dhcp'), SERVED);
   });
 
-  it('says how to go on if the backup gives the MAC to a VM elsewhere', async (t) => {
+  it("a host advises how to continue if a restored backup gives a NIC's MAC to a VM elsewhere", async (t) => {
     const { admin, hv, restore, recovered } = await remembering(t, '10.9.0.5', macOf(2));
     const { id } = await admin.allocations.create({ network: 'lan', vm_id: 'outdated', mac: macOf(2) });
     await restore();
@@ -269,7 +269,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
 });
 
 describe('a VM that has migrated away, and that a restored backup assigns to its former host', () => {
-  it('causes no dispute, and does not start from the cache', async (t) => {
+  it('a migrated VM that a backup assigns to its former host causes no dispute, nor starts from cache', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);

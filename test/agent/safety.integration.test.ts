@@ -46,7 +46,7 @@ const line = (vm: number, ip: string) => `${macOf(vm)},id:*,${ip}`;
 
 for (const [name, skip, nodes, makeStore] of STORES) {
   describe(`agents of a service on ${name}`, { skip }, () => {
-    it('keep the safety rules through outages, a migration, and a restore', async (t) => {
+    it('agents keep the safety rules through outages, a migration, and a restore', async (t) => {
       const dir = mkdtempSync(join(tmpdir(), 'ippool-agents-'));
       const ports = await freePorts(nodes);
       let servers: Server[] = [];
@@ -94,7 +94,7 @@ for (const [name, skip, nodes, makeStore] of STORES) {
         assert.ok(hv2.lines('options').includes('tag:ippool-10.9.0.0_24,option:router,10.9.0.1'));
       });
 
-      await t.test('the target of a migration begins it with its own token (rule 9)', async () => {
+      await t.test("a migration's target host begins the migration with its own token (rule 9)", async () => {
         await assert.rejects(hv2.boot(1), { code: 'host_mismatch' });
         await hv2.agent.starts.receive(hv2.vm(1));
         assert.ok(hv2.lines('dhcp').includes(line(1, '10.9.0.2')));

@@ -21,16 +21,16 @@ describe('the settings of an agent', () => {
 
   const serverIn = (server: unknown) => checkSettings({ bindings: [BINDING], server }).server;
 
-  it('name several nodes in a list, or with commas', () => {
+  it("an agent's settings can name several nodes, as a list or separated by commas", () => {
     const nodes = ['http://a/ipam', 'https://[::1]:8080'];
     for (const server of [nodes, nodes.join(), nodes.join(', ')]) assert.deepEqual(serverIn(server), nodes);
   });
 
-  it('keep a single server as it is, even with a comma in its path', () => {
+  it("an agent's settings keep a single server URL whole, even with a comma in its path", () => {
     for (const server of ['http://a/', 'http://a/b,c', 'unix:/run/a,b']) assert.equal(serverIn(server), server);
   });
 
-  it('are refused with the name of what is wrong', () => {
+  it('invalid agent settings are refused with the name of the wrong setting', () => {
     for (const [settings, field] of WRONG)
       assert.throws(
         () => checkSettings(settings),

@@ -10,14 +10,14 @@ const entryIn = (prefix: string) =>
 const [A, B] = [entryIn('10.1.0'), entryIn('10.2.0')];
 
 describe('a MAC in two networks', () => {
-  it('keeps being served in one when the pool loses its address in the other', () => {
+  it('a MAC in two networks keeps being served in one when the pool loses its address in the other', () => {
     const { view, ...empty } = newRecord('vm');
     const vm = { ...view.vm, nics: [{ addresses: [A] }] };
     const record = { ...empty, state: 'running', dhcp: [A, B], view: { ...view, vm, dhcp: [A] } };
     assert.deepEqual(withEntries(record as unknown as VmRecord, 0).dhcp, [B, A]);
   });
 
-  it('fails the start of the VM that would get the address of another one', async (t) => {
+  it("a VM's start fails if a shared MAC would give it another VM's address", async (t) => {
     const conflicts = [{ cidrs: [A.network, B.network], displaced: [B.ip], text: 'shared' }];
     const done = () => Promise.resolve(undefined);
     const dnsmasq = {

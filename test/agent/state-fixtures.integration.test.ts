@@ -52,7 +52,7 @@ async function keepersOfRetired(hv: Hypervisor): Promise<string[]> {
 
 for (const { version, vms } of FIXTURES) {
   describe(`a state folder of version ${version}, while the service is down`, () => {
-    it('opens with all its VMs, networks, and names', async (t) => {
+    it('an agent opens a state folder of each version with all its VMs, networks, and names', async (t) => {
       const hv = await open(t, version);
       assert.deepEqual(
         hv.agent.vms.list().map(({ id, state }) => [id, state]),
@@ -66,7 +66,7 @@ for (const { version, vms } of FIXTURES) {
       assert.deepEqual(hv.agent.status().bindings[0]?.networks, ['10.9.0.0/29']);
     });
 
-    it('starts each of its VMs, also after it has been written again', async (t) => {
+    it('an agent starts each VM of an old state folder offline, also after rewriting the folder', async (t) => {
       const hv = await open(t, version);
       for (let round = 1; round <= 2; round++) {
         for (const [index, [, ip]] of vms.entries()) {
@@ -77,7 +77,7 @@ for (const { version, vms } of FIXTURES) {
       }
     });
 
-    it('keeps the hold of a retired address until the guest has stopped without an image', async (t) => {
+    it("an old state folder keeps a retired address's hold until the guest has stopped without an image", async (t) => {
       const hv = await open(t, version);
       await hv.inspect();
       assert.deepEqual(await keepersOfRetired(hv), ['running']);
@@ -90,7 +90,7 @@ for (const { version, vms } of FIXTURES) {
 }
 
 describe('a state folder with the optional fields of version 2', () => {
-  it('keeps them all, and takes the note of the hook', async (t) => {
+  it("the agent keeps all optional fields of a version 2 state folder, and reads the hook's note", async (t) => {
     const hv = await open(t, '2-optional');
     assert.equal(hv.lines('dhcp').length, 4);
     await hv.inspect();
@@ -112,14 +112,14 @@ describe('a state folder with the optional fields of version 2', () => {
 });
 
 describe('a saved guest in a state folder', () => {
-  it('resumes from version 1, which does not know that it is saved', async (t) => {
+  it('a saved guest resumes from a version 1 state folder, which does not record that it is saved', async (t) => {
     const hv = await open(t, 1);
     await hv.inspect({ [uuidOf(2)]: [{ kind: 'saved' }] });
     assert.equal(hv.agent.vms.get(uuidOf(2))?.images[0]?.addresses[0]?.ip, '10.9.0.3');
     assert.equal((await start(hv, 2, true)).isCached, true);
   });
 
-  it('resumes from version 2, but only on the machine that wrote the folder', async (t) => {
+  it('a saved guest resumes from a version 2 state folder, but only on the machine that wrote it', async (t) => {
     const hv = await open(t, 2);
     const images = hv.agent.vms.get(uuidOf(4))?.images.map(({ kind, addresses }) => `${kind} ${addresses[0]?.ip}`);
     assert.deepEqual(images, ['saved 10.9.0.5', 'snapshot 10.9.0.5']);

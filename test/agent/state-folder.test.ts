@@ -19,7 +19,7 @@ async function open(t: TestContext, warn = log.warn) {
 }
 
 describe('StateFolder', () => {
-  it('keeps and forgets VMs whose IDs are too long for a file name', async (t) => {
+  it('the state folder keeps and removes VMs whose IDs are too long for a file name', async (t) => {
     const { folder } = await open(t);
     const ids = ['a'.repeat(246), 'a'.repeat(247), `${'é'.repeat(100)}1`, `${'é'.repeat(100)}2`];
     const saved = () => folder.readVms().map(({ id }) => id);
@@ -29,7 +29,7 @@ describe('StateFolder', () => {
     assert.deepEqual(saved(), ids.slice(0, 1));
   });
 
-  it('skips and names each damaged file, and reads the others', async (t) => {
+  it('the state folder skips and names each damaged file, and reads the others', async (t) => {
     const warnings: string[] = [];
     const { dir, folder } = await open(t, (text) => void warnings.push(text));
     await folder.writeVm('whole', newRecord('whole'));
@@ -52,7 +52,7 @@ describe('StateFolder', () => {
       assert.match(warnings.find((text) => text.includes(join(dir, name))) ?? name, reason);
   });
 
-  it('refuses a folder that another agent uses, or that cannot be created', async (t) => {
+  it('an agent refuses a state folder that another agent uses, or that cannot be created', async (t) => {
     const { dir, folder } = await open(t);
     await assert.rejects(StateFolder.open(dir, log), { code: 'data_locked' });
     await folder.writeNetworks({ networks: {}, names: [] });

@@ -51,7 +51,7 @@ function runHook({ host, wire }: Lab, words: string, xml = ''): Promise<string> 
 const untilListed = ({ wire }: Lab, text: string) => wire.machine.until(`nft list ruleset | grep -F '${text}'`);
 
 describe('the port filter and a guest that is right', { skip: missingLab(), concurrency: 3 }, () => {
-  it('passes ordinary traffic, and that of a router for another subnet, without a finding', async (t) => {
+  it('the port filter passes ordinary traffic, and routed traffic of other subnets, without a finding', async (t) => {
     const { wire, findings } = await startLab(t);
     const own = [arp('10.9.0.3'), ipv4('10.9.0.3'), ipv6('fd00:9::3'), advertisement('fd00:9::3')];
     const dhcp = [
@@ -78,7 +78,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     );
   });
 
-  it('lets keepalived move a floating address with a virtual MAC while the service is down', async (t) => {
+  it('the port filter lets keepalived move a floating address and virtual MAC while the service is down', async (t) => {
     const lab = await startLab(t);
     const { host, wire, admin } = lab;
     await admin.allocations.create({ network: 'lan', vm_id: uuidOf(1), nic: 'vip', ip: '10.9.0.5', floating: true });
@@ -121,7 +121,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     ]);
   });
 
-  it('passes the virtual MAC with which a floating address was allocated', async (t) => {
+  it('the port filter passes the virtual MAC with which a floating address was allocated', async (t) => {
     const lab = await startLab(t);
     const { host, wire, admin } = lab;
     const [ip, mac] = ['10.9.0.5', '00:00:5e:00:01:07'];
@@ -133,7 +133,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.drops(['vnet2', macOf(1)], arp(ip));
   });
 
-  it('passes everything of a VM that an operator has exempted, also after a migration', async (t) => {
+  it('the port filter passes all traffic of an exempted VM, also after a migration', async (t) => {
     const lab = await startLab(t);
     const { wire, admin, clientWith, token } = lab;
     const frames = [arp('10.9.0.1'), ipv4('10.9.0.2'), ipv4('10.9.0.3', 67, 68), routerAdvertisement()];
@@ -149,7 +149,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await eventuallyInLab(() => target.drops(2, ...frames));
   });
 
-  it('passes further addresses, ranges, exclusions, and reservations, also after the first address is released', async (t) => {
+  it("the port filter passes a VM's extra addresses, ranges, exclusions, and reservations", async (t) => {
     const lab = await startLab(t);
     const { wire, admin } = lab;
     const vm_id = uuidOf(2);
@@ -170,7 +170,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.drops(2, FREE);
   });
 
-  it("lets two NICs on one segment use each other's addresses and MACs, and follows a renumbering", async (t) => {
+  it("the port filter lets a VM's two NICs share addresses and MACs, and follows a renumbering", async (t) => {
     const lab = await startLab(t);
     const { host, wire, admin, boot, addNetwork } = lab;
     await host.destroy(2);
@@ -186,7 +186,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.drops(1, arp('10.10.0.6'));
   });
 
-  it('passes a replaced address until its hold ends, also on the target of a migration', async (t) => {
+  it('the port filter passes a replaced address until its hold ends, also after a migration', async (t) => {
     const lab = await startLab(t);
     const { host, wire, admin, boot } = lab;
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.4'] });
@@ -202,7 +202,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.drops(1, arp('10.9.0.2'));
   });
 
-  it('drops nothing while it is unsure: after a lost cache, with a service that knows no filter, and after a restore', async (t) => {
+  it('the port filter drops nothing after a lost cache or a restore, or with an older service', async (t) => {
     const { host, wire, app } = await startLab(t);
     await host.stopAgent();
     rmSync(host.hv.settings.state_dir, { recursive: true });
@@ -236,7 +236,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.passes(2, arp('10.9.0.3'), FREE);
   });
 
-  it('applies no foreign entries to a reused name, a moved NIC, or the same CIDR in another VRF', async (t) => {
+  it('the port filter applies no stale rules to a reused port name, a moved NIC, or another VRF', async (t) => {
     const { host, wire, boot, addNetwork } = await startLab(t);
     const { bindings, state_dir } = host.hv.settings;
     await addNetwork('twin', '10.9.0.0/29', '10.9.0.1', { vrf: 'blue', excluded: ['10.9.0.6'] });
@@ -264,7 +264,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.passes(['vnet1', macOf(4)], FREE);
   });
 
-  it('lets the hook clear ports without the agent, and filters a forced start once the service answers', async (t) => {
+  it('the hook clears filtered ports without the agent, and a forced start is filtered later', async (t) => {
     const lab = await startLab(t);
     const { host, wire } = lab;
     await host.stopAgent();
@@ -283,7 +283,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     for (const number of [1, 2]) await wire.passes(number, FREE);
   });
 
-  it('starts guests and passes all traffic if nft refuses the rules, and says so', async (t) => {
+  it('guests start and all traffic passes if nft refuses the filter rules, and the agent says so', async (t) => {
     const { host, wire, boot } = await startLab(t);
     await wire.run(
       `sed -i '1a case "$*" in *own4*) echo Error: No buffer space available >\\&2; exit 1 ;; esac' outside/nft`,

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { rulesOf, zoneOf } from '../../../src/agent/filter/rules.ts';
 import { newRecord } from '../../../src/agent/record.ts';
 
-it("lets a forced guest use another VM's MAC only while that VM is stopped", () => {
+it("the port filter lets a force-started guest use another VM's MAC only while that VM is stopped", () => {
   const port = { name: 'vnet1', vmId: 'copy', mac: '52:54:00:00:00:01', zone: 'lan' };
   const segment = { vrf: 'default', binding: { filter: 'enforce' }, networks: [], includes: () => true };
   const passes = (state: string, isForced?: true) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isExpressible, replacementOf } from '../../../src/agent/filter/ruleset.ts';
 
-it('keeps malformed names, MACs, and addresses out of the script for nft', () => {
+it('the port filter keeps malformed names, MACs, and addresses out of the nft script', () => {
   const bad = 'x" }; oops';
   const port = { name: 'vnet1', vmId: 'web', mac: '52:54:00:00:00:01', zone: 'lan' };
   const zone = {

@@ -12,7 +12,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
   for (const mode of ['report', 'enforce'] as const) {
     const [outcome, blocked] = mode === 'enforce' ? (['drops', true] as const) : (['passes', false] as const);
 
-    it(`${outcome} and reports another VM's address, the gateway, and a free address in ${mode}`, async (t) => {
+    it(`the filter ${outcome} and reports use of another VM's address, the gateway, or a free one (${mode})`, async (t) => {
       const { wire, findings, admin, app, clientWith, token } = await startLab(t, mode);
       const frames = [
         ...['10.9.0.1', '10.9.0.2', '10.9.0.5'].flatMap((ip) => [arp(ip), ipv4(ip)]),
@@ -46,7 +46,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
       assert.equal((await clientWith(token).hosts.get('hv1')).filter_findings, undefined);
     });
 
-    it(`${outcome} and reports servers, and a hot-plugged NIC with another VM's MAC, in ${mode}`, async (t) => {
+    it(`the filter ${outcome} and reports rogue servers, and a new NIC with another VM's MAC (${mode})`, async (t) => {
       const { host, wire, findings } = await startLab(t, mode);
 
       host.domain(2).xml = guestXml(2, [nicXml(2), nicXml(3, 1)]);
@@ -67,7 +67,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     });
   }
 
-  it('turns an address that it has let pass into a sighting', async (t) => {
+  it('the port filter reports a wrong address that it has let pass as a sighting', async (t) => {
     const { host, wire, app } = await startLab(t, 'report');
     host.hv.settings.bindings[0]!.observe = true;
     await wire.passes(2, arp('10.9.0.5'));
@@ -79,7 +79,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     );
   });
 
-  it("leaves peers with the owner's MAC when an old image resumes with its address", async (t) => {
+  it("neighbors keep the owner's MAC when an old VM image resumes with the owner's address", async (t) => {
     const { host, wire, boot, admin } = await startLab(t);
     await host.destroy(1);
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.5'] });
@@ -97,7 +97,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     assert.match(neighbor, new RegExp(`lladdr ${macOf(3)}`));
   });
 
-  it('still drops when the set of findings is full', async (t) => {
+  it('the port filter still drops packets when its set of findings is full', async (t) => {
     const { host, wire } = await startLab(t);
     await host.stopAgent();
     await wire.run(
@@ -107,7 +107,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     assert.doesNotMatch(await wire.run('nft list set bridge ippool seen4'), /vnet2/);
   });
 
-  it('keeps its rules without the agent, the service, and libvirtd', async (t) => {
+  it('the port filter keeps its rules without the agent, the service, and libvirtd', async (t) => {
     const { host, wire } = await startLab(t);
     host.stopLibvirtd();
     for (const step of [() => host.stopAgent(), () => host.startAgent('unreachable'), () => host.startAgent()]) {
@@ -117,7 +117,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     }
   });
 
-  it('lets doctor find rules that are loaded although the filter is off', async (t) => {
+  it('doctor finds port filter rules that are loaded although the filter is off', async (t) => {
     const { host, wire } = await startLab(t);
     await host.stopAgent();
     const check = (filter: 'off' | 'enforce') =>
@@ -127,7 +127,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     assert.deepEqual(await check('off'), []);
   });
 
-  it('repairs a table that was flushed or replaced with a saved one, and removes only its own when it is off', async (t) => {
+  it('the port filter repairs its flushed or replaced table, and removes only that table when off', async (t) => {
     const { host, wire, boot } = await startLab(t);
     await wire.run('nft list ruleset > saved');
     await boot(3);

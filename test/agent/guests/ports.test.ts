@@ -24,13 +24,13 @@ function faultOf(ports: readonly object[], definition?: object): string {
 }
 
 describe('the port of a running guest', () => {
-  it('must be up and on its bridge', () => {
+  it("the agent reports a running guest's port that is down or not on its bridge", () => {
     assert.match(faultOf([LOOSE]), /vnet0 is on no bridge.*ip link set vnet0 master br0$/);
     assert.match(faultOf([{ bridge: 'br1' }]), /on br1 instead of br0/);
     assert.match(faultOf([{ isUp: false }]), /ip link set vnet0 up$/);
   });
 
-  it('raises no alarm for macvtap, Open vSwitch, or the taps of others', () => {
+  it("the port check raises no alarm for macvtap, Open vSwitch, or other programs' taps", () => {
     for (const ports of [
       [],
       [{}],
@@ -41,7 +41,7 @@ describe('the port of a running guest', () => {
       assert.equal(faultOf(ports), '');
   });
 
-  it('may be on no bridge if a user has disconnected the guest in Proxmox', async (t) => {
+  it("a guest's port may be on no bridge if a user has disconnected the guest in Proxmox", async (t) => {
     const { url, tokenOf } = await startLan(t);
     const options = { token: await tokenOf('pve1'), hasHypervisor: true, dnsmasqOf: withoutProcess };
     const host = new Hypervisor(t, 'pve1', url, options);
@@ -60,7 +60,7 @@ describe('the port of a running guest', () => {
     assert.match(await faultWith(''), /on no bridge/);
   });
 
-  it('is found by its VMID on Proxmox, also behind a firewall bridge', () => {
+  it("a Proxmox guest's port is found by its VMID, even behind a firewall bridge", () => {
     const [tap, definition] = [{ name: 'tap100i0', bridge: 'fwbr100i0' }, { vmid: '100' }];
     assert.equal(faultOf([tap, { name: 'fwpr100p0' }, { name: 'tap100i1', ...LOOSE }], definition), '');
     assert.match(faultOf([tap, { name: 'fwpr100p0', ...LOOSE }], definition), /fwpr100p0 is on no bridge/);
@@ -68,7 +68,7 @@ describe('the port of a running guest', () => {
 });
 
 describe('the command that restarts dnsmasq', () => {
-  it('depends on who runs it', () => {
+  it('the advised command to restart dnsmasq depends on whether systemd or libvirt runs it', () => {
     assert.equal(
       restartDnsmasqCommand({ bridge: 'br0', dnsmasq: '/d/bridge-br0' }),
       'systemctl restart ippool-dnsmasq@br0',

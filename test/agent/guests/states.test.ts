@@ -16,21 +16,21 @@ function watch() {
 }
 
 describe('the state of a guest', () => {
-  it('allows for the boot, and changes neither with a renewal nor with one incomplete reading', () => {
+  it("a guest's state allows time to boot, and is stable across a renewal or one incomplete reading", () => {
     const { states, read } = watch();
     states.started(record, false, 0);
     assert.deepEqual([read(undefined, 1), read()], ['booting', 'never']);
     assert.deepEqual([read('100'), read('200'), read(), read()], ['current', 'current', 'current', 'none']);
   });
 
-  it('does not credit a new guest with the lease of the previous one', () => {
+  it("a new guest is not credited with the previous guest's lease", () => {
     const { states, read } = watch();
     read('100');
     states.started(record, false, 0);
     assert.deepEqual([read('100'), read('200')], ['earlier', 'current']);
   });
 
-  it('expects a lease from a guest that was found running, but only for the time of a boot', () => {
+  it('a lease is expected from a guest that was found running, but only for the duration of a boot', () => {
     const { states, read } = watch();
     const expects = (now: number, expiry?: string) => {
       read(expiry, now);
@@ -41,7 +41,7 @@ describe('the state of a guest', () => {
     assert.deepEqual([expects(BOOT_MS), expects(BOOT_MS, '100')], [true, false]);
   });
 
-  it("has another server's lease only if that is the last one since the start", () => {
+  it("a guest is reported with another server's lease only if that is its latest since the start", () => {
     const states = new GuestStates();
     states.started(record, false, 100);
     const router = { server: '10.9.0.1', ip: '10.9.0.6', isOwn: false, at: 200 };
@@ -57,7 +57,7 @@ describe('the state of a guest', () => {
     );
   });
 
-  it('expects no renewal from a guest that resumes', () => {
+  it('no lease renewal is expected from a guest that resumes', () => {
     const { states, read } = watch();
     read('100');
     states.started(record, true, 0);

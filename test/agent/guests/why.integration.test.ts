@@ -83,14 +83,14 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
   });
   after(() => host.machine.stop());
 
-  it('finds nothing broken in a linked VM with its leases', async () => {
+  it('ippool why finds nothing wrong with a linked VM that has its leases', async () => {
     await configure(HEALTHY, 'fd88::11/64 nodad');
     await Promise.all([lease(HEALTHY), solicit(HEALTHY, 'LL')]);
     await until(idOf(HEALTHY), 'has leased 10.88.0.11.*has leased fd88::11');
     await assertWhy('web11', undefined, /^VM linked:.*ok +DNS name +web11\.vm\.test/s);
   });
 
-  it('names the lease that a guest has declined', async () => {
+  it('ippool why names the lease that a guest has declined', async () => {
     await plug(99, PRINTER);
     await configure(99, '10.88.0.13/24');
     await host.machine.start(inGuest(DECLINING, 'busybox udhcpc -i eth0 -f -a -s /bin/true'), 'udhcpc.log');
@@ -101,12 +101,12 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('10.88.0.13', 'Lease', new RegExp(`${PRINTER}.*declined`));
   });
 
-  it('names the lease of a guest without a DHCP client', async () => {
+  it('ippool why blames the lease for a guest without a DHCP client', async () => {
     await until(idOf(SILENT), 'no lease of 10.88.0.12');
     await assertWhy(macOf(SILENT), 'Lease', /runs a DHCP client/);
   });
 
-  it('finds nothing broken in a guest with a static configuration, or in a stopped VM', async () => {
+  it('ippool why finds nothing wrong with a statically configured guest, or a stopped VM', async () => {
     await hook('release', SILENT);
     await until(idOf(STATIC), 'answers at 10.88.0.14.*answers at fd88::14');
     await assertWhy('web14', undefined, /static configuration/);
@@ -114,7 +114,7 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('web12', undefined, /needs no lease/);
   });
 
-  it('names the lease after a change of the DUID', async () => {
+  it("ippool why blames the lease after a guest's DUID has changed", async () => {
     await configure(REINSTALLED, 'fd88::15/64 nodad');
     await solicit(REINSTALLED, 'LL');
     await until(idOf(REINSTALLED), 'has leased fd88::15');
@@ -130,33 +130,33 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('fd88::15', 'Lease', /new DUID/);
   });
 
-  it('names a missing MAC', async () => {
+  it('ippool why names a missing MAC', async () => {
     await declare(OTHER, { nics: [{ name: 'eth0', networks: ['lan'], ips: ['10.88.0.17'] }] });
     await assertWhy('web17', 'MAC', /allocation edit 10.88.0.17 --mac/);
   });
 
-  it('names the allocation of a deleted VM', async () => {
+  it('ippool why blames the allocation if the VM was deleted', async () => {
     await host.run(`curl -sf -X DELETE ${API}/vms/${idOf(OTHER)}`);
     await assertWhy(idOf(OTHER), 'Allocation', /vm restore/);
   });
 
-  it('names a misspelled host, of which the declaration has warned', async () => {
+  it('ippool why names a misspelled host, about which the declaration has warned', async () => {
     const output = await host.run('ippool vm set typo --network lan --ip 10.88.0.20 --mac auto --host hvv1 2>&1');
     assert.match(output, /Warning: DHCP will not serve this VM.*Did you mean hv1\?/);
     await assertWhy('typo', 'Host', /vm move typo --to hv1/);
   });
 
-  it('names a host that does not serve the network', async () => {
+  it('ippool why names a host that does not serve the network', async () => {
     await api('PUT', 'vms/apart', { host: 'hv1', nics: [{ name: 'eth0', networks: ['dmz'], mac: 'auto' }] });
     await assertWhy('apart', 'Host', /No agent on hv1 serves 10.89.0.0\/24/);
   });
 
-  it('names a host name that DNS cannot serve', async () => {
+  it('ippool why names a host name that DNS cannot serve', async () => {
     await declare(21, { hostname: 'my_vm' });
     await assertWhy(idOf(21), 'DNS name', /"my_vm"/);
   });
 
-  it('names a host name or an alias that another VM has, until it is free', async () => {
+  it('ippool why names a host name or alias that another VM uses, until the name is free', async () => {
     await declare(22, { aliases: ['www', 'web23'] });
     await declare(23);
     await until(idOf(22), 'is taken');
@@ -167,13 +167,13 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await until(idOf(22), '"broken":null.*web22.vm.test, www.vm.test, web23.vm.test');
   });
 
-  it('names a dnsmasq that is down', async () => {
+  it('ippool why names a dnsmasq that is down', async () => {
     await stopDnsmasq();
     await until('linked', '"broken":"dnsmasq"');
     await assertWhy('linked', 'dnsmasq', /not running.*\n.*Start it with/);
   });
 
-  it('names a start that the agent has refused, until the VM has started', async () => {
+  it('ippool why names a start that the agent has refused, until the VM has started', async () => {
     assert.match(await hook('prepare', SILENT), /not running/);
     await hook('release', SILENT);
     await host.run(`grep 'Refused the start of VM ${idOf(SILENT)}' hv1.log; ${DNSMASQ}`);
@@ -183,7 +183,7 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('web12', undefined, /Latest refused start/);
   });
 
-  it('names dnsmasq only for the VM whose address a static host has', async () => {
+  it('ippool why blames dnsmasq only for the VM whose address is taken by a static host', async () => {
     await stopDnsmasq();
     await host.run(`${DNSMASQ} --dhcp-host=${PRINTER},10.88.0.14`);
     await until(idOf(STATIC), 'static host');
@@ -191,14 +191,14 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await until('linked', '"broken":null');
   });
 
-  it('names an agent that is offline, and shows the start that the service has refused', async () => {
+  it('ippool why names an offline agent, and shows the start that the service has refused', async () => {
     assert.match(await hook('prepare', ORPHAN), /belong to host hv2/);
     await host.machine.until(`grep 'refused the start of a VM' ippool.log`);
     await until(idOf(ORPHAN), 'is offline.*belong to host hv2');
     await assertWhy('web16', 'Agent', /ippool doctor on hv2.*refused on hv1/s);
   });
 
-  it('names a dead host', async () => {
+  it('ippool why names a dead host', async () => {
     await host.run(`curl -sf -X POST ${API}/hosts/hv2/declare-dead`);
     await assertWhy('web16', 'Host', /hv2 was declared dead/);
   });
@@ -208,7 +208,7 @@ describe('ippool why, with serve --dnsmasq', { skip: missingHost() }, () => {
   before(makeHost);
   after(() => host.machine.stop());
 
-  it('needs no host, and reads the leases itself', async () => {
+  it('with serve --dnsmasq, ippool why needs no host and reads the leases itself', async () => {
     await plug(HEALTHY);
     await host.serve('ippool serve --db data --dnsmasq /var/lib/hv1');
     await api('POST', 'networks', { name: 'lan', cidr: '10.88.0.0/24', unique_mac: true });
@@ -220,7 +220,7 @@ describe('ippool why, with serve --dnsmasq', { skip: missingHost() }, () => {
     await assertWhy('web', undefined, /ok +Lease/);
   });
 
-  it('names a host name that two VMs have', async () => {
+  it('with serve --dnsmasq, ippool why names a host name that two VMs share', async () => {
     for (const id of ['a', 'b'])
       await api('PUT', `vms/${id}`, { hostname: 'twin', nics: [{ name: 'eth0', networks: ['lan'], mac: 'auto' }] });
     await assertWhy('a', 'DNS name', /twin also resolves/);

@@ -10,18 +10,18 @@ const settingsOf = (...names: string[]) => ({
 });
 
 describe('an installed hook.conf', () => {
-  it('matches whatever its heading says', () => {
+  it('an installed hook.conf counts as current whatever its header comment says', () => {
     const text = hookSettings(settingsOf('lan')).replace(/^#.*/, '# Settings of the libvirt hook.');
     assert.equal(matchesHookSettings(text, settingsOf('lan')), true);
   });
 
-  it('keeps the time to wait that an operator has added', () => {
+  it('rewriting hook.conf keeps the wait time that an operator has added', () => {
     const text = `${hookSettings(settingsOf('lan'))}IPPOOL_HOOK_WAIT=30\n`;
     assert.equal(matchesHookSettings(text, settingsOf('lan')), true);
     assert.match(hookSettings(settingsOf('dmz'), text), /'dmz'\n.*\nIPPOOL_HOOK_WAIT=30\n$/);
   });
 
-  it('keeps that time if the file has other line ends', () => {
+  it("rewriting hook.conf keeps the operator's wait time if the file has other line endings", () => {
     const installed = installedHookSettings(
       fileURLToPath(new URL('../../input/fixtures/13-hook-crlf.conf', import.meta.url)),
     );
@@ -29,7 +29,7 @@ describe('an installed hook.conf', () => {
     assert.match(hookSettings(settingsOf('lan'), installed), /\nIPPOOL_HOOK_WAIT=0\n$/);
   });
 
-  it('does not match other networks, even if their names look like comments', () => {
+  it('a hook.conf for other networks is not current, even if their names look like comments', () => {
     const text = hookSettings(settingsOf('lan', '#1', 'dmz'));
     assert.equal(matchesHookSettings(text, settingsOf('lan', '#2', 'dmz')), false);
   });
@@ -38,7 +38,7 @@ describe('an installed hook.conf', () => {
 // Each hook is installed as a single file, so they cannot share these functions.
 describe('the hooks of libvirt and Proxmox', () => {
   for (const name of ['decode_settings', 'load_settings', 'end_permits', 'note', 'withdraw_temporary', 'permit'])
-    it(`have the same ${name}`, () => {
+    it(`the hooks of libvirt and Proxmox have the same ${name}`, () => {
       const [libvirt, proxmox] = ['libvirt/hook.sh', 'proxmox/hookscript.sh'].map((file) => {
         const script = readFileSync(new URL(`../../../config/${file}`, import.meta.url), 'utf8');
         return new RegExp(String.raw`^${name}\(\) \{$.*?^\}`, 'ms').exec(script)?.[0];

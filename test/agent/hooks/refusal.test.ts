@@ -14,16 +14,16 @@ function textOf(details: Record<string, unknown>): string {
 }
 
 describe('what virsh shows of a full network', () => {
-  it('names the network and the remedy', () => {
+  it("virsh's error for a full network names the network and the remedy", () => {
     const text = textOf({ network: 'net-1', vrf: 'default' });
     assert.match(text, /^Network 10\.9\.0\.0\/29 is full .*undefine one.*ippool network update net-1 --range/);
   });
 
-  it('names the VRF, because many hosts may have the same subnet', () => {
+  it("virsh's error for a full network names the VRF, because many hosts may share the subnet", () => {
     assert.match(textOf({ network: 'net-1', vrf: 'host-hv1' }), /^Network 10\.9\.0\.0\/29 in the VRF host-hv1 is full/);
   });
 
-  it('says when a cool-down ends', () => {
+  it("virsh's error for a full network says when a cool-down ends", () => {
     assert.match(textOf({ network: 'net-1', vrf: 'default', retry_after: 40 }), /cool-down in 40 seconds/);
   });
 });
@@ -36,7 +36,7 @@ describe('any refusal', () => {
     ),
   ];
 
-  it('ends with one sentence about the risk, and the command', () => {
+  it('every refused start ends with one sentence about the risk, and the command to force it', () => {
     for (const error of errors)
       assert.match(
         refusalOf(error, { vm: '100', remove: 'destroy' }).message,
@@ -44,7 +44,7 @@ describe('any refusal', () => {
       );
   });
 
-  it('of a migration names no command, because the guest keeps running', () => {
+  it('a refused migration suggests no command, because the guest keeps running', () => {
     for (const error of errors)
       assert.doesNotMatch(refusalOf(error, { vm: undefined, remove: 'destroy' }).message, /force/);
   });

@@ -47,13 +47,13 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
     `ippool: The agent is not running: nothing answers at ${socket}. Start it with: systemctl start ippool-agent\n`,
   ];
 
-  it('with CRLF keeps a bound domain from starting without the agent', async () => {
+  it('a hook.conf with CRLF still keeps a managed domain from starting without the agent', async () => {
     assert.deepEqual(await prepare(fixture('13-hook-crlf.conf'), 'br0'), notRunning('./none.sock'));
   });
 
   const source = { socket: './none.sock', bindings: ['brücke', 'br1'].map((bridge) => ({ bridge, dnsmasq: '/a' })) };
   for (const [how, save] of Object.entries(SAVED)) {
-    it(`in ${how} means the same to both hooks and to doctor`, async () => {
+    it(`a hook.conf in ${how} means the same to both hooks and to doctor`, async () => {
       const settings = save(`${hookSettings(source)}IPPOOL_HOOK_WAIT=0\n`);
       assert.deepEqual(await prepare(settings, 'brücke'), notRunning(source.socket));
       assert.deepEqual(await prepare(settings, 'br2'), [0, '']);
@@ -62,7 +62,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
     });
   }
 
-  it('stops a start if it cannot be decoded', async () => {
+  it('a hook.conf that cannot be decoded stops a VM start', async () => {
     const utf32 = Buffer.from([...'IPPOOL_HOOK_BRIDGES=br0\r\n'].map((each) => `\0\0\0${each}`).join(''));
     for (const settings of [Buffer.from('\uFEFFab', 'utf16le').subarray(0, 5), utf32]) {
       const [code, stderr] = await prepare(settings, 'br0');
@@ -82,7 +82,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
   }
   const plain = "IPPOOL_HOOK_SOCKET=./none.sock\nIPPOOL_HOOK_BRIDGES='br0\nbr1'\n\tIPPOOL_HOOK_WAIT=0";
 
-  it('needs no further program if it is plain ASCII', async () => {
+  it('a plain ASCII hook.conf is read without any helper program', async () => {
     const [settings, path] = [Buffer.from(plain), pathWith(['curl'])];
     assert.deepEqual(await prepare(settings, 'br1', path), notRunning('./none.sock'));
     assert.deepEqual(
@@ -93,7 +93,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
 
   const programs = ['curl', 'grep', 'iconv', 'od', 'sed', 'tr'];
   for (const missing of programs) {
-    it(`keeps a bound domain from starting without ${missing}`, async () => {
+    it(`the hook keeps a managed domain from starting without ${missing}`, async () => {
       const settings = Buffer.from(`\uFEFF${plain.replaceAll('\n', '\r\n')}`, 'utf16le');
       const [code, stderr] = await prepare(settings, 'br0', pathWith(programs.filter((name) => name !== missing)));
       assert.equal(code, 1);
@@ -105,7 +105,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
 describe('agent.json', () => {
   const binding = { bridge: 'brücke', networks: ['lan'], dnsmasq: '/var/lib/a' };
 
-  it('may have any encoding, comments, and null', () => {
+  it('agent.json may use any encoding, comments, and null', () => {
     const text = JSON.stringify(
       { '// why': 'x', host: null, bindings: [{ ...binding, '//': 'y', vrf: null }] },
       null,
@@ -116,7 +116,7 @@ describe('agent.json', () => {
     assert.throws(() => readSettings(write(fixture('14-agent-bom.json'))), { code: 'usage', message: /: bindings / });
   });
 
-  it('is refused with the cause and its position', () => {
+  it('an invalid agent.json is refused with the cause and its position', () => {
     assert.throws(() => readSettings(write('{\n"bindings": [],\n}')), {
       message: /comma before \} \(line 3, column 1\)$/,
     });
@@ -124,7 +124,7 @@ describe('agent.json', () => {
     assert.throws(() => readSettings(join(folder, 'missing')), { message: /does not exist: create it/ });
   });
 
-  it('may name a token in any encoding', async (t) => {
+  it('agent.json may name a token file in any encoding', async (t) => {
     const secret = 'made-up-'.repeat(5);
     const server = await startService({ memory: true, 'admin-token-file': write(secret, 'admin') });
     t.after(() => server.stop());

@@ -49,7 +49,7 @@ const servedBy = ({ hv }: LibvirtHost) => hv.lines('dhcp').map((line) => line.sp
 
 describe('a permit that the hook has used while the agent was paused', () => {
   for (const when of ['before', 'after'] as const) {
-    it(`forces no second start ${when} the agent has taken the hook's note`, async (t) => {
+    it(`a used force permit allows no second start ${when} the agent has read the hook's note`, async (t) => {
       const { hv1, hv2 } = await start(t);
       await hv2.hook('force', uuidOf(1));
       await hv1.start(1);
@@ -61,7 +61,7 @@ describe('a permit that the hook has used while the agent was paused', () => {
     });
   }
 
-  it('forces no second start if the hook could leave no note', async (t) => {
+  it('a used force permit allows no second start even if the hook could leave no note', async (t) => {
     const { hv2 } = await start(t);
     await hv2.hook('force', uuidOf(1), true);
     await assert.rejects(hv2.start(1), { code: 'host_mismatch' });
@@ -69,7 +69,7 @@ describe('a permit that the hook has used while the agent was paused', () => {
 });
 
 describe('a forced start without the service', () => {
-  it('gets the address on record, once', async (t) => {
+  it("a forced start without the service gets the VM's recorded address, once", async (t) => {
     const { hv1 } = await start(t);
     await hv1.startAgent('unreachable');
     await hv1.hv.agent.vms.explain(uuidOf(1), 'migrated');
@@ -80,7 +80,7 @@ describe('a forced start without the service', () => {
     await assert.rejects(hv1.start(1), /ippool force/);
   });
 
-  it('happens once for a domain whose last NIC is in an unbound network', async (t) => {
+  it('a force permit works only once for a domain whose last NIC is in an unmanaged network', async (t) => {
     const { hv2 } = await start(t);
     await hv2.startAgent('unreachable');
     await forceStart(hv2, 1);
@@ -89,7 +89,7 @@ describe('a forced start without the service', () => {
     await assert.rejects(hv2.start(1), /ippool force/);
   });
 
-  it('gets no address that the host has given up, and the command warns', async (t) => {
+  it('a forced start gets no address that the host has given up, and the command warns', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.vms.delete(uuidOf(1));
     await hv1.hv.caughtUp();
@@ -105,7 +105,7 @@ describe('a forced start without the service', () => {
     ['floating', { floating: true, ip: '10.9.0.3', nic: 'vip' }],
     ['expired', { ttl: 600 }],
   ] as const) {
-    it(`gets no ${kind} address`, async (t) => {
+    it(`a forced start without the service gets no ${kind} address`, async (t) => {
       const { admin, hv2 } = await start(t);
       await admin.allocations.create({ network: 'lan', vm_id: uuidOf(2), mac: macOf(2), host: 'hv2', ...attributes });
       await hv2.hv.caughtUp();
@@ -120,7 +120,7 @@ describe('a forced start without the service', () => {
 });
 
 describe('a forced start', () => {
-  it('keeps its addresses if the state folder cannot be written, and is reported later', async (t) => {
+  it('a forced start keeps its addresses if the state folder is not writable, and is reported later', async (t) => {
     const { admin, hv1, audited } = await start(t);
     const floating = { floating: true, ip: '10.9.0.3', nic: 'vip', mac: macOf(2) };
     await admin.allocations.create({ network: 'lan', vm_id: uuidOf(1), host: 'hv1', ...floating });
@@ -138,14 +138,14 @@ describe('a forced start', () => {
     await audited('Forced the start of vm1 on host hv1');
   });
 
-  it('succeeds in a full network', async (t) => {
+  it('a forced start succeeds in a full network', async (t) => {
     const { hv2 } = await start(t);
     for (const number of [2, 3, 4, 5]) await hv2.start(number);
     await assert.rejects(hv2.start(6), /is full.*may get no address by DHCP.*ippool force/);
     assert.equal(await forceStart(hv2, 6), undefined);
   });
 
-  it('keeps its address from other VMs if the agent was down, and the address was released meanwhile', async (t) => {
+  it('a forced start keeps its address from other VMs if it was released while the agent was down', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.stopAgent();
     await admin.vms.delete(uuidOf(1));
@@ -164,7 +164,7 @@ describe('a forced start', () => {
 
 describe('a guest that was forced without the service', { concurrency: true }, () => {
   for (const former of ['has returned', 'is still off']) {
-    it(`gets its VM and its address if the former host ${former}`, async (t) => {
+    it(`a guest force-started offline takes over its VM and address if the former host ${former}`, async (t) => {
       const { app, hv1, hv2, audited } = await start(t);
       await hv1.start(1);
       await hv1.hv.agent.guests.reportNow();
@@ -187,7 +187,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     });
   }
 
-  it('gets nothing from a host that runs the VM', async (t) => {
+  it('a guest force-started offline takes nothing from a host that still runs the VM', async (t) => {
     const { app, admin, hv1, hv2, audited, reported } = await start(t);
     await hv1.start(1);
     await hv1.hv.agent.guests.reportNow();
@@ -200,7 +200,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
   });
 
-  it('waits after a restore while a third host may be using its address, but not for the former host', async (t) => {
+  it('after a restore, a forced guest waits for a third host that may use its address, not the former', async (t) => {
     const { app, admin, hv1, hv2 } = await start(t);
     for (const host of [hv1, hv2]) await host.stopAgent();
     app.pass(LATER_MS);
@@ -219,7 +219,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     assert.equal((await claim()).vm.host, 'hv2');
   });
 
-  it('gets nothing if its host has lost power since', async (t) => {
+  it('a guest force-started offline takes over nothing if its host has since lost power', async (t) => {
     const { app, admin, hv2, audited } = await start(t);
     app.pass(LATER_MS);
     await hv2.startAgent('unreachable');
@@ -232,7 +232,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
 });
 
 describe('a forced start whose hook has stopped waiting', () => {
-  it('takes nothing from a running guest when a paused agent continues', async (t) => {
+  it('a timed-out forced start takes nothing from a running guest when the paused agent continues', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start(1);
     const path = join(hv2.hv.settings.state_dir, 'agent.sock');
@@ -251,7 +251,7 @@ describe('a forced start whose hook has stopped waiting', () => {
     assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
   });
 
-  it('takes nothing either if the agent was held up after it had accepted the request', async (t) => {
+  it('a timed-out forced start takes nothing if the agent stalled after accepting the request', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start(1);
     const { now } = Date;
@@ -285,7 +285,7 @@ describe('after a restore, a guest that has started without the service', { conc
     [false, 'hv1'],
     [false, 'hv2'],
   ] as const) {
-    it(`keeps the VM that was moved to it, if the backup ${hasVm ? 'has' : 'lacks'} it and ${first} reports first`, async (t) => {
+    it(`a guest started offline keeps its moved VM if the backup ${hasVm ? 'has' : 'lacks'} it and ${first} reports first`, async (t) => {
       const site = await start(t);
       const { admin, hv1, hv2 } = site;
       await hv1.stopAgent();
@@ -301,7 +301,7 @@ describe('after a restore, a guest that has started without the service', { conc
     });
   }
 
-  it('gets its VM from a host with a later epoch, on which it has only run before', async (t) => {
+  it('after a restore, a running guest wins its VM from a host with a later epoch but no guest', async (t) => {
     const { app, admin, hv1, hv2 } = await start(t);
     await hv1.startAgent('unreachable');
     await forceStart(hv2, 1);
@@ -321,7 +321,7 @@ describe('after a restore, a guest that has started without the service', { conc
     await assert.rejects(hv2.start(1), /belong to host hv1/);
   });
 
-  it('keeps the restore waiting until libvirt has confirmed it', async (t) => {
+  it('a guest started without the service keeps a restore waiting until libvirt has confirmed it', async (t) => {
     const { app, admin, hv1 } = await start(t);
     await hv1.startAgent('unreachable');
     await hv1.start(1);
@@ -336,7 +336,7 @@ describe('after a restore, a guest that has started without the service', { conc
 });
 
 describe('the report of a forced start', () => {
-  it('reaches the audit log once for a guest that resumes', async (t) => {
+  it('a forced start of a resuming guest reaches the audit log once', async (t) => {
     const { hv1, audited } = await start(t);
     await hv1.start(1);
     await hv1.managedSave(1);
@@ -345,7 +345,7 @@ describe('the report of a forced start', () => {
     await audited('Forced the start of vm1 on host hv1');
   });
 
-  it('outlives the guest and a restart of the agent', async (t) => {
+  it('a forced start is still reported after the guest has stopped and the agent has restarted', async (t) => {
     const { hv2, audited } = await start(t);
     await hv2.startAgent('unreachable');
     await forceStart(hv2, 2);
@@ -355,7 +355,7 @@ describe('the report of a forced start', () => {
     await audited('Forced the start of vm2 on host hv2');
   });
 
-  it('names a host that has started the VM since, and a remedy that gives the guest its address', async (t) => {
+  it("a forced start's report names a host that has since started the VM, and how to get the address", async (t) => {
     const { admin, hv1, hv2, audited, reported } = await start(t);
     await hv2.startAgent('unreachable');
     await forceStart(hv2, 1);
@@ -371,7 +371,7 @@ describe('the report of a forced start', () => {
     assert.deepEqual(servedBy(hv2), [IP]);
   });
 
-  it('takes no address from another VM, and names the conflict until the guest restarts', async (t) => {
+  it('a forced start takes no address from another VM, and the conflict is reported until a restart', async (t) => {
     const { admin, hv1, hv2, audited, reported } = await start(t);
     await hv1.startAgent('unreachable');
     await admin.hosts.declareDead('hv1', { force: true });
@@ -388,7 +388,7 @@ describe('the report of a forced start', () => {
 });
 
 describe('a host whose only network card was replaced', () => {
-  it('starts a known VM right after host replace, although a restore is waiting for it', async (t) => {
+  it('a host with a new network card starts a known VM right after host replace, even during a restore', async (t) => {
     const { app, url, admin, tokenOf } = await startLan(t);
     const token = await tokenOf('hv1');
     const before = await new Hypervisor(t, 'hv1', url, { token, machine: ['mac:aaaaaaaa'] }).start();
@@ -403,7 +403,7 @@ describe('a host whose only network card was replaced', () => {
     assert.equal(isCached, true);
   });
 
-  it('starts its known VMs once an operator has accepted it, but a clone of it does not', async (t) => {
+  it('a host with a new network card starts its VMs once it is accepted, but its clone does not', async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const token = await tokenOf('hv1');
     const withCard = (card: string, disk?: Hypervisor) => {

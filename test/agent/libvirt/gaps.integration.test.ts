@@ -33,7 +33,7 @@ async function start(t: TestContext, xml = xmlOf(1)) {
 }
 
 describe('an agent that has lost its cache', () => {
-  it('leaves the files of dnsmasq alone until it has read all its VMs, also after a restart', async (t) => {
+  it("an agent without its cache leaves dnsmasq's files alone until it has read all its VMs", async (t) => {
     const { app, hv1, loseCache } = await start(t);
     await loseCache();
     hv1.stopLibvirtd();
@@ -49,7 +49,7 @@ describe('an agent that has lost its cache', () => {
     assert.deepEqual([hv1.hv.agent.vms.list().length, hv1.hv.lines('dhcp')], [1, SERVED]);
   });
 
-  it('resumes a managed save before it has reached libvirt, even if the VM once had another address', async (t) => {
+  it('an agent without its cache resumes a managed save, even if the VM once had another address', async (t) => {
     const { admin, hv1, loseCache, keptBy } = await start(t);
     await hv1.destroy(1);
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
@@ -63,7 +63,7 @@ describe('an agent that has lost its cache', () => {
     assert.equal(await hv1.start(1), '10.9.0.3');
   });
 
-  it('resumes a managed save of a VM that was deleted and restored while it ran', async (t) => {
+  it('an agent without its cache resumes a managed save of a VM that was deleted and restored', async (t) => {
     const { admin, hv1, loseCache } = await start(t);
     await admin.vms.delete(uuidOf(1));
     await admin.vms.restore(uuidOf(1));
@@ -74,7 +74,7 @@ describe('an agent that has lost its cache', () => {
     assert.equal(await hv1.start(1), IP);
   });
 
-  it('refuses a saved guest of an entered VM that has never started through an agent', async (t) => {
+  it('an agent without its cache refuses to resume a manually entered VM that no agent has started', async (t) => {
     const { admin, hv1, loseCache } = await start(t);
     await admin.vms.set(uuidOf(2), { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
     await loseCache();
@@ -83,7 +83,7 @@ describe('an agent that has lost its cache', () => {
     await assert.rejects(hv1.hook('restore', xmlOf(2)), /cannot tell which one that was/);
   });
 
-  it('confirms the hold of an entered VM that never had a domain', async (t) => {
+  it('an agent without its cache confirms the hold of a manually entered VM that never had a domain', async (t) => {
     const { admin, hv1, loseCache, keptBy } = await start(t);
     await admin.vms.set('entered', { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
     await loseCache();
@@ -92,7 +92,7 @@ describe('an agent that has lost its cache', () => {
     await keptBy();
   });
 
-  it('confirms no hold of a domain that is missing as well', async (t) => {
+  it('an agent without its cache confirms no hold of a domain that is also missing', async (t) => {
     const { admin, hv1, hv2, loseCache, keptBy } = await start(t);
     await hv1.managedSave(1);
     await loseCache();
@@ -116,13 +116,13 @@ describe('a save file that the agent has never seen', () => {
     return site;
   }
 
-  it('resumes if its VM has kept its address', async (t) => {
+  it('an unknown save file resumes if its VM has kept its address', async (t) => {
     const { hv1 } = await save(t);
     await hv1.hook('restore', xmlOf(1));
     assert.equal(await hv1.start(1), IP);
   });
 
-  it('is refused if its VM has got another address', async (t) => {
+  it('an unknown save file is refused if its VM now has another address', async (t) => {
     const { admin, hv1, hv2, keptBy } = await save(t);
     await admin.vms.delete(uuidOf(1));
     await keptBy();
@@ -133,7 +133,7 @@ describe('a save file that the agent has never seen', () => {
     await assert.rejects(hv1.hook('restore', xmlOf(1)), /cannot tell which one that was.*ippool force/);
   });
 
-  it('resumes after the loss of the cache if its VM has never lost an address', async (t) => {
+  it('an unknown save file resumes after a cache loss if its VM has never lost an address', async (t) => {
     const { hv1, loseCache } = await save(t);
     await loseCache();
     await hv1.startAgent();
@@ -142,7 +142,7 @@ describe('a save file that the agent has never seen', () => {
     assert.equal(await hv1.start(1), IP);
   });
 
-  it('is refused after the loss of the cache and of its address, before the agent has reached libvirt', async (t) => {
+  it('an unknown save file is refused if cache and address are lost and libvirt is not yet reached', async (t) => {
     const { admin, hv1, hv2, loseCache, keptBy } = await save(t);
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
     await keptBy();
@@ -154,7 +154,7 @@ describe('a save file that the agent has never seen', () => {
   });
 
   for (const fate of ['allocated', 'held'])
-    it(`is refused after the loss of the cache, when the address that is ${fate} may be a later one`, async (t) => {
+    it(`an unknown save file is refused after a cache loss if the ${fate} address may be newer`, async (t) => {
       const { admin, hv1, hv2, loseCache, keptBy } = await save(t);
       await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
       await keptBy();
@@ -171,7 +171,7 @@ describe('a save file that the agent has never seen', () => {
 });
 
 describe('a running domain that is undefined and then saved at once', () => {
-  it('keeps its address', async (t) => {
+  it('a running domain that is undefined and then saved at once keeps its address', async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.hook('release', xmlOf(1));
     hv1.undefine(1);
@@ -192,7 +192,7 @@ describe('an Undefined event that arrives several passes after its domain has go
     return hv1;
   }
 
-  it('releases the VM', async (t) => {
+  it('an Undefined event releases the VM even if it arrives long after the domain has gone', async (t) => {
     const hv1 = await vanish(t);
     hv1.event(1, 'Undefined');
     await hv1.reconciled();
@@ -200,7 +200,7 @@ describe('an Undefined event that arrives several passes after its domain has go
     await eventually(() => assert.deepEqual(hv1.hv.lines('dhcp'), []));
   });
 
-  it('does not if another domain has had that name since', async (t) => {
+  it('a late Undefined event does not release the VM if another domain has since had that name', async (t) => {
     const hv1 = await vanish(t);
     hv1.domains.set(2, { xml: xmlOf(2).replace('vm2', 'vm1'), state: 'unknown', snapshots: [] });
     await hv1.reconciled();
@@ -212,7 +212,7 @@ describe('an Undefined event that arrives several passes after its domain has go
 });
 
 describe('a NIC that returns while the agent is down', () => {
-  it('is served again, although the agent had noted its removal', async (t) => {
+  it('a NIC that returns while the agent is down is served again, although its removal was noted', async (t) => {
     const { hv1 } = await start(t, xmlOf(1, [1, 101]));
     await hv1.startAgent('unreachable');
     hv1.domain(1).xml = xmlOf(1);
@@ -227,7 +227,7 @@ describe('a NIC that returns while the agent is down', () => {
 });
 
 describe('an offline migration that undefines its source', () => {
-  it('lets the VM start on the target at once, although the source gets no event', async (t) => {
+  it('an offline migration that undefines its source lets the VM start on the target at once', async (t) => {
     const { hv1, hv2 } = await start(t);
     await hv1.destroy(1);
     await hv1.reconciled();
@@ -250,24 +250,24 @@ describe('a Defined event between the two hooks of a migration', () => {
     return { hv2, incoming };
   }
 
-  it('does not stop a live migration if it is about an earlier definition', async (t) => {
+  it('a Defined event about an earlier definition does not stop a live migration', async (t) => {
     const { hv2, incoming } = await announce(t, 'first', 'first');
     assert.match(await hv2.hook('prepare', incoming), new RegExp(`VM_NIC0_IP='${IP}'`));
   });
 
-  it('counts as the end of an offline migration if the definition has changed', async (t) => {
+  it('a Defined event ends an offline migration if the definition has changed', async (t) => {
     const { hv2, incoming } = await announce(t, 'first', 'second');
     await assert.rejects(hv2.start(1, incoming), /belong to host hv1/);
   });
 
-  it('counts as the end of an offline migration if the definition cannot be found', async (t) => {
+  it('a Defined event ends an offline migration if the definition cannot be found', async (t) => {
     const { hv2, incoming } = await announce(t);
     await assert.rejects(hv2.start(1, incoming), /belong to host hv1/);
   });
 });
 
 describe('a managed save of a new VM, before any event has reached the agent', () => {
-  it('resumes with a service that cannot tell the history of its addresses', async (t) => {
+  it("a new VM's managed save resumes even if the service cannot tell the history of its addresses", async (t) => {
     const { app, hv2 } = await start(t);
     const { handler } = app;
     t.mock.method(app, 'handler', (request, response) =>
@@ -282,7 +282,7 @@ describe('a managed save of a new VM, before any event has reached the agent', (
 });
 
 describe('a hold that only a restored backup has', () => {
-  it('is confirmed although a guest of its VM is running', async (t) => {
+  it('a hold that only a restored backup contains is confirmed although its VM is running', async (t) => {
     const { app, admin, hv1, keptBy } = await start(t);
     await hv1.stopAgent();
     // The agent never sees this address, just as it no longer remembers a hold that it has confirmed.
@@ -304,7 +304,7 @@ describe('a hold that only a restored backup has', () => {
 });
 
 describe('a NIC that is plugged into a running VM which was deleted in the pool', () => {
-  it('does not get the held address of another NIC', async (t) => {
+  it("a NIC plugged into a running but deleted VM does not get another NIC's held address", async (t) => {
     const { admin, hv1, keptBy } = await start(t);
     await admin.vms.delete(uuidOf(1));
     await keptBy('running');
@@ -317,7 +317,7 @@ describe('a NIC that is plugged into a running VM which was deleted in the pool'
 
 describe('a NIC that is plugged into a bridge with the MAC of an entered VM', () => {
   for (const host of ['hv1', 'hv2']) {
-    it(`keeps the address that ${host} has served to that MAC held until its guest stops`, async (t) => {
+    it(`a hot-plugged NIC with an entered VM's MAC holds the address that ${host} served, until it stops`, async (t) => {
       const { app, admin, hv1, keptBy } = await start(t);
       await admin.vms.set('entered', { host, nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
       hv1.domain(1).xml = xmlOf(1, [1, 2]);
@@ -356,14 +356,14 @@ describe('a transient domain that vanishes while the agent is down', () => {
     return { ...site, missing };
   }
 
-  it('is released after a power cut, unless it was saved', async (t) => {
+  it('a transient domain that vanishes in a power cut is released, unless it was saved', async (t) => {
     const { hv2, missing, keptBy } = await vanish(t, 'second');
     await missing(1, 2);
     await keptBy();
     assert.equal(await hv2.start(6), '10.9.0.4');
   });
 
-  it('cannot resume after its release, if the agent has missed its save', async (t) => {
+  it('a vanished transient domain cannot resume after its release if the agent missed its save', async (t) => {
     const { hv1, missing, keptBy } = await vanish(t, 'second');
     await missing(1, 2);
     await keptBy();
@@ -371,7 +371,7 @@ describe('a transient domain that vanishes while the agent is down', () => {
     await assert.rejects(hv1.start(3), /would resume with/);
   });
 
-  it('keeps its address in the same boot, until its VM is deleted', async (t) => {
+  it('a transient domain that vanishes without a host reboot keeps its address until its VM is deleted', async (t) => {
     const { admin, hv2, missing } = await vanish(t, 'first');
     await missing(1, 2, 3, 4, 5);
     for (const number of [2, 4]) await admin.vms.delete(uuidOf(number));
@@ -381,7 +381,7 @@ describe('a transient domain that vanishes while the agent is down', () => {
 });
 
 describe('a deleted VM that a restored backup brings back', () => {
-  it('is reported as missing, and deleting it frees its address', async (t) => {
+  it('a deleted VM that a backup brings back is reported as missing, and deleting it frees its address', async (t) => {
     const { app, admin, hv1, hv2, keptBy } = await start(t);
     const backup = [...app.reducers.snapshot().events].filter(({ type }) => type === 'ip_allocated');
     await hv1.destroy(1);

@@ -40,7 +40,7 @@ async function start(t: TestContext, xml = xmlOf(1)) {
 }
 
 describe('a saved guest', () => {
-  it('resumes with its address although its VM was deleted in the pool', async (t) => {
+  it('a saved guest resumes with its address although its VM was deleted in the pool', async (t) => {
     const { admin, hv1, hv2, keptBy } = await start(t);
     await hv1.managedSave(1);
     await admin.vms.delete(uuidOf(1));
@@ -50,7 +50,7 @@ describe('a saved guest', () => {
     await keptBy();
   });
 
-  it('resumes with its address although a list of the running VMs has released it', async (t) => {
+  it('a saved guest resumes with its address although reconciliation has released it', async (t) => {
     const { admin, hv1, hv2, keptBy, ipsOf } = await start(t);
     await hv1.managedSave(1);
     for (let round = 0; round < 2; round++)
@@ -61,7 +61,7 @@ describe('a saved guest', () => {
     assert.equal(await hv1.start(1), IP);
   });
 
-  it('frees its address when the saved state is discarded', async (t) => {
+  it("discarding a guest's saved state frees its address", async (t) => {
     const { admin, hv1, hv2, keptBy } = await start(t);
     await hv1.managedSave(1);
     await admin.vms.delete(uuidOf(1));
@@ -72,7 +72,7 @@ describe('a saved guest', () => {
     assert.equal(await hv2.start(2), IP);
   });
 
-  it('is refused by `restore` if another VM has its address, unless it is forced', async (t) => {
+  it("virsh restore is refused if another VM has the saved guest's address, unless it is forced", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.managedSave(1);
     await hv1.reconciled();
@@ -88,7 +88,7 @@ describe('a saved guest', () => {
 });
 
 describe('a snapshot with memory', () => {
-  it('keeps the address of a NIC that was removed since, for a revert and until it is deleted', async (t) => {
+  it("a memory snapshot keeps a removed NIC's address for a revert, until the snapshot is deleted", async (t) => {
     const both = xmlOf(1, [1, 101]);
     const { hv1, hv2, ipsOf } = await start(t, both);
     const unplug = async () => {
@@ -107,7 +107,7 @@ describe('a snapshot with memory', () => {
     assert.deepEqual(await ipsOf(1), [IP]);
   });
 
-  it('is named as what keeps a hold', async (t) => {
+  it('a memory snapshot is named as the reason for a hold', async (t) => {
     const { admin, hv1, keptBy } = await start(t);
     hv1.domain(1).snapshots = [{ name: 'before', created: '1' }];
     await hv1.destroy(1);
@@ -117,7 +117,7 @@ describe('a snapshot with memory', () => {
 });
 
 describe('a domain that libvirt lacks', () => {
-  it('keeps its address if libvirtd has restarted without its file, until an operator forgets it', async (t) => {
+  it('a domain that libvirtd lost in a restart keeps its address until an operator forgets it', async (t) => {
     const { hv1, hv2, ipsOf, keptBy, missingVms } = await start(t);
     await hv1.start(2);
     for (const number of [1, 2]) await hv1.destroy(number);
@@ -137,7 +137,7 @@ describe('a domain that libvirt lacks', () => {
     assert.deepEqual([await hv2.start(3), await ipsOf(2)], [IP, ['10.9.0.3']]);
   });
 
-  it('cannot be forgotten while libvirt has it, or if the agent does not know it', async (t) => {
+  it('a domain cannot be forgotten while libvirt has it, or if the agent does not know it', async (t) => {
     const { hv1, ipsOf } = await start(t);
     await hv1.destroy(1);
     await assert.rejects(hv1.hook('forget', 'vm1\n'), /libvirt still has the domain vm1/);
@@ -146,7 +146,7 @@ describe('a domain that libvirt lacks', () => {
     assert.deepEqual(await ipsOf(1), [IP]);
   });
 
-  it('is released at once after an `Undefined` event, or the stop of a transient domain', async (t) => {
+  it('a domain is released at once after an `Undefined` event, or when a transient domain stops', async (t) => {
     const { hv1, ipsOf, keptBy } = await start(t);
     await hv1.start(2);
     await hv1.destroy(1);
@@ -156,7 +156,7 @@ describe('a domain that libvirt lacks', () => {
     await keptBy();
   });
 
-  it('keeps its address if it was transient and has been saved to a file', async (t) => {
+  it('a transient domain keeps its address if it has been saved to a file', async (t) => {
     const { hv1, ipsOf, missingVms } = await start(t);
     await hv1.stop(1, 'Saved', undefined);
     // A pass may report the domain before the agent has recorded the save.
@@ -171,7 +171,7 @@ describe('a domain that libvirt lacks', () => {
 });
 
 describe('an agent of libvirt', () => {
-  it('confirms no hold after it has lost its state, neither before it has asked libvirt nor for a running guest', async (t) => {
+  it('an agent without its state confirms no hold before querying libvirt, nor for a running guest', async (t) => {
     const { admin, hv1, hv2, keptBy } = await start(t);
     await admin.vms.delete(uuidOf(1));
     await hv1.stopAgent();
@@ -186,7 +186,7 @@ describe('an agent of libvirt', () => {
     assert.deepEqual(hv1.hv.lines('dhcp'), [`${macOf(1)},id:*,${IP}`]);
   });
 
-  it('frees nothing with a DELETE that arrives after the domain was defined and started again', async (t) => {
+  it('a DELETE that arrives after the domain was redefined and restarted frees nothing', async (t) => {
     const { app, url, hv1, hv2, ipsOf } = await start(t);
     const { handler } = app;
     const delayed: IncomingMessage[] = [];
@@ -205,7 +205,7 @@ describe('an agent of libvirt', () => {
     assert.deepEqual([await ipsOf(1), await hv2.start(2)], [[IP], '10.9.0.3']);
   });
 
-  it('tells a migration from a start by the ticket in the XML', async (t) => {
+  it('the agent distinguishes a migration from a start by the ticket in the domain XML', async (t) => {
     const { admin, hv2 } = await start(t);
     const failed = await hv2.hook('migrate', xmlOf(1));
     await assert.rejects(hv2.start(1), /belong to host hv1/);
@@ -214,7 +214,7 @@ describe('an agent of libvirt', () => {
     await eventually(async () => assert.equal((await admin.vms.get(uuidOf(1))).host, 'hv2'));
   });
 
-  it('starts a VM from its cache after a crash of the host, but not after a stop that it has missed', async (t) => {
+  it('the agent starts a VM from its cache after a host crash, but not after a stop that it missed', async (t) => {
     const { hv1 } = await start(t);
     await hv1.start(2);
     await hv1.stopAgent();
@@ -230,7 +230,7 @@ describe('an agent of libvirt', () => {
     assert.equal(await hv1.start(2), '10.9.0.3');
   });
 
-  it('has the fields in its status that the first release had', async (t) => {
+  it("the agent's status still has the fields of the first release", async (t) => {
     const { url, hv1 } = await start(t);
     const { agent, libvirt } = await hv1.status();
     const { dnsmasq } = hv1.hv.settings.bindings[0] ?? assert.fail();

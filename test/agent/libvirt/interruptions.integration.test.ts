@@ -20,7 +20,7 @@ async function start(t: TestContext) {
 
 describe('a new transient domain whose start gets no answer', () => {
   for (const when of ['at once', 'after a restart'] as const) {
-    it(`gives its address and its MAC back ${when}`, async (t) => {
+    it(`a transient domain whose start gets no response gives back its address and MAC ${when}`, async (t) => {
       const { app, admin, hv1 } = await start(t);
       const { handler } = app;
       app.handler = (request, response) => {
@@ -40,7 +40,7 @@ describe('a new transient domain whose start gets no answer', () => {
     });
   }
 
-  it('gives its MAC back by the command in the next refusal, if the agent was killed', async (t) => {
+  it("after the agent is killed in a start, the command in the next refusal frees the domain's MAC", async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.hv.agent.records.beginAttempt(uuidOf(1));
     await hv1.stopAgent();
@@ -52,7 +52,7 @@ describe('a new transient domain whose start gets no answer', () => {
     assert.equal(await hv1.start(2, xmlOf(2, [1])), IP);
   });
 
-  it('leaves no record once the service has refused it', async (t) => {
+  it('a new transient domain leaves no record once the service has refused its start', async (t) => {
     const { hv1 } = await start(t);
     await hv1.start(1);
     await hv1.reconciled(); // the pass after a start rewrites the record through a temporary file
@@ -60,7 +60,7 @@ describe('a new transient domain whose start gets no answer', () => {
     assert.deepEqual(readdirSync(`${hv1.hv.settings.state_dir}/vms`), [`${uuidOf(1)}.json`]);
   });
 
-  it('is forgotten only after a minute with a working connection', () => {
+  it('a start that got no response is forgotten only after a minute with a working connection', () => {
     const attempts = new UnansweredStarts();
     const pass = (rounds: number, isConnected: boolean) =>
       Array.from({ length: rounds }, () => attempts.countRound(isConnected)).flat();
@@ -71,7 +71,7 @@ describe('a new transient domain whose start gets no answer', () => {
 });
 
 describe('a host whose libvirt is down', () => {
-  it('lets its fenced group take a VM over after a reboot, but not after a restart of its agent', async (t) => {
+  it('a host without libvirt lets its fenced group take a VM after a reboot, not an agent restart', async (t) => {
     const { admin, hv1, hostOf } = await start(t);
     const hv2 = await hostOf('hv2');
     await hv1.start(1);
@@ -85,7 +85,7 @@ describe('a host whose libvirt is down', () => {
     assert.equal(await hv2.start(1), IP);
   });
 
-  it('starts a VM without the service after a reboot, unless its guest may have migrated away before', async (t) => {
+  it('a host whose libvirt is down starts a VM offline after a reboot, unless it may have migrated', async (t) => {
     const { hv1 } = await start(t);
     for (const number of [1, 2]) await hv1.start(number);
     await hv1.stopAgent();

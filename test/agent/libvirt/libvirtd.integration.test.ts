@@ -55,7 +55,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
   });
   after(() => site.stop());
 
-  it('serves bound NICs before the start, keeps them over stops and saves, and releases them at undefine', async () => {
+  it('libvirt NICs are served before the start, keep addresses over stops, and lose them at undefine', async () => {
     const ips = await boot(1, inNetwork('other', 101) + onBridge(1) + inNetwork('small', 102));
     assert.deepEqual(ips, ['10.88.0.2', '10.89.0.2']);
     assert.equal(await hv1.lease('br0', macOf(1)), '10.88.0.2');
@@ -75,7 +75,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv1, 2);
   });
 
-  it('tells the agent whether a domain that resumes has a managed save', async () => {
+  it('the libvirt hook tells the agent whether a resuming domain has a managed save', async () => {
     const traceRestore = () => hv1.run(`sh -x ${HOOK} vm39 restore begin - < vm39.xml 2>&1`);
     await boot(39);
     await hv1.run('virsh managedsave vm39');
@@ -86,7 +86,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv1, 39);
   });
 
-  it('follows a rename, and keeps the address of an undefined domain until it stops', async () => {
+  it("the agent follows a libvirt rename, and keeps an undefined domain's address until it stops", async () => {
     const ips = await boot(3);
     await hv1.run("virsh 'destroy vm3; domrename vm3 renamed'");
     await site.until(3, '"hostname":"renamed"');
@@ -97,7 +97,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await site.until(3, GONE);
   });
 
-  it('follows NICs that are plugged and unplugged', async () => {
+  it('the agent follows libvirt NICs that are plugged and unplugged', async () => {
     const [first] = await boot(4);
     hv1.write('network.xml', inSlot(8, inNetwork('small', 104)));
     hv1.write('bridge.xml', inSlot(9, onBridge(105)));
@@ -120,7 +120,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await hv1.run('virsh undefine vm4');
   });
 
-  it('starts domains with any name, until the network is full, and again right after an undefine', async () => {
+  it('libvirt domains with any name start until the network is full, and again after an undefine', async () => {
     const names = ['ignore', '4711', '12h', `a,b 'c' $(d): é`, 'IGNORE'];
     for (const [index, name] of names.entries()) {
       const [ip] = await boot(10 + index, inNetwork('small', 10 + index), name);
@@ -137,7 +137,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     for (const index of names.keys()) await remove(hv1, 11 + index);
   });
 
-  it('refuses a start without dnsmasq, and keeps the allocation', async () => {
+  it('the libvirt hook refuses a start without dnsmasq, and keeps the allocation', async () => {
     await crash(hv2, '/var/lib/br0/pid');
     await define(hv2, 16);
     assert.match(await refused(hv2, 'virsh start vm16'), /ippool: dnsmasq is not running/);
@@ -148,7 +148,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv2, 16);
   });
 
-  it('refuses a stale definition while another host has the domain, unless it is forced', async () => {
+  it('the libvirt hook refuses a stale definition while another host has the domain, unless forced', async () => {
     const ips = await boot(20);
     await define(hv2, 20);
     assert.match(await refused(hv2, 'virsh start vm20'), new RegExp(`ippool: .*hv1.*ippool force ${uuidOf(20)}`));
@@ -175,7 +175,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     [21, 'on a bridge', onBridge(21)],
     [22, 'in a network that forwards to a bridge', inNetwork('forward', 22)],
   ] as const) {
-    it(`keeps the address over live migrations, also aborted ones, ${kind}`, async () => {
+    it(`a libvirt domain keeps its address over live migrations, even aborted ones, ${kind}`, async () => {
       const ips = await boot(number, nic);
       await hv1.run(`virsh resume vm${number}`);
       const failing = '/etc/libvirt/hooks/qemu.d/zz';
@@ -201,7 +201,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     });
   }
 
-  it('refuses the definition that a migration has left behind, even if the service could not tell the source', async () => {
+  it('the hook refuses a definition left behind by a migration, even if the source was not told', async () => {
     await define(hv2, 24);
     await hv2.run('virsh start --paused vm24');
     await crash(hv2, 'agent.pid');
@@ -217,7 +217,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv1, 24);
   });
 
-  it('keeps the address over an offline migration, which does not allow a second start', async () => {
+  it('a domain keeps its address over an offline migration, which does not allow a second start', async () => {
     const ips = await boot(23);
     await hv1.run(`virsh migrate --offline --persistent vm23 ${TARGET}`);
     await reconciled(hv2);
@@ -233,7 +233,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv2, 23);
   });
 
-  it('starts only unbound domains while the agent is down, and catches up afterwards', async () => {
+  it('only unmanaged domains start while the agent is down, and the agent catches up afterwards', async () => {
     const ips = await boot(30);
     const missed = await boot(31);
     await crash(hv1, 'agent.pid');
@@ -264,7 +264,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv1, 30);
   });
 
-  it('starts known domains while the service is unreachable, also by autostart after a reboot', async () => {
+  it('known domains start while the service is unreachable, also by autostart after a reboot', async () => {
     const ips = await boot(40, onBridge(40) + inNetwork('small', 140));
     await boot(41);
     await crash(hv1, 'service.pid');

@@ -15,7 +15,7 @@ const portWith = (vlan: string) =>
   parsePort(portXml(uuidOf(1), 'vm1', nic.mac, 'trunk', 'br0').replace('<plug', `${vlan}<plug`));
 
 describe('a libvirt NIC in a VLAN of a bound bridge', () => {
-  it('gets no address in the untagged subnet, from its own tag or from that of its port group', () => {
+  it("a libvirt NIC with a VLAN tag, its own or its port group's, gets no untagged address", () => {
     for (const definitionWith of [domainWith, portWith]) {
       for (const vlan of [VLAN, "<vlan trunk='yes'><tag id='42' nativeMode='untagged'/><tag id='0'/></vlan>"])
         assert.deepEqual(localVmOf(definitionWith(vlan), agentWith()).nics, []);
@@ -24,12 +24,12 @@ describe('a libvirt NIC in a VLAN of a bound bridge', () => {
     }
   });
 
-  it('keeps an address that it has already', () => {
+  it('a libvirt NIC with a VLAN tag keeps an address that it already has', () => {
     assert.deepEqual(localVmOf(domainWith(VLAN), agentWith([nic])).nics, [nic]);
     assert.ok(isStillDefined(nic, domainWith(VLAN), [binding]));
   });
 
-  it('is not adopted by setup', async () => {
+  it('setup does not adopt a libvirt NIC with a VLAN tag', async () => {
     const groups = `<portgroup name='a' default='yes'>${VLAN}</portgroup><portgroup name='b'/>`;
     const stored = `<network><name>trunk</name><bridge name='br0'/>${groups}</network>`;
     const count = async (domain) =>

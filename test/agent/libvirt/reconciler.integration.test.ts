@@ -80,7 +80,7 @@ describe('reconciling with libvirt', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('links running and stopped domains to imported VMs, but not two stopped ones with the same MAC', async () => {
+  it('reconciliation links domains to imported VMs, but not two stopped domains with the same MAC', async () => {
     const ids = ['running', 'stopped', 'copied'];
     await client.import({
       allocations: ids.map((vm_id, index) => ({ network: 'default', vm_id, mac: macOf(71 + index), host: 'hv1' })),
@@ -107,7 +107,7 @@ describe('reconciling with libvirt', () => {
     for (const id of ids) await client.vms.delete(id);
   });
 
-  it('releases nothing after a failed query, and catches up later', async () => {
+  it('libvirt reconciliation releases nothing after a failed query, and catches up later', async () => {
     await hooks.prepare(domainOf(1));
     for (const query of ['list', 'definitions', 'endings', 'snapshots', 'arrived', 'transient'])
       await assert.rejects(pass({ ...libvirtWith(), [query]: () => Promise.reject(new Error('down')) }), /down/);
@@ -117,13 +117,13 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await macsOf(1), []);
   });
 
-  it('keeps a domain that is missing although nobody saw it stop or being undefined', async () => {
+  it('libvirt reconciliation keeps a missing domain that was not seen to stop or be undefined', async () => {
     await hooks.prepare(domainOf(11));
     await pass(libvirtWith(), []);
     assert.deepEqual(await macsOf(11), [macOf(11)]);
   });
 
-  it('keeps an unplugged NIC while a snapshot with memory has it', async () => {
+  it('libvirt reconciliation keeps an unplugged NIC while a snapshot with memory has it', async () => {
     const snapshots = async () => new Map([[uuidOf(12), [{ name: 'before', created: '1' }]]]);
     await hooks.prepare(domainOf(12, [12, 112]));
     await pass({ ...libvirtWith(domainOf(12)), snapshots });
@@ -132,19 +132,19 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await macsOf(12), [macOf(12)]);
   });
 
-  it('does not release a domain that starts after the list was made', async () => {
+  it('libvirt reconciliation does not release a domain that starts after the list was made', async () => {
     const list = async () => (await hooks.prepare(domainOf(2)), new Map());
     assert.equal((await pass({ ...libvirtWith(), list })).skipped.length, 1);
     assert.deepEqual(await macsOf(2), [macOf(2)]);
   });
 
-  it('does not release a domain whose start began before the pass', async () => {
+  it('libvirt reconciliation does not release a domain whose start began before the run', async () => {
     await hooks.prepare(domainOf(3));
     await Promise.all([hooks.prepare(domainOf(3)), pass(libvirtWith())]);
     assert.deepEqual(await macsOf(3), [macOf(3)]);
   });
 
-  it('does not release an undefined domain that starts again while it is looked up', async () => {
+  it('reconciliation does not release an undefined domain that restarts during the lookup', async () => {
     const restart = () => hooks.prepare(domainOf(9)).then(() => hooks.release(domainOf(9)));
     await restart();
     const restarted = Promise.resolve().then(restart);
@@ -157,7 +157,7 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await macsOf(9), [macOf(9)]);
   });
 
-  it('does not release a NIC that is still being plugged in', async () => {
+  it('libvirt reconciliation does not release a NIC that is still being plugged in', async () => {
     await hooks.prepare(domainOf(4));
     await hooks.portCreated(parsePort(portXml(uuidOf(4), 'vm4', macOf(104), 'lan', 'virbr1')));
     await pass(libvirtWith(domainOf(4)));
@@ -167,26 +167,26 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await macsOf(4), [macOf(4)]);
   });
 
-  it('leaves a VM alone that libvirt has never had', async () => {
+  it('libvirt reconciliation ignores a VM that libvirt has never had', async () => {
     await client.vms.set(uuidOf(5), { host: 'hv1', nics: [{ name: 'eth0', networks: ['default'], mac: macOf(5) }] });
     await until(() => agent.vms.get(uuidOf(5)));
     await pass(libvirtWith());
     assert.deepEqual(await macsOf(5), [macOf(5)]);
   });
 
-  it('does not give a new port the address of another NIC', async () => {
+  it('libvirt reconciliation does not give a new port the address of another NIC', async () => {
     await hooks.prepare(domainOf(10));
     await hooks.release(domainOf(10));
     await hooks.portCreated(parsePort(portXml(uuidOf(10), 'vm10', macOf(110), 'lan', 'virbr1')));
     assert.deepEqual(await macsOf(10), [macOf(10), macOf(110)]);
   });
 
-  it('serves a domain that has started without the hook', async () => {
+  it('libvirt reconciliation serves a domain that has started without the hook', async () => {
     await pass(libvirtWith(domainOf(6, [6, 106])));
     assert.deepEqual(await macsOf(6), [macOf(6), macOf(106)]);
   });
 
-  it('neither ends nor completes a migration that libvirt does not show as finished', async () => {
+  it('reconciliation neither ends nor completes a migration that libvirt does not show as finished', async () => {
     await client.vms.set(uuidOf(7), { host: 'hv2', nics: [{ name: 'eth0', networks: ['default'], mac: macOf(7) }] });
     const placement = () => client.vms.get(uuidOf(7)).then(({ host, migrating_to }) => [host, migrating_to]);
     await hooks.migrate(domainOf(7));
@@ -199,7 +199,7 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await placement(), ['hv1', null]);
   });
 
-  it('does not take a start for the migration that has just failed', async () => {
+  it('the agent does not mistake a start for the migration that has just failed', async () => {
     await client.vms.set(uuidOf(13), { host: 'hv2', nics: [{ name: 'eth0', networks: ['default'], mac: macOf(13) }] });
     const first = await hooks.migrate(domainOf(13));
     await assert.rejects(hooks.prepare(domainOf(13), { ticket: undefined }), /host hv2.*force/);
@@ -209,7 +209,7 @@ describe('reconciling with libvirt', () => {
     assert.equal(agent.vms.get(uuidOf(13))?.state, 'incoming');
   });
 
-  it('forces only one start', async () => {
+  it('forcing a libvirt domain permits only one start', async () => {
     const elsewhere = { host: 'hv2', force: true, nics: [{ name: 'eth0', networks: ['default'], mac: macOf(8) }] };
     await client.vms.set(uuidOf(8), elsewhere);
     hooks.force(uuidOf(8));

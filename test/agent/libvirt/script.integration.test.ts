@@ -77,14 +77,14 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     rmSync(folder, { recursive: true });
   });
 
-  it('passes a large domain to the agent unchanged, and prints the answer', async () => {
+  it('the libvirt hook passes a large domain to the agent unchanged, and prints the answer', async () => {
     await serve(() => "VM_NIC0_MTU='200'\n");
     const xml = on("network='lan'", `$(touch x) \`y\` \\\nEND\n é${' '.repeat(200_000)}`);
     assert.deepEqual(await call('prepare', xml), { code: 0, stdout: "VM_NIC0_MTU='200'\n", stderr: '' });
     assert.deepEqual(received, [xml]);
   });
 
-  it('starts unbound, forced, and accepted domains if it may not run cat', async () => {
+  it('the libvirt hook starts unmanaged, forced, and accepted domains even if it may not run cat', async () => {
     writeFileSync(join(folder, 'cat'), '', { mode: 0o644 });
     const curl = process.env
       .PATH!.split(':')
@@ -101,30 +101,30 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(received, [xml, xml]);
   });
 
-  it('names confinement if it may not run curl', async () => {
+  it('the libvirt hook blames its confinement if it may not run curl', async () => {
     writeFileSync(join(folder, 'curl'), '#!/bin/sh\nexit 126\n', { mode: 0o755 });
     assert.match((await call('prepare', BOUND, folder)).stderr, /may not run curl.*AppArmor/);
   });
 
-  it('prints nothing of its own where libvirt would read a domain', async () => {
+  it('the libvirt hook prints nothing of its own where libvirt expects domain XML', async () => {
     await serve(() => '');
     for (const operation of ['migrate', 'restore']) assert.deepEqual(await call(operation, BOUND), SILENT);
     assert.deepEqual(received, [BOUND, BOUND]);
   });
 
-  it('states its version, and gives libvirt the domain with the ticket of a migration', async () => {
+  it('the libvirt hook states its version, and returns the domain XML with a migration ticket', async () => {
     await serve((xml, version) => `${xml}<!-- ${version} -->`);
     for (const xml of [BOUND, UNBOUND])
       assert.deepEqual(await call('migrate', xml), { ...SILENT, stdout: `${xml}<!-- 2 -->` });
   });
 
-  it('lets a guest resume with an older agent, which does not know `restore`', async () => {
+  it('the libvirt hook lets a guest resume with an older agent, which does not know `restore`', async () => {
     await serve(() => 'text', ['prepare']);
     for (const xml of [BOUND, UNBOUND]) assert.deepEqual(await call('restore', xml), SILENT);
     assert.equal((await call('migrate', BOUND)).code, 1);
   });
 
-  it("fails with the agent's reason, even for a binding that its settings lack", async () => {
+  it("the libvirt hook fails with the agent's reason, even for a network missing from its settings", async () => {
     await serve(() => {
       throw new Error('lan is full: 100%s');
     });
@@ -137,7 +137,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
         });
   });
 
-  it('refuses bound domains while the agent is down', async () => {
+  it('the libvirt hook refuses to start managed domains while the agent is down', async () => {
     for (const [operation, xml] of [
       ['prepare', BOUND],
       ['prepare', on("bridge='br0'")],
@@ -154,7 +154,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     }
   });
 
-  it('lets everything else pass while the agent is down', async () => {
+  it('the libvirt hook lets all calls but managed starts pass while the agent is down', async () => {
     for (const [operation, xml] of [
       ['prepare', UNBOUND],
       ['prepare', on("bridge='br01'", 'lan')],
@@ -166,7 +166,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.deepEqual(await call(operation!, xml!), SILENT, `${operation} ${xml}`);
   });
 
-  it('leaves a marker for a stop that the agent has missed or could not save, and for no other', async () => {
+  it('the libvirt hook leaves a marker only for a stop that the agent missed or could not save', async () => {
     const missed = missedStopsIn(state);
     const release = async (number: number) =>
       assert.deepEqual(await call('release', domainXml(uuidOf(number), 'web')), SILENT);
@@ -177,7 +177,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(missed.list(), [uuidOf(1), uuidOf(2)]);
   });
 
-  it('leaves no marker for input without a UUID, or without a state folder', async () => {
+  it('the libvirt hook leaves no marker for input without a UUID, or without a state folder', async () => {
     for (const xml of ['', '<domain/>', domainXml('../web', 'web')])
       assert.deepEqual(await call('release', xml), SILENT);
     assert.equal(existsSync(join(state, 'stopped')), false);
@@ -186,14 +186,14 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.equal(existsSync(state), false);
   });
 
-  it('lets an unbound domain start while the agent hangs', async () => {
+  it('the libvirt hook lets an unmanaged domain start while the agent hangs', async () => {
     let resume = (text: string): unknown => text;
     await serve(() => new Promise((resolve) => (resume = resolve)));
     assert.deepEqual(await call('prepare', UNBOUND), SILENT);
     resume('');
   });
 
-  it('waits for an agent that is starting', async () => {
+  it('the libvirt hook waits for an agent that is starting', async () => {
     // The first pause of the hook tells the test to start the agent.
     appendFileSync(join(folder, 'hook.conf'), 'IPPOOL_HOOK_WAIT=600\nsleep() { : > waiting; command sleep 0.1; }\n');
     const result = call('prepare', BOUND);
@@ -206,7 +206,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     const force = () => run(['force', uuidOf(1).toUpperCase()]);
     const codeOf = async (operation: string, xml = BOUND) => (await call(operation, xml)).code;
 
-    it('lets one start of that domain pass while the agent is down, and leaves a note', async () => {
+    it('after force, the libvirt hook allows one start while the agent is down, and leaves a note', async () => {
       assert.match((await force()).stdout, /Warning: .* static or saved guest may still use its old address/);
       assert.equal(await codeOf('prepare', BOUND.replace(uuidOf(1), uuidOf(2))), 1);
       assert.equal(await codeOf('migrate'), 1);
@@ -224,7 +224,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.equal(await codeOf('prepare'), 1);
     });
 
-    it('ends the permit with a start that fails, but not with the stop of an earlier guest', async () => {
+    it('a force permit ends with a failed start, but not with the stop of an earlier guest', async () => {
       await force();
       await call('release', BOUND);
       assert.equal(await codeOf('prepare'), 0);
@@ -232,7 +232,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.equal(await codeOf('prepare'), 1);
     });
 
-    it('removes the marker of an earlier stop, which the agent would apply to the forced guest', async () => {
+    it('force removes the marker of an earlier stop, which the agent would apply to the forced guest', async () => {
       await call('release', BOUND);
       await force();
       await call('prepare', BOUND);
@@ -245,7 +245,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       ['hangs', () => appendFileSync(join(folder, 'hook.conf'), 'curl() { return 28; }\n')],
       ['refuses', () => serve(() => Promise.reject(new Error('The disk is full')))],
     ] as const)
-      it(`withdraws only the temporary addresses of that domain while the agent ${trouble}`, async () => {
+      it(`force withdraws only that domain's temporary addresses while the agent ${trouble}`, async () => {
         await arrange();
         const dhcp = join(folder, 'my dnsmasq/dhcp');
         mkdirSync(dhcp, { recursive: true });
@@ -261,7 +261,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
         assert.deepEqual(readdirSync(dhcp), ['ippool-10.0.0.2', 'ippool-10.0.0.4']);
       });
 
-    it('tells an agent that has started since', async () => {
+    it('the libvirt hook reports a force permit to an agent that has started since', async () => {
       await force();
       await serve((_xml, _version, isForced) => String(isForced));
       assert.equal((await call('prepare', BOUND)).stdout, 'true');
@@ -269,13 +269,13 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.equal((await call('prepare', BOUND)).stdout, 'false');
     });
 
-    it('overrides the refusal of an older agent', async () => {
+    it('force overrides the refusal of an older agent', async () => {
       await serve((body) => (body === BOUND ? Promise.reject(new Error('No service')) : 'ok'), ['force', 'prepare']);
       assert.equal((await force()).stdout, 'ok');
       assert.equal(await codeOf('prepare'), 0);
     });
 
-    it('overrides a syntax error in the settings', async () => {
+    it("force overrides a syntax error in the hook's settings", async () => {
       await force();
       appendFileSync(join(folder, 'hook.conf'), "IPPOOL_HOOK_WAIT='1\n");
       assert.equal(await codeOf('prepare'), 0);
@@ -283,13 +283,13 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.match((await call('prepare', BOUND)).stderr, /has a syntax error.*ippool force/);
     });
 
-    it('tells the agent that it keeps the permit itself', async () => {
+    it('force tells the agent that the libvirt hook keeps the permit itself', async () => {
       await serve((_name, _version, isForced) => String(isForced), ['force']);
       assert.equal((await force()).stdout, 'true');
       await call('started', BOUND);
     });
 
-    it('refuses again after five minutes', async () => {
+    it('the libvirt hook refuses a start again five minutes after force', async () => {
       await force();
       const past = new Date(Date.now() - 301_000);
       utimesSync(join(folder, 'hook.conf.force', uuidOf(1)), past, past);
@@ -297,12 +297,12 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     });
   });
 
-  it('does nothing without settings', async () => {
+  it('the libvirt hook does nothing without settings', async () => {
     rmSync(join(folder, 'hook.conf'));
     assert.deepEqual(await call('prepare', BOUND), SILENT);
   });
 
-  it('takes commands from people', async () => {
+  it('the libvirt hook script passes the manual commands show and forget to the agent', async () => {
     await serve(() => 'text\n');
     assert.deepEqual(await run(['show', 'my vm']), { code: 0, stdout: 'text\n', stderr: '' });
     assert.deepEqual(await run(['forget', uuidOf(1)]), { code: 0, stdout: 'text\n', stderr: '' });
@@ -310,7 +310,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     for (const args of [[], ['show'], ['forget'], ['start', 'web']]) assert.equal((await run(args)).code, 2);
   });
 
-  it('uses a socket that other users cannot open, and that a second agent leaves alone', async () => {
+  it("other users cannot open the libvirt hook's socket, and a second agent leaves it alone", async () => {
     await serve(() => '');
     assert.equal(statSync(socket).mode & 0o777, 0o600);
     await assert.rejects(serveSocket(socket, {}), { code: 'data_locked' });

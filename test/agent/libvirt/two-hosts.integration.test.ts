@@ -8,7 +8,7 @@ import { uuidOf } from './xml.ts';
 
 describe('a VM that was started by force while it runs on another host', () => {
   for (const isDeclaredDead of [true, false])
-    it(`is reported until one guest stops, if that host is ${isDeclaredDead ? 'declared dead' : 'alive'}`, async (t) => {
+    it(`a VM forced to run on two hosts is reported until one guest stops, if the other host is ${isDeclaredDead ? 'declared dead' : 'alive'}`, async (t) => {
       const { url, admin, tokenOf } = await startLan(t);
       const hostOf = async (name: string) => new LibvirtHost(t, name, url, await tokenOf(name)).startAgent();
       const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
@@ -30,7 +30,7 @@ describe('a VM that was started by force while it runs on another host', () => {
 });
 
 describe('a host that returns without a transient domain that now runs on another host', () => {
-  it('advises a command that leaves the VM alone', async (t) => {
+  it("a returning host's advice about a transient domain that now runs elsewhere does not harm the VM", async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const hostOf = async (name: string) => new LibvirtHost(t, name, url, await tokenOf(name)).startAgent();
     const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];

@@ -5,7 +5,7 @@ import { parseEvent } from '../../../src/agent/libvirt/events.ts';
 import { uuidOf } from './xml.ts';
 
 describe('the output of virsh', () => {
-  it('lists domains with any name', () => {
+  it('the virsh parser reads domains with any name', () => {
     assert.deepEqual(
       [...parseDomainList(`${uuidOf(1)} 7 web 1\n${uuidOf(2)} -1 4711\n${uuidOf(3)} - \r\n`)],
       [
@@ -16,12 +16,12 @@ describe('the output of virsh', () => {
     );
   });
 
-  it('is never taken for an empty list unless it is empty', () => {
+  it('virsh output is never read as an empty list unless it is empty', () => {
     assert.equal(parseDomainList('\n').size, 0);
     assert.throws(() => parseDomainList(`${uuidOf(1)}\n`), /unexpected line/);
   });
 
-  it('lists snapshots with their time in any zone, and counts a line that is not understood as a snapshot', () => {
+  it('the virsh parser reads snapshot times in any zone, and counts an unknown line as a snapshot', () => {
     const output =
       ' before upgrade   2026-01-02 03:04:05 +0000   running\n b   2026-01-02 04:04:05 +0100   paused\n odd\n';
     const created = String(Date.UTC(2026, 0, 2, 3, 4, 5));
@@ -32,7 +32,7 @@ describe('the output of virsh', () => {
     ]);
   });
 
-  it('has events', () => {
+  it('the virsh parser reads lifecycle and device events', () => {
     for (const [line, event] of [
       [
         "event 'lifecycle' for domain 'a': Defined': Undefined Removed",

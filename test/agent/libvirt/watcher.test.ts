@@ -19,7 +19,7 @@ function start(t: TestContext, isActive: Promise<boolean>) {
 }
 
 describe('a starting agent', () => {
-  it('waits until it follows an active libvirt, and has compared the domains', async (t) => {
+  it('a starting agent waits until it is connected to a running libvirt and has compared the domains', async (t) => {
     const { libvirt, watcher, started } = start(t, Promise.resolve(true));
     for (const step of ['connected', 'listed']) {
       assert.equal(await isPending(started), true, step);
@@ -29,11 +29,11 @@ describe('a starting agent', () => {
     assert.deepEqual(watcher.status, { watching: true, passes: 1, error: null });
   });
 
-  it('does not wait for a libvirt that starts after it', async (t) => {
+  it('a starting agent does not wait for a libvirt that starts after it', async (t) => {
     assert.equal(await isPending(start(t, Promise.resolve(false)).started), false);
   });
 
-  it('stops waiting when libvirt refuses the connection', async (t) => {
+  it('a starting agent stops waiting when libvirt refuses the connection', async (t) => {
     const { libvirt, started } = start(t, Promise.resolve(true));
     libvirt.emit('refused');
     assert.equal(await isPending(started), false);
@@ -43,7 +43,7 @@ describe('a starting agent', () => {
     libvirt: Promise.resolve(true),
     systemctl: new Promise(() => undefined),
   }))
-    it(`waits only five seconds if ${name} hangs`, async (t) => {
+    it(`a starting agent waits only five seconds if ${name} hangs`, async (t) => {
       const { started } = start(t, isActive);
       assert.equal(await isPending(started), true);
       t.mock.timers.tick(5000);

@@ -7,7 +7,7 @@ import { Root } from './root.ts';
 const UUID = 'abcdef00-0000-4000-8000-000000000001';
 
 describe('the configuration of a Proxmox VM', () => {
-  it('keeps the description, pending changes, and snapshots apart from the options', () => {
+  it('the Proxmox config parser keeps description, pending changes, and snapshots apart from options', () => {
     const text = `#name: not this\n#[nor this]\nname: web\nsmbios1: base64=1,serial=YQ==,uuid=${UUID.toUpperCase()}\n
 [PENDING]\nname: next\n\n[special:cloudinit]\nname: former\n\n[before]\nname: old\n`;
     const { options, otherSections } = parseConfig(text);
@@ -15,12 +15,12 @@ describe('the configuration of a Proxmox VM', () => {
     assert.deepEqual(otherSections, [{ name: 'next' }, { name: 'old' }]);
   });
 
-  it('derives the same ID from the first MAC in every release', () => {
+  it("a Proxmox VM's ID is derived from its first MAC in the same way in every release", () => {
     const text = 'net10: hwaddr=BC:24:11:00:00:02\nnet2: name=eth0,hwaddr=BC:24:11:00:00:01\n';
     assert.equal(parseConfig(text, 'container').id, 'e4e726a3-8475-886b-8d72-0f39a090a98c');
   });
 
-  it('binds NICs by bridge and tag, in the order of their numbers', () => {
+  it("a Proxmox VM's NICs are matched to networks by bridge and tag, in numerical order", () => {
     const bindings = ['vmbr0', 'vmbr0.20', 'vmbr1v30'].map((bridge) => ({ bridge, dnsmasq: `/${bridge}` }));
     const options = {
       net10: 'virtio=BC:24:11:00:00:0A,bridge=vmbr0',
@@ -44,7 +44,7 @@ describe('the VLANs of a Proxmox node', () => {
   const served = ({ files }: Root, bindings: object[], ...nics: string[]) =>
     nics.map((nic) => boundNics({ net0: `virtio=BC:24:11:00:00:01,${nic}` }, bindings, files.vlans)[0]?.binding.bridge);
 
-  it('include the untagged network as tag 1, but only on a VLAN-aware bridge', (t) => {
+  it('a Proxmox node treats the untagged network as VLAN 1, but only on a VLAN-aware bridge', (t) => {
     const root = new Root(t);
     root.write('sys/class/net/vmbr0/bridge/vlan_filtering', '1\n');
     root.write('sys/class/net/vmbr1/bridge/vlan_filtering', '0\n');
@@ -55,7 +55,7 @@ describe('the VLANs of a Proxmox node', () => {
     assert.deepEqual(served(root, [...bindings, { bridge: 'vmbr0.1' }], 'bridge=vmbr0', nics[0]), ['vmbr0', 'vmbr0.1']);
   });
 
-  it('are known by their bridge and tag, whatever the name of the interface says', (t) => {
+  it("a Proxmox VLAN is identified by its bridge and tag, whatever the interface's name says", (t) => {
     const bindings = [
       { bridge: 'vlan20', vlan: { bridge: 'vmbr0', tag: 20 } },
       { bridge: 'vmbr0v40', vlan: { bridge: 'vmbr0', tag: 41 } },
@@ -64,7 +64,7 @@ describe('the VLANs of a Proxmox node', () => {
     assert.deepEqual(served(new Root(t), bindings, ...nics), ['vlan20', undefined, undefined, 'vmbr0v40']);
   });
 
-  it('are the same by a tag and by an SDN vnet', async (t) => {
+  it('a Proxmox VLAN is the same whether it is given by a tag or by an SDN vnet', async (t) => {
     const root = new Root(t);
     root.define(100, 'name: web\n');
     const before = [await root.files.fingerprint(), (await root.files.cluster()).vms[0]];
@@ -80,14 +80,14 @@ describe('the VLANs of a Proxmox node', () => {
 });
 
 describe('the files of a Proxmox node', () => {
-  it('are not trusted if a listed VM cannot be read', async (t) => {
+  it("a Proxmox node's files are not trusted if a listed VM cannot be read", async (t) => {
     const root = new Root(t);
     root.define(100, 'name: web\n', 'pve2');
     root.remove('etc/pve/nodes/pve2/qemu-server/100.conf');
     await assert.rejects(root.files.cluster(), /100\.conf/);
   });
 
-  it('are read again after a restart of pmxcfs, which numbers the versions anew', async (t) => {
+  it("a Proxmox node's files are reread after a restart of pmxcfs, which resets version numbers", async (t) => {
     const root = new Root(t);
     const names = async () => (await root.files.cluster()).vms.map(({ options }) => options.name);
     root.define(100, 'name: old\n', 'pve2');
@@ -97,7 +97,7 @@ describe('the files of a Proxmox node', () => {
     assert.deepEqual(await names(), ['new']);
   });
 
-  it('show a VM as running only if the process of its pid file is its QEMU', async (t) => {
+  it('a Proxmox VM counts as running only if the process in its pid file is its own QEMU', async (t) => {
     const root = new Root(t);
     assert.deepEqual(await root.files.processes(), []);
     root.run(100, `serial=a,uuid=${UUID}`);
@@ -106,7 +106,7 @@ describe('the files of a Proxmox node', () => {
     assert.deepEqual(await root.files.processes(), [{ vmid: '100', uuid: UUID }]);
   });
 
-  it('do not take the text of another SMBIOS field for the UUID', async (t) => {
+  it("another SMBIOS field is not mistaken for a Proxmox VM's UUID", async (t) => {
     const root = new Root(t);
     root.run(100, `serial=a,,,uuid=${UUID},version=b,,uuid=${UUID.replace('a', 'b')}`);
     assert.deepEqual(await root.files.processes(), [{ vmid: '100', uuid: UUID }]);

@@ -93,7 +93,7 @@ async function start(t: TestContext, { all_guests = true, networks = ['lan'] } =
 }
 
 describe('with the hookscript alone', () => {
-  it('a VM gets no static address of another guest, on any node or in any section', async (t) => {
+  it("a Proxmox VM never gets another guest's static address, from any node or config section", async (t) => {
     const { pve1, ips, count } = await start(t, { all_guests: false });
     pve1.root.defineContainer(200, `${veth(2, 'ip=10.9.0.2/29')}\n[pve:pending]\n${veth(2, 'ip=10.9.0.3/29')}`, 'pve3');
     pve1.root.define(103, vm(3, 'ipconfig0: ip=10.9.0.4/29\n\n[special:cloudinit]\nipconfig0: ip=10.9.0.5/29\n'));
@@ -104,7 +104,7 @@ describe('with the hookscript alone', () => {
     assert.deepEqual([await ips(100), await count()], ['10.9.0.6', 1]);
   });
 
-  it('static addresses stay protected when the guests and their problems exceed a report', async (t) => {
+  it('static Proxmox addresses stay protected when the guests and their problems exceed one report', async (t) => {
     const { admin, pve1 } = await start(t, { all_guests: false });
     const { inventory } = pve1.hooks.guests;
     const vms = Array.from({ length: 3001 }, (_, index) => ({
@@ -125,7 +125,7 @@ describe('with the hookscript alone', () => {
     assert.match(inventory.problems.join(), /from VMID \d+ on are not protected/);
   });
 
-  it('static addresses count as used, once each', async (t) => {
+  it('static addresses of Proxmox guests count as used, once each', async (t) => {
     const { url, admin, pve1, pve2, roots } = await start(t, { all_guests: false });
     await admin.networks.update('lan', { pools: [{ name: 'web', range: '10.9.0.5-10.9.0.6' }] });
     await admin.allocations.create({ network: 'lan', vm_id: '203', ip: '10.9.0.3' });
@@ -177,7 +177,7 @@ describe('with the hookscript alone', () => {
     assert.equal(await problems(), '');
   });
 
-  it('a service that does not know skipped guests still gets the static addresses', async (t) => {
+  it("a service that does not support skipped guests still gets Proxmox's static addresses", async (t) => {
     const { admin, pve1 } = await start(t, { all_guests: false });
     const { report } = HostsClient.prototype;
     t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
@@ -191,7 +191,7 @@ describe('with the hookscript alone', () => {
     assert.equal((await admin.allocations.create({ network: 'lan', vm_id: 'other' })).ip, '10.9.0.3');
   });
 
-  it('a VM gets its static address, and a refused one allocates nothing', async (t) => {
+  it('a Proxmox VM gets its static address, and a refused VM allocates nothing', async (t) => {
     const { admin, pve1, ips, count } = await start(t, { all_guests: false });
     await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.3'], excluded: ['10.9.0.6'] });
     pve1.root.define(100, vm(1, `${HOOK}ipconfig0: ip=10.9.0.5/29\n`));
@@ -208,7 +208,7 @@ describe('with the hookscript alone', () => {
     assert.deepEqual([await ips(100), await count()], ['10.9.0.5', 1]);
   });
 
-  it('a VM starts after the death of its node, although a stopped clone has its static address', async (t) => {
+  it('a Proxmox VM starts after its node dies, although a stopped clone has its static address', async (t) => {
     const { admin, pve1, pve2, roots, get, ips, count } = await start(t, { all_guests: false });
     const configOf = (number: number) => vm(number, `${HOOK}name: web${number}\nipconfig0: ip=10.9.0.5/29\n`);
     pve1.root.define(100, configOf(1));
@@ -223,7 +223,7 @@ describe('with the hookscript alone', () => {
     assert.deepEqual([await ips(100), (await get(100)).host, await count()], ['10.9.0.5', 'pve2', 1]);
   });
 
-  it('a VM does not start after the death of its node while a clone is running with its static address', async (t) => {
+  it('a Proxmox VM does not start after its node dies while a clone runs with its static address', async (t) => {
     const { admin, pve1, pve2, roots, ips } = await start(t, { all_guests: false });
     const configOf = (number: number, more = '') => vm(number, `${more}ipconfig0: ip=10.9.0.5/29\n`);
     pve1.root.define(100, configOf(1, HOOK));
@@ -252,7 +252,7 @@ describe('with the hookscript alone', () => {
     assert.equal(await ips(100), '10.9.0.5');
   });
 
-  it('a VM that loses its UUID and its hookscript keeps its address, also on another node', async (t) => {
+  it('a Proxmox VM that loses its UUID and hookscript keeps its address, even on another node', async (t) => {
     const { pve1, pve2, roots, get, ips } = await start(t, { all_guests: false });
     pve1.root.define(100, vm(1, HOOK));
     await pve1.preStart(100);
@@ -268,7 +268,7 @@ describe('with the hookscript alone', () => {
 });
 
 describe('a guest without the hookscript', () => {
-  it('gets an address once its file has no lock, and then follows its static one', async (t) => {
+  it('a guest without the hookscript gets an address once unlocked, and then follows its static one', async (t) => {
     const { pve1, ips, count, holds } = await start(t);
     pve1.root.define(100, vm(1, 'lock: clone\n'));
     await pve1.pass();
@@ -283,7 +283,7 @@ describe('a guest without the hookscript', () => {
     await eventually(async () => assert.equal((await pve1.pass()) + (await holds('pve1')), ''));
   });
 
-  it('can swap its address with another one', async (t) => {
+  it('two Proxmox guests without the hookscript can swap their addresses', async (t) => {
     const { pve1, ips, problems } = await start(t);
     for (const number of [1, 2]) pve1.root.define(100 + number, vm(number));
     await pve1.pass();
@@ -294,7 +294,7 @@ describe('a guest without the hookscript', () => {
     assert.deepEqual([await ips(101), await ips(102), await problems()], [...swapped, '']);
   });
 
-  it('is released as a template, even if all guests become templates at once', async (t) => {
+  it('a Proxmox guest is released when it becomes a template, even if all guests do so at once', async (t) => {
     const { pve1, count } = await start(t);
     for (const [more, expected] of [
       ['', 3],
@@ -306,7 +306,7 @@ describe('a guest without the hookscript', () => {
     }
   });
 
-  it('is released when all guests are destroyed at once, also if that has to wait for a restore', async (t) => {
+  it('Proxmox guests are released when all are destroyed at once, even if a restore delays that', async (t) => {
     const { pve1, count } = await start(t);
     for (const number of [1, 2, 3]) pve1.root.define(100 + number, vm(number));
     await pve1.pass();
@@ -320,7 +320,7 @@ describe('a guest without the hookscript', () => {
     assert.equal(await count(), 0);
   });
 
-  it('keeps its address when all files are removed by hand, or are gone after a restart of pmxcfs', async (t) => {
+  it('Proxmox guests keep their addresses if all files are removed by hand or by a pmxcfs restart', async (t) => {
     const { pve1, count } = await start(t);
     for (const isRestart of [false, true]) {
       for (const number of [1, 2, 3]) pve1.root.define(100 + number, vm(number));
@@ -335,7 +335,7 @@ describe('a guest without the hookscript', () => {
     }
   });
 
-  it('leaves no refused start when it moves to another node', async (t) => {
+  it('a guest without the hookscript causes no refused start when it moves to another node', async (t) => {
     const { admin, pve1, pve2, roots, get } = await start(t);
     pve1.root.define(100, vm(1));
     await pve1.pass();
@@ -345,7 +345,7 @@ describe('a guest without the hookscript', () => {
     assert.doesNotMatch(JSON.stringify(await admin.vms.why(uuidOf(1))), /"refused\w*":\{/);
   });
 
-  it('gets nothing new with ippool-ignore, and takes what it has to another node', async (t) => {
+  it('a guest tagged ippool-ignore gets no new address, and keeps its old one on another node', async (t) => {
     const { admin, pve1, pve2, roots, get, count } = await start(t);
     pve1.root.define(100, vm(1));
     pve1.root.define(101, vm(2, IGNORE));
@@ -356,7 +356,7 @@ describe('a guest without the hookscript', () => {
     assert.match((await admin.vms.why('101')).links[0].text, /has the tag ippool-ignore/);
   });
 
-  it('keeps a hold on an address that was released before the agent saw it run', async (t) => {
+  it('a guest without the hookscript keeps a hold on an address released before it was seen running', async (t) => {
     const { admin, pve1, holds } = await start(t);
     pve1.root.define(100, vm(1));
     await pve1.pass();
@@ -367,7 +367,7 @@ describe('a guest without the hookscript', () => {
     assert.equal(await holds('pve1'), '10.9.0.2 unchecked');
   });
 
-  it('is taken over without the service', async (t) => {
+  it('another Proxmox node takes over a guest without the hookscript while the service is down', async (t) => {
     const { pve1, pve2, get } = await start(t);
     pve1.root.defineContainer(200, veth(1));
     await pve1.pass();
@@ -382,7 +382,7 @@ describe('a guest without the hookscript', () => {
     assert.equal((await get(200)).host, 'pve2');
   });
 
-  it('is taken from a host outside the cluster only by force, and is not refused at every poll', async (t) => {
+  it('a guest is taken from a host outside Proxmox only by force, and is not refused at every poll', async (t) => {
     const { pve1, pve2, get } = await start(t);
     pve1.root.define(100, vm(1));
     await pve1.pass();
@@ -401,7 +401,7 @@ describe('a guest without the hookscript', () => {
     ['UUID', vm(1, 'name: copy\n')],
     ['MAC', vm(1, 'name: copy\n').replace(uuidOf(1), uuidOf(2))],
   ]) {
-    it(`is not displaced by a copy with its ${mark}`, async (t) => {
+    it(`a Proxmox guest is not displaced by a copy with the same ${mark}`, async (t) => {
       const { pve1, get, count, problems } = await start(t);
       pve1.root.define(105, vm(1, 'name: web\n'));
       await pve1.pass();
@@ -417,7 +417,7 @@ describe('a guest without the hookscript', () => {
 });
 
 describe('a guest that needs no address', () => {
-  it('is explained by its VMID, and is no problem', async (t) => {
+  it('a Proxmox guest that needs no address is explained by its VMID, and is not a problem', async (t) => {
     const { admin, pve1, get, problems } = await start(t);
     pve1.root.defineContainer(200, veth(2, 'ip=manual'));
     pve1.root.defineContainer(201, veth(3, 'ip=192.0.2.1/24'));
@@ -438,7 +438,7 @@ describe('a guest that needs no address', () => {
 });
 
 describe('a container', () => {
-  it('keeps its static address from VMs if it has tag 1 on a VLAN-aware bridge', async (t) => {
+  it('a container with tag 1 on a VLAN-aware bridge keeps its static address from VMs', async (t) => {
     const { pve1, ips } = await start(t);
     pve1.root.write('sys/class/net/br0/bridge/vlan_filtering', '1\n');
     pve1.root.defineContainer(200, veth(2, 'tag=1,ip=10.9.0.2/29'));
@@ -447,7 +447,7 @@ describe('a container', () => {
     assert.deepEqual([await ips(100), await ips(200)], ['10.9.0.3', '10.9.0.2']);
   });
 
-  it('gets an address in each family that Proxmox configures', async (t) => {
+  it('a container gets an address in each family that Proxmox configures', async (t) => {
     const { pve1, ips, count } = await start(t, { networks: ['lan', 'six'] });
     pve1.root.defineContainer(201, veth(2, 'ip=manual,ip6=auto'));
     pve1.root.defineContainer(202, veth(3, 'ip=192.0.2.1/24'));
@@ -463,7 +463,7 @@ describe('a container', () => {
     assert.equal(await count(), 2);
   });
 
-  it('keeps its ID while a MAC stays, and its static address even with a new MAC', async (t) => {
+  it('a container keeps its ID while one MAC stays, and its static address even with a new MAC', async (t) => {
     const { pve1, get, ips } = await start(t);
     const ids: string[] = [];
     const second = veth(2, 'ip=10.9.0.5/29', 'net1');
@@ -475,7 +475,7 @@ describe('a container', () => {
     assert.deepEqual([ids[0] === ids[1], ids[1] === ids[2], await ips(200)], [true, false, '10.9.0.5']);
   });
 
-  it('keeps its address while it runs without a file', async (t) => {
+  it('a Proxmox container keeps its address while it runs without a configuration file', async (t) => {
     const { pve1, count } = await start(t);
     pve1.root.defineContainer(200, veth(1));
     pve1.root.setContainerRunning(200, true);
@@ -490,7 +490,7 @@ describe('a container', () => {
     assert.equal(await count(), 0);
   });
 
-  it('has a record that older agents ignore, unlike a VM', async (t) => {
+  it("a container's record has a version that older agents ignore, unlike a VM's record", async (t) => {
     const { pve1, get } = await start(t);
     pve1.root.define(100, vm(1));
     pve1.root.defineContainer(200, veth(2));
@@ -501,7 +501,7 @@ describe('a container', () => {
     assert.deepEqual([await versionOf(100), await versionOf(200)], [2, 3]);
   });
 
-  it('holds a released address until its cgroup is empty', async (t) => {
+  it('a Proxmox container holds a released address until its cgroup is empty', async (t) => {
     const { admin, pve1, get, holds, count } = await start(t, { all_guests: false });
     pve1.root.defineContainer(200, HOOK + veth(1));
     await pve1.preStart(200);

@@ -58,7 +58,7 @@ async function start(t: TestContext) {
 }
 
 describe('a new Proxmox VM whose start gets no answer', () => {
-  it('gives its address back if it is destroyed before the agent learns of that address', async (t) => {
+  it('a new Proxmox VM that is destroyed before the agent learns its address gives the address back', async (t) => {
     const { pve1, app, addresses } = await start(t);
     const { handler } = app;
     app.handler = (request, response) =>
@@ -86,7 +86,7 @@ describe('a Proxmox VM with an image of its memory', () => {
     ['saved', null, configOf({ more: 'lock: suspended\nvmstate: local:state\n' })],
     ['snapshot', 'before', `${configOf()}\n[before]\n${configOf({ more: 'snaptime: 1\nvmstate: local:state\n' })}`],
   ] as const) {
-    it(`keeps a released address held as "${by}", which a snapshot of the disks does not`, async (t) => {
+    it(`a Proxmox memory image holds a released address as "${by}", but a disk snapshot does not`, async (t) => {
       const { pve1, admin } = await start(t);
       pve1.root.define(100, config);
       await pve1.pass();
@@ -100,7 +100,7 @@ describe('a Proxmox VM with an image of its memory', () => {
       await eventually(async () => assert.equal((await admin.hosts.get('pve1')).held_addresses, 0));
     });
 
-    it(`starts only with force after the address in its "${by}" image has gone to another VM`, async (t) => {
+    it(`a Proxmox VM needs force after the address in its "${by}" image has gone to another VM`, async (t) => {
       const { pve1, admin } = await start(t);
       pve1.root.define(100, config);
       await pve1.pass();
@@ -119,7 +119,7 @@ describe('a Proxmox VM with an image of its memory', () => {
 });
 
 describe('a running Proxmox VM whose MAC was entered for another node', () => {
-  it('inherits the hold on the address that the other node has served', async (t) => {
+  it("a running Proxmox VM whose MAC was entered for another node inherits that node's hold", async (t) => {
     const { pve1, nodeOf, app, admin } = await start(t);
     const pve2 = await nodeOf('pve2');
     await admin.import({ allocations: [{ vm_id: 'web1', ip: '10.9.0.5', mac: macOf(2), host: 'pve2' }] });
@@ -138,7 +138,7 @@ describe('a running Proxmox VM whose MAC was entered for another node', () => {
 
 describe('a Proxmox VM that was imported by name', () => {
   for (const host of ['pve1', undefined]) {
-    it(`is linked ${host ? 'while it is stopped' : 'at its start'}, and keeps its address when it is destroyed`, async (t) => {
+    it(`a Proxmox VM imported by name is linked ${host ? 'while it is stopped' : 'at its start'}, and keeps its address when destroyed`, async (t) => {
       const { pve1, admin, addresses } = await start(t);
       await admin.import({ allocations: [{ vm_id: 'web1', ip: '10.9.0.5', mac: macOf(2), host }] });
       pve1.root.define(101, configOf({ uuid: 2, mac: 2 }));
@@ -169,7 +169,7 @@ describe('a Proxmox VM whose file has vanished', () => {
     return site;
   }
 
-  it('is released only when /etc/pve can be read and the node has quorum', async (t) => {
+  it('a vanished Proxmox VM is released only when /etc/pve is readable and the node has quorum', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.destroy(100);
     pve1.root.remove('etc/pve/.version');
@@ -183,7 +183,7 @@ describe('a Proxmox VM whose file has vanished', () => {
     await assert.rejects(addresses(), GONE);
   });
 
-  it('is released together with another one, even if they are the last', async (t) => {
+  it('two vanished Proxmox VMs are released together, even if they are the last ones', async (t) => {
     const { pve1, addresses } = await startWithFour(t);
     for (const uuids of [
       [1, 2],
@@ -195,7 +195,7 @@ describe('a Proxmox VM whose file has vanished', () => {
     }
   });
 
-  it('is kept and listed if most have vanished at once, until it returns or is deleted in the pool', async (t) => {
+  it('Proxmox VMs are kept and listed if most vanish at once, until they return or are deleted', async (t) => {
     const { pve1, admin, addresses } = await startWithFour(t);
     const lists = (...uuids: number[]) =>
       eventually(async () => {
@@ -224,7 +224,7 @@ describe('a Proxmox VM whose file is blank', () => {
     ['a restore over it has failed', 'memory: 128\n'],
     ['an editor is writing it', ''],
   ] as const) {
-    it(`keeps its address when ${cause}`, async (t) => {
+    it(`a Proxmox VM with a blank file keeps its address when ${cause}`, async (t) => {
       const { pve1, addresses } = await start(t);
       pve1.root.define(100, text);
       assert.match((await pve1.pass()).join(), /VM 100/);
@@ -232,7 +232,7 @@ describe('a Proxmox VM whose file is blank', () => {
     });
   }
 
-  it('keeps its address during a restore although a copy on another bridge has its UUID', async (t) => {
+  it('a Proxmox VM keeps its address during a restore although a copy on another bridge has its UUID', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(110, configOf({ link: 'isolated' }));
     pve1.root.define(100, 'memory: 128\nlock: create');
@@ -242,7 +242,7 @@ describe('a Proxmox VM whose file is blank', () => {
 });
 
 describe('a Proxmox VM with a new UUID', () => {
-  it('cannot use its MAC until no snapshot has the old UUID', async (t) => {
+  it('a Proxmox VM with a new UUID cannot use its MAC while a snapshot has the old UUID', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(100, `${configOf({ uuid: 2 })}\n[before]\n${configOf()}`);
     await pve1.pass();
@@ -255,7 +255,7 @@ describe('a Proxmox VM with a new UUID', () => {
 });
 
 describe('a changed NIC of a Proxmox VM', () => {
-  it('keeps its address with a new MAC while the VM is stopped, and frees the old MAC', async (t) => {
+  it("a stopped Proxmox VM's NIC keeps its address with a new MAC, and frees the old MAC", async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(100, configOf({ mac: 2 }));
     assert.deepEqual(await pve1.pass(), []);
@@ -264,7 +264,7 @@ describe('a changed NIC of a Proxmox VM', () => {
     assert.deepEqual(await addresses(), [`${macOf(2)} ${IP}`]);
   });
 
-  it('lets two stopped VMs swap their MACs', async (t) => {
+  it('two stopped Proxmox VMs can swap their MACs', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(101, configOf({ uuid: 2, mac: 2 }));
     await pve1.ipconfig('101');
@@ -275,7 +275,7 @@ describe('a changed NIC of a Proxmox VM', () => {
     assert.deepEqual(await addresses(), [`${macOf(2)} ${IP}`]);
   });
 
-  it('keeps the static address of a running guest until it stops', async (t) => {
+  it('a running Proxmox guest keeps the static address of a changed NIC until it stops', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.run(100, `uuid=${uuidOf(1)}`);
     pve1.root.define(100, configOf({ mac: 2, more: `ipconfig0: ip=${IP}/29\n` }).replace('net0', 'net1'));
@@ -286,7 +286,7 @@ describe('a changed NIC of a Proxmox VM', () => {
     assert.deepEqual(await addresses(), [`${macOf(2)} 10.9.0.3`]);
   });
 
-  it('passes the static address of a running guest to its new MAC', async (t) => {
+  it("a running Proxmox guest's static address passes to its new MAC", async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.run(100, `uuid=${uuidOf(1)}`);
     pve1.root.define(100, configOf({ mac: 2, more: `ipconfig0: ip=${IP}/29\n` }));
@@ -294,7 +294,7 @@ describe('a changed NIC of a Proxmox VM', () => {
     assert.deepEqual(await addresses(), [`${macOf(2)} ${IP}`]);
   });
 
-  it('gives up the address in the VLAN that a running guest has left', async (t) => {
+  it('a running Proxmox guest gives up its address in a VLAN that it has left', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.run(100, `uuid=${uuidOf(1)}`);
     pve1.root.define(100, configOf({ link: 'br0,tag=20' }));
@@ -302,7 +302,7 @@ describe('a changed NIC of a Proxmox VM', () => {
     assert.deepEqual(await addresses(), [`${macOf(1)} 10.20.0.2`]);
   });
 
-  it('uses only the address in its present VLAN while a snapshot has the former one', async (t) => {
+  it('a Proxmox NIC uses only the address in its current VLAN while a snapshot has the former one', async (t) => {
     const { pve1 } = await start(t);
     const moved = configOf({ link: 'br0,tag=20', more: `ipconfig0: ip=${IP}/29\n` });
     pve1.root.define(100, `${moved}\n[before]\n${configOf()}`);
@@ -313,20 +313,20 @@ describe('a changed NIC of a Proxmox VM', () => {
 });
 
 describe('a Proxmox VM that has moved to another node', () => {
-  it('starts beside a stopped copy there', async (t) => {
+  it('a moved Proxmox VM starts although its new node has a stopped copy', async (t) => {
     const { root, ipconfig } = await (await start(t)).nodeOf('pve2');
     for (const vmid of [100, 110]) root.define(vmid, configOf());
     assert.match(await ipconfig('100'), /ip=10\.9\.0\.2\//);
   });
 
-  it('needs force while a third node has a copy', async (t) => {
+  it('a moved Proxmox VM needs force while a third node has a copy', async (t) => {
     const { root, ipconfig } = await (await start(t)).nodeOf('pve2');
     root.define(100, configOf());
     root.define(110, configOf(), 'pve3');
     await assert.rejects(ipconfig('100'), /VM 110 on pve3 has the same UUID.*ippool force 100/);
   });
 
-  it('is not taken from a node that has left the cluster, whose folder stays', async (t) => {
+  it('a Proxmox VM is not taken over from a node that has left the cluster but whose folder remains', async (t) => {
     const { root, ipconfig } = await (await start(t)).nodeOf('pve2');
     root.define(100, configOf());
     root.setMembers(['pve2', 'pve3']);
@@ -335,7 +335,7 @@ describe('a Proxmox VM that has moved to another node', () => {
 });
 
 describe('a Proxmox VM that is forced to start', () => {
-  it('does not share its permit with a copy that has its UUID', async (t) => {
+  it('a forced Proxmox VM does not share its permit with a copy that has the same UUID', async (t) => {
     const { host, root } = await (await start(t)).nodeOf('pve2');
     for (const vmid of [100, 110]) root.define(vmid, configOf());
     root.setMembers(['pve2', 'pve3']);
@@ -349,7 +349,7 @@ describe('a Proxmox VM that is forced to start', () => {
 });
 
 describe('a Proxmox VM that was resumed during its backup, without a hook', () => {
-  it('is reported if it runs beside its copy', async (t) => {
+  it('a Proxmox VM resumed without a hook during its backup is reported if its copy also runs', async (t) => {
     const { pve1 } = await start(t);
     pve1.root.define(110, configOf({ more: 'lock: backup\n' }));
     for (const vmid of [100, 110]) pve1.root.run(vmid, `uuid=${uuidOf(1)}`);
@@ -358,7 +358,7 @@ describe('a Proxmox VM that was resumed during its backup, without a hook', () =
     assert.match((await pve1.pass()).join(), /VM 110 on pve1 has the same UUID as VM 100/);
   });
 
-  it("is reported if it has inherited another VM's static address", async (t) => {
+  it("a Proxmox VM resumed without a hook is reported if it has another VM's static address", async (t) => {
     const { pve1 } = await start(t);
     const clone = configOf({ uuid: 2, mac: 2, more: `ipconfig0: ip=${IP}/29\n` });
     pve1.root.define(101, `lock: backup\n${clone}`);
@@ -368,7 +368,7 @@ describe('a Proxmox VM that was resumed during its backup, without a hook', () =
 });
 
 describe('a destroyed Proxmox VM that a restored backup brings back', () => {
-  it('is reported as missing, and deleting it frees its address', async (t) => {
+  it('a destroyed Proxmox VM that a backup brings back is missing, and deleting it frees its address', async (t) => {
     const { pve1, app, admin } = await start(t);
     const { host, root } = pve1;
     const backup = [...app.reducers.snapshot().events].filter(({ type }) => type === 'ip_allocated');

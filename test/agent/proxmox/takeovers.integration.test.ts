@@ -94,7 +94,7 @@ async function startCluster(t: TestContext) {
 }
 
 describe('a Proxmox node without the service', () => {
-  it('starts the VM of a failed node with its address, and tells the service later', async (t) => {
+  it("without the service, a Proxmox node starts a failed node's VM with its address, and reports later", async (t) => {
     const { pve1, pve2, admin, fail } = await startCluster(t);
     await fail();
     assert.deepEqual(await pve2.start(), [IP]);
@@ -106,7 +106,7 @@ describe('a Proxmox node without the service', () => {
     assert.equal(await pve1.has('offer'), false);
   });
 
-  it('starts it again on a third node, and on the first, during the same outage', async (t) => {
+  it('a Proxmox VM can fail over to a third node and back to the first during one service outage', async (t) => {
     const { pve1, pve2, pve3, admin, fail, place } = await startCluster(t);
     await fail();
     await pve2.start();
@@ -124,7 +124,7 @@ describe('a Proxmox node without the service', () => {
     assert.deepEqual([pve2.served, await pve2.has('claim')], [[], false]);
   });
 
-  it('needs quorum', async (t) => {
+  it('a Proxmox node needs quorum to take over a VM without the service', async (t) => {
     const { pve2, fail } = await startCluster(t);
     await fail();
     pve2.root.setQuorum(false);
@@ -136,7 +136,7 @@ describe('a Proxmox node without the service', () => {
     ['UUID', UUID],
     ['MAC', OTHER_UUID],
   ]) {
-    it(`starts only the VMID on record if two files share a ${shared}`, async (t) => {
+    it(`without the service, Proxmox starts only the recorded VMID if two files share a ${shared}`, async (t) => {
       const { pve2, pve3, admin, fail, place } = await startCluster(t);
       await fail();
       await pve3.restart('cutOff');
@@ -148,7 +148,7 @@ describe('a Proxmox node without the service', () => {
     });
   }
 
-  it('keeps a copy from starting on the node that the service still names', async (t) => {
+  it('an offline takeover keeps a copy from starting on the node that the service still names', async (t) => {
     const { pve1, pve2, fail, place } = await startCluster(t);
     await fail();
     await pve2.start();
@@ -157,7 +157,7 @@ describe('a Proxmox node without the service', () => {
     await assert.rejects(pve1.start(110), /VM 100 on pve2 has the same UUID/);
   });
 
-  it('never starts a VM with an expiring address', async (t) => {
+  it('a Proxmox takeover without the service never starts a VM with an expiring address', async (t) => {
     const { pve1, pve2, admin, fail } = await startCluster(t);
     await admin.allocations.create({ network: 'lan', vm_id: UUID, nic: 'eth0', ttl: 3600 });
     await pve1.restart('reconnect');
@@ -165,7 +165,7 @@ describe('a Proxmox node without the service', () => {
     await assert.rejects(pve2.start(), NEEDS_SERVICE);
   });
 
-  it('leaves out a floating address', async (t) => {
+  it('a Proxmox takeover without the service omits a floating address', async (t) => {
     const { pve1, pve2, admin, fail } = await startCluster(t);
     await admin.allocations.create({
       network: 'lan',
@@ -182,14 +182,14 @@ describe('a Proxmox node without the service', () => {
     assert.deepEqual(await pve2.start(), [IP]);
   });
 
-  it('ignores a damaged offer', async (t) => {
+  it('a Proxmox node ignores a damaged takeover offer', async (t) => {
     const { pve2, fail } = await startCluster(t);
     await fail();
     pve2.root.write(`etc/pve/nodes/pve1/ippool/${UUID}.offer`, '{"version":1,"vmid":"100","view":{}}');
     await assert.rejects(pve2.start(), NEEDS_SERVICE);
   });
 
-  it('does not start from an offer that is withdrawn just before its claim', async (t) => {
+  it('a Proxmox VM does not start from a takeover offer that is withdrawn just before the claim', async (t) => {
     const { pve2, fail } = await startCluster(t);
     await fail();
     const { shared } = pve2.root.files;
@@ -202,7 +202,7 @@ describe('a Proxmox node without the service', () => {
 });
 
 describe('a Proxmox VM with a restored copy', () => {
-  it('is recovered while the service is up, unlike the copy', async (t) => {
+  it('a Proxmox VM is recovered while the service is up, but its restored copy is not', async (t) => {
     const { pve1, pve2, pve3, admin, place } = await startCluster(t);
     await pve1.host.stop();
     place('pve3', 110);
@@ -213,7 +213,7 @@ describe('a Proxmox VM with a restored copy', () => {
     assert.deepEqual([(await admin.vms.get(UUID)).host, await pve2.has('claim')], ['pve2', false]);
   });
 
-  it("keeps the copy from starting from its former node's outdated cache", async (t) => {
+  it('a Proxmox node keeps a restored copy of a moved VM from starting from the outdated cache', async (t) => {
     const { pve1, pve2, place } = await startCluster(t);
     pve1.root.stop(100);
     await pve1.restart('cutOff');
@@ -224,7 +224,7 @@ describe('a Proxmox VM with a restored copy', () => {
     assert.equal(await pve2.has('offer'), true);
   });
 
-  it('does not start from its offer after the copy was forced to start', async (t) => {
+  it('a Proxmox VM does not start from its takeover offer after its copy was forced to start', async (t) => {
     const { pve1, pve2, place } = await startCluster(t);
     pve1.root.stop(100);
     for (const node of [pve1, pve2]) await node.restart('cutOff');
@@ -239,7 +239,7 @@ describe('the shared files of version 1', () => {
   const copyFixture = ({ root }: Node, node: string) =>
     cpSync(`test/agent/proxmox/fixture-v1/${node}`, root.pathOf(`etc/pve/nodes/${node}`), { recursive: true });
 
-  it('let a VM start from an offer', async (t) => {
+  it('a Proxmox VM starts from a takeover offer in file format version 1', async (t) => {
     const { pve1, pve2, fail } = await startCluster(t);
     await fail();
     pve1.root.remove(`etc/pve/nodes/pve1/ippool/${UUID}.offer`);
@@ -247,7 +247,7 @@ describe('the shared files of version 1', () => {
     assert.deepEqual(await pve2.start(), [IP]);
   });
 
-  it('keep a copy from starting beside a claim', async (t) => {
+  it('a takeover claim in file format version 1 keeps a copy of the Proxmox VM from starting', async (t) => {
     const { pve1, place } = await startCluster(t);
     pve1.root.stop(100);
     place('pve2');
@@ -258,7 +258,7 @@ describe('the shared files of version 1', () => {
 });
 
 describe('an offered address', () => {
-  it('stays offered if the first report about the peers fails', async (t) => {
+  it('an address stays offered for takeover if the first report about the peer nodes fails', async (t) => {
     const { pve1 } = await startCluster(t);
     await pve1.host.reconnect();
     pve1.hooks = new ProxmoxHookCalls(pve1.host.agent, pve1.root.files);
@@ -273,7 +273,7 @@ describe('an offered address', () => {
     assert.deepEqual([await pve1.has('offer'), failing.mock.callCount()], [true, 2]);
   });
 
-  it('is withdrawn by a peer if the service goes back to a version that does not protect it', async (t) => {
+  it('a peer withdraws a takeover offer if the service is downgraded and no longer protects it', async (t) => {
     const { pve1, pve2 } = await startCluster(t);
     await pve1.host.stop();
     const { takeovers } = pve2.hooks;
@@ -283,13 +283,13 @@ describe('an offered address', () => {
     assert.equal(await pve1.has('offer'), false);
   });
 
-  it('does not keep its VM from starting if it cannot be read', async (t) => {
+  it('an unreadable takeover offer does not keep its VM from starting', async (t) => {
     const { pve1 } = await startCluster(t);
     pve1.root.write(`etc/pve/nodes/pve3/ippool/${UUID}.offer/obstacle`, '');
     assert.deepEqual(await pve1.start(), [IP]);
   });
 
-  it('is not written again at a restart of its VM or its agent', async (t) => {
+  it('a takeover offer is not rewritten when its VM or its agent restarts', async (t) => {
     const { pve1 } = await startCluster(t);
     const write = t.mock.method(pve1.root.files.shared, 'write');
     pve1.root.stop(100);
@@ -299,7 +299,7 @@ describe('an offered address', () => {
     assert.deepEqual([await pve1.has('offer'), write.mock.callCount()], [true, 0]);
   });
 
-  it('is reported if it cannot be written, and its VM still starts', async (t) => {
+  it('a takeover offer that cannot be written is reported, and its VM still starts', async (t) => {
     const { pve1 } = await startCluster(t);
     pve1.root.remove(`etc/pve/nodes/pve1/ippool/${UUID}.offer`);
     pve1.root.write(`etc/pve/nodes/pve1/ippool/${UUID}.offer.tmp/obstacle`, '');
@@ -307,7 +307,7 @@ describe('an offered address', () => {
     assert.deepEqual(await pve1.start(), [IP]);
   });
 
-  it('is withdrawn before its release is confirmed', async (t) => {
+  it('a takeover offer is withdrawn before the release of its address is confirmed', async (t) => {
     const { pve1, admin, takeAddress } = await startCluster(t);
     pve1.root.stop(100);
     await pve1.pass();
@@ -316,7 +316,7 @@ describe('an offered address', () => {
     assert.equal(await pve1.has('offer'), false);
   });
 
-  it('stays held while another node runs its VM without the knowledge of the service', async (t) => {
+  it('an offered address stays held while another node runs its VM unknown to the service', async (t) => {
     const { pve1, pve2, admin, fail, takeAddress } = await startCluster(t);
     await fail();
     await pve2.start();
@@ -331,7 +331,7 @@ describe('an offered address', () => {
     await takeAddress();
   });
 
-  it('is freed by the advised command if the node that ran its VM is off for good', async (t) => {
+  it('the advised command frees an offered address if the node that ran its VM is off for good', async (t) => {
     const { app, url, pve1, pve2, admin, fail, takeAddress } = await startCluster(t);
     await fail();
     await pve2.start();
@@ -352,7 +352,7 @@ describe('an offered address', () => {
   });
 
   for (const when of ['before', 'after']) {
-    it(`stays held until it is withdrawn, if it is released ${when} its node is declared dead`, async (t) => {
+    it(`an offered address stays held until withdrawn, if released ${when} its node is declared dead`, async (t) => {
       const { pve1, pve2, pve3, admin, fail, takeAddress } = await startCluster(t);
       await fail();
       if (when === 'before') await admin.vms.delete(UUID);
@@ -369,7 +369,7 @@ describe('an offered address', () => {
   }
 
   for (const isClaimed of [false, true]) {
-    it(`that a backup lacks is ${isClaimed ? 'registered if it was claimed' : 'withdrawn'} before the death of its node frees it`, async (t) => {
+    it(`an offer that a backup lacks is ${isClaimed ? 'registered if it was claimed' : 'withdrawn'} before its dead node's addresses are freed`, async (t) => {
       const { pve1, pve2, pve3, admin, fail, takeAddress, restore } = await startCluster(t);
       await pve1.host.stop();
       // A release without an epoch leaves no hold, so the pool looks like an older backup.
@@ -399,7 +399,7 @@ describe('an offered address', () => {
     });
   }
 
-  it('is withdrawn by a peer if its node goes back to an agent that reports no peers', async (t) => {
+  it('a peer withdraws a takeover offer if the offering node is downgraded to an older agent', async (t) => {
     const { pve1, pve2, admin } = await startCluster(t);
     await pve1.host.stop();
     await admin.hosts.report('pve1', { bindings: [{ networks: ['lan'] }] });

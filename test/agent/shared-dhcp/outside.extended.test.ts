@@ -38,7 +38,7 @@ async function startOffice(t: TestContext) {
 }
 
 describe('an address outside the range', () => {
-  it('is guarded on every host: with keep_dhcp while its guest runs, and otherwise always', async (t) => {
+  it('every host guards an out-of-range address: with keep_dhcp while its guest runs, else always', async (t) => {
     const { addHost } = await startOffice(t);
     const kept = { filter: 'enforce', keep_dhcp: true } as const;
     const hosts = [await addHost('hv1', kept), await addHost('hv2', kept), await addHost('hv3', { filter: 'enforce' })];
@@ -55,7 +55,7 @@ describe('an address outside the range', () => {
     await untilGuarded(false, false, true);
   });
 
-  it('keeps dnsmasq from offering a second address of its NIC, until it is released', async (t) => {
+  it('an out-of-range address keeps dnsmasq from offering its NIC a second address until released', async (t) => {
     const { admin, addHost } = await startOffice(t);
     const hv = await addHost('hv1', { keep_dhcp: true });
     await admin.allocations.create({ network: 'office', vm_id: 'vm1', nic: 'second', host: 'hv1', mac: macOf(1) });
@@ -69,7 +69,7 @@ describe('an address outside the range', () => {
     assert.deepEqual(hv.lines('dhcp'), [`${macOf(1)},id:*,10.1.0.100`]);
   });
 
-  it('is served as before, and the agent says why, if the service is too old to send the range', () => {
+  it('an out-of-range address is still served, with a notice, if the service does not send the range', () => {
     const segment = new Segment({ keep_dhcp: true }, {}, {});
     segment.setNetworks({ networks: [{ cidr: OFFICE.cidr, gateway: null }], problems: [] });
     const entry = { vrf: 'default', ip: '10.1.0.37', mac: macOf(1) };
@@ -80,7 +80,7 @@ describe('an address outside the range', () => {
 });
 
 describe('doctor and keep_dhcp', () => {
-  it('names what is left to do on Open vSwitch', async () => {
+  it('doctor names the remaining steps for keep_dhcp on Open vSwitch', async () => {
     const links = JSON.stringify([{ ifname: 'br0', linkinfo: { info_kind: 'openvswitch' }, addr_info: [] }]);
     const programs = { find: () => 'nft', run: async () => links };
     const [found] = await checkKeepDhcp({ bridge: 'br0', keep_dhcp: true }, undefined, programs, 'run: setup');

@@ -31,21 +31,21 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
   });
   after(() => site.host.stop());
 
-  it("gives a new guest ippool's address, although the router answers first", async () => {
+  it("a new guest gets ippool's address, although the router's DHCP server answers first", async () => {
     await site.start(1);
     assert.equal(await site.lease(1), '10.1.0.100');
     assert.equal((await site.lan.leases())[macOf(1)], undefined);
     assert.equal(await site.lan.lease('laptop'), site.lan.laptopIp);
   });
 
-  it("drops the router's NAK when a guest asks for its address again", async () => {
+  it("the agent drops the router's NAK when a guest asks for its address again", async () => {
     await site.dhclient(1, 'bound to');
     const log = await site.whileSlow('DHCPNAK', () => site.dhclient(1, 'bound to'));
     assert.match(log, /DHCPACK of 10\.1\.0\.100 from 10\.1\.0\.11/);
     assert.doesNotMatch(log, /DHCPNAK|DHCPDISCOVER/);
   });
 
-  it('drops only untagged replies for that MAC that give or refuse an address', async () => {
+  it("the agent drops only the router's untagged DHCP replies that give or refuse a guest an address", async () => {
     const reply = (offered: string, options: string, more = {}) => dhcpReply(macOf(1), offered, options, more);
     const dropped = [
       ...[offerTo(1), inVlan(0, offerTo(1)), reply('10.1.0.90', ACK), reply('10.1.0.100', ACK)],
@@ -58,7 +58,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.equal(await site.send(ROUTER, 'vm1', ...dropped, ...passed), '000000111111');
   });
 
-  it('lets the offer of a proxy DHCP server pass', async () => {
+  it('the agent lets the offer of a proxy DHCP server pass', async () => {
     await site.lan.plugIn('pxe', '02:00:00:00:00:05');
     await site.lan.run(
       'pxe',
@@ -70,21 +70,21 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.doesNotMatch(log, /from 10\.1\.0\.1$/m);
   });
 
-  it("serves a guest behind a second bridge, as that of Proxmox's firewall", async () => {
+  it("beside a router's DHCP, the agent serves a guest behind a second bridge, like Proxmox's firewall", async () => {
     await site.start(3);
     await site.host.run(`ip link add fwbr up type bridge; ip link set lan-vm3 master fwbr
       ip link add fwpr up master br0 type veth peer name fwln; ip link set fwln up master fwbr`);
     assert.equal(await site.lease(3), '10.1.0.102');
   });
 
-  it('leaves an exempt VM alone, even without a port filter', async () => {
+  it("the agent does not block a router's DHCP for an exempt VM, even without a port filter", async () => {
     await site.api('PUT', `filter-exemptions/${uuidOf(2)}`);
     await untilOffers('pass', 2);
     await site.api('DELETE', `filter-exemptions/${uuidOf(2)}`);
     await untilOffers('are dropped', 2);
   });
 
-  it('lets a guest that already runs with another address renew it, until its next start', async () => {
+  it("a running guest may renew the router's address until its next start", async () => {
     await site.lan.plugIn(`vm${SKIPPED}`, macOf(SKIPPED));
     await site.startClient(SKIPPED);
     await site.hook(SKIPPED, 'prepare', 'start');
@@ -94,7 +94,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.equal(await site.lease(SKIPPED), '10.1.0.103');
   });
 
-  it('names an address outside the range, and leaves its lease to the router', async () => {
+  it('the agent reports an address outside the range, and leaves its lease to the router', async () => {
     await site.record(ADOPTED, '10.1.0.37');
     await site.start(ADOPTED);
     assert.deepEqual(await site.host.resolve('10.1.0.11', `vm${ADOPTED}.vm.test`), ['10.1.0.37']);
@@ -106,7 +106,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     );
   });
 
-  it('guards that address while its guest runs, and no other address of the router', async () => {
+  it('the agent guards an out-of-range address while its guest runs, but no other router address', async () => {
     await site.stopAgent('TERM');
     await site.startAgent({ keep_dhcp: true, filter: 'enforce' });
     for (const number of [1, ADOPTED]) await site.hook(number, 'start');
@@ -124,7 +124,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     });
   });
 
-  it('does not give that address back to a guest that was off until a laptop got it', async () => {
+  it('a guest does not get its out-of-range address back if a laptop leased it while the guest was off', async () => {
     await site.dhclient(ADOPTED, 'bound to 10.1.0.37');
     await site.lan.stopDhcp();
     await site.host.run(`sed -i /${macOf(ADOPTED)}/d /run/lan/leases`);
@@ -143,7 +143,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     await site.lan.run('visitor', 'ping -c 1 -W 30 10.1.0.11');
   });
 
-  it('lets a NIC of the router use the recorded address of another guest, since the router may have leased it', async () => {
+  it("a NIC that the router serves may use another guest's recorded address, which it may have leased", async () => {
     await site.record(9, '10.1.0.39', 'fd00:1::39');
     await site.start(9);
     const frames = [arp('10.1.0.39'), ipv4('10.1.0.39'), ipv4('10.1.0.100')];
@@ -153,14 +153,14 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.equal(await site.send([`vm${ADOPTED}`, macOf(ADOPTED)], 'laptop', ...frames), '110');
   });
 
-  it("lets an owner correct the router's ARP entry, as the guide to the port filter says", async () => {
+  it("an address's owner can correct the router's ARP entry, as the port filter guide says", async () => {
     const announce = /^arping .* eth0/m.exec(pageText('docs/guides/port-filter.md'))![0];
     await site.lan.run('router', `ip neighbor replace 10.1.0.100 lladdr ${macOf(2)} dev eth0 nud stale`);
     await site.lan.run('vm1', `busybox ${announce} 10.1.0.100`);
     assert.match(await site.lan.run('router', 'ip neighbor show 10.1.0.100'), new RegExp(macOf(1)));
   });
 
-  it('answers a resolver that forwards the domain, as the guide describes it', async () => {
+  it("the agent's dnsmasq answers a resolver that forwards the domain, as the guide describes", async () => {
     const guide = pageText('docs/guides/shared-lan.md').replaceAll('vm.example.com', 'vm.test');
     const forwarding = /title="dnsmasq.conf"\n([^`]*)/.exec(guide)![1]!;
     site.host.write('resolver.conf', forwarding.replace(/.*10\.1\.0\.12\n/, ''));
@@ -172,7 +172,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.match(await lookUp('typo'), /NXDOMAIN/);
   });
 
-  it('has rules that load from a saved ruleset, and return after a flush', async () => {
+  it('the rules for shared DHCP load from a saved ruleset, and return after a flush', async () => {
     await untilOffers('are dropped', 1);
     await site.host.run('(echo flush ruleset; nft list ruleset) > saved.nft; nft -f saved.nft');
     assert.equal(await site.send(ROUTER, 'vm1', offerTo(1), offerTo(99)), '01');
@@ -180,7 +180,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     await untilOffers('are dropped', 1);
   });
 
-  it('lets the router answer while dnsmasq is down, which stops no guest of the router', async () => {
+  it('the router may answer DHCP requests while dnsmasq is down, so its own guests still start', async () => {
     await site.stopDnsmasq();
     await untilOffers('pass', 1);
     await site.hook(9, 'release', 'prepare');
@@ -188,13 +188,13 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     await untilOffers('are dropped', 1);
   });
 
-  it('lets the router answer when the agent has not renewed the rule', async () => {
+  it('the router may answer DHCP requests once the agent stops renewing its blocking rule', async () => {
     await site.stopAgent('KILL');
     await untilOffers('pass', 1);
     assert.match(await site.lease(1), /^10\.1\.0\.\d\d$/);
   });
 
-  it('removes its table, and serves all addresses again, without keep_dhcp', async () => {
+  it('without keep_dhcp, the agent removes its nftables table and serves all addresses again', async () => {
     await site.startAgent({});
     assert.equal(await site.host.run('nft list tables'), '');
     await site.host.machine.until(`grep -r ${macOf(9)},id:.,10.1.0.39 /var/lib/br0/dhcp`);

@@ -22,22 +22,22 @@ function play(ages: readonly (number | undefined)[], check: readonly Device[] = 
 }
 
 describe('the ledger of an observer', () => {
-  it('reports an unchanged sighting every 15 minutes', () => {
+  it('the network observer reports an unchanged sighting every 15 minutes', () => {
     assert.deepEqual(
       play(Array(61).fill(1)).flatMap((did, round) => (did === '' ? [] : round)),
       [0, 30, 60],
     );
   });
 
-  it('probes an old entry once instead of reporting it', () => {
+  it('the network observer probes an old neighbor entry once instead of reporting it', () => {
     assert.deepEqual(play([5000, 5030, 20]), ['probed', '', 'seen']);
   });
 
-  it('answers a question only with a later sign of life', () => {
+  it('the network observer counts a probe as answered only by a later sign of life', () => {
     assert.deepEqual(play([10, 40, 25], [PRINTER]), ['seen probed', 'probed', 'seen']);
   });
 
-  it('reports a device as gone after half an hour, and again when it returns', () => {
+  it('the network observer reports a device as gone after half an hour, and again when it returns', () => {
     assert.deepEqual(play([10, ...Array(60), 1], [PRINTER]), [
       'seen probed',
       ...Array(59).fill('probed'),
@@ -46,7 +46,7 @@ describe('the ledger of an observer', () => {
     ]);
   });
 
-  it('probes a device that has gone every five minutes for a day', () => {
+  it('the network observer probes a device that has gone every five minutes for a day', () => {
     const sinceGone = play([10, ...Array(3100)], [PRINTER]).slice(60);
     assert.deepEqual(
       sinceGone.flatMap((did, round) => (did === 'probed' ? round : [])),
@@ -54,7 +54,7 @@ describe('the ledger of an observer', () => {
     );
   });
 
-  it('remembers only the last 1,024 devices that have gone', () => {
+  it('the network observer remembers only the last 1,024 devices that have gone', () => {
     const [ledger, survey] = [new Ledger(), { evidence: [], guests: [] }];
     const gone = Array.from({ length: 1030 }, (_, at) => ({ ...PRINTER, ip: `fd00::1:${at}` }));
     ledger.reported({ seen: [], gone, guests: [] }, [], 0);
@@ -62,7 +62,7 @@ describe('the ledger of an observer', () => {
     assert.equal(ledger.toProbe(survey, 300_000)[0], gone[6]);
   });
 
-  it('counts no miss while the kernel does not ask', () => {
+  it('the network observer counts no missed probe while the kernel sends none', () => {
     const ages = Array.from({ length: 62 }, (_, round) => 10 + 30 * round);
     assert.deepEqual(play(ages, [PRINTER], true).slice(60), ['probed', 'probed']);
   });

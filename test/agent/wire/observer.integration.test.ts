@@ -38,7 +38,7 @@ const shows = (ip: string, text: string, network = 'lan') =>
   `${GET}/api/v1/networks/${network}/addresses/${ip} | grep '"last_seen":{[^}]*${text}'`;
 
 describe('an agent that observes', { skip: missingMachine() }, () => {
-  it('reports a device that talks, a sweep finds a quiet one, and a restarted service skips both', async (t) => {
+  it('an agent reports an active device, a sweep finds a quiet one, and allocation skips both', async (t) => {
     const lan = await startLan(t);
     await lan.plug('camera', CAMERA, '10.9.0.3/28');
     await lan.run(talk('printer', '10.9.0.1'));
@@ -59,7 +59,7 @@ describe('an agent that observes', { skip: missingMachine() }, () => {
     );
   });
 
-  it('keeps serving beside a service of an earlier release', async (t) => {
+  it('an observing agent keeps serving with a service of an earlier release', async (t) => {
     const lan = await startLan(t, `${process.execPath} ${cached('release-568267cc')}/dist/main.js`);
     await startAgent(lan);
     await lan.machine.until('grep "earlier release" agent.log');
@@ -68,7 +68,7 @@ describe('an agent that observes', { skip: missingMachine() }, () => {
     assert.match((await lan.machine.run('ippool sweep -c agent.json')).stderr, /earlier release/);
   });
 
-  it('follows a conflict until the device is unplugged, and reports leases, IPv6, and its own guests', async (t) => {
+  it('an agent tracks a conflict until the device is unplugged, and reports leases, IPv6, and guests', async (t) => {
     const lan = await startLan(t);
     const { machine } = lan;
     await lan.run(`

@@ -10,7 +10,7 @@ async function sweeper(cidr: string): Promise<string> {
 }
 
 describe('a sweep', { skip: missingMachine(), concurrency: true }, () => {
-  it('finds the devices of a /23, and keeps the neighbor table below half of its limit', async (t) => {
+  it('a sweep finds the devices of a /23, and keeps the neighbor table below half of its limit', async (t) => {
     const lan = await Lan.make(t, '10.9.0.1/23');
     await lan.plug('first', '02:00:00:00:00:0a', '10.9.0.2/23');
     await lan.plug('last', '02:00:00:00:00:0b', '10.9.1.254/23');
@@ -24,14 +24,14 @@ describe('a sweep', { skip: missingMachine(), concurrency: true }, () => {
     assert.ok(peak > 260 && peak < 512, `${peak} entries`);
   });
 
-  it('does not believe what the kernel remembers', async (t) => {
+  it("a sweep does not trust the kernel's cached neighbor entries", async (t) => {
     const lan = await Lan.make(t, '10.9.0.1/28');
     await lan.plug('printer', '02:00:00:00:00:0a', '10.9.0.2/28');
     await lan.run('for n in 2 3; do ip neighbor add 10.9.0.$n lladdr 02:00:00:00:01:0$n dev br0 nud stale; done');
     assert.deepEqual(JSON.parse(await lan.run(await sweeper('10.9.0.0/28'))).answers, ['10.9.0.2 02:00:00:00:00:0a']);
   });
 
-  it('refuses a subnet that is too large, or to which the host is not attached', async (t) => {
+  it('a sweep refuses a subnet that is too large, or to which the host is not attached', async (t) => {
     const { machine } = await Lan.make(t, '10.9.0.1/24');
     assert.match((await machine.run(await sweeper('10.0.0.0/8'))).stderr, /no larger than a \/16/);
     assert.match((await machine.run(await sweeper('10.7.0.0/24'))).stderr, /give this host an address/);
