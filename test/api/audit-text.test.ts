@@ -10,12 +10,12 @@ describe('the sentence of an entry of the audit log', () => {
   const entry = { id: '1', timestamp: '', resource: '10.0.0.2', user: 'a', request_id: 'r' };
   const sentence = (action: string, details = {}) => auditText({ ...entry, action, details });
 
-  it('says who got an address', () => {
+  it("an audit entry's text says who got an address", () => {
     assert.equal(sentence('ip_adopted', { vm_id: 'vm-2' }), 'Gave 10.0.0.2 to vm-2');
     assert.equal(sentence('ip_remembered', { vm_id: 'vm-2' }), 'Restored the cool-down of 10.0.0.2 for vm-2');
   });
 
-  it('stays as programs know it', () => {
+  it('the text of audit entries stays as existing programs expect it', () => {
     assert.equal(sentence('ip_updated', { vm_id: 'a', host: 'hv2', before: { host: 'hv1' } }), 'Updated 10.0.0.2 of a');
     assert.equal(sentence('network_updated', { name: 'lan', changed: ['name'] }), 'Updated network 10.0.0.2');
     assert.equal(
@@ -24,7 +24,7 @@ describe('the sentence of an entry of the audit log', () => {
     );
   });
 
-  it('exists for every change of the pool', () => {
+  it('every kind of change has a text for the audit log', () => {
     for (const type of new PoolReducer().types) {
       if (!SNAPSHOT_ONLY.includes(type)) assert.match(sentence(type), /^[A-Z][a-z]+ .*10\.0\.0\.2$/, type);
     }

@@ -8,7 +8,7 @@ import { documentOf } from './document.ts';
 type Method = 'get' | 'post' | 'put' | 'patch' | 'delete';
 
 describe('dry_run', () => {
-  it('is declared or refused, in the query and in the body of every operation', async () => {
+  it('every API operation either declares or refuses dry_run, in the query and in the body', async () => {
     const { api, handler } = await startSite({ cluster: {} as Cluster }); // for its routes, whose handlers are never reached
     const { paths } = await documentOf(handler);
     const ignoring: string[] = [];

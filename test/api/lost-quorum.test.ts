@@ -4,7 +4,7 @@ import { describeLostQuorum } from '../../src/api/wording/lost-quorum.ts';
 import { withKnownNames } from '../../src/client/known-nodes.ts';
 
 describe('a lost quorum', () => {
-  it('says how many of which nodes must start', () => {
+  it('the error for a lost quorum says how many of which nodes must start', () => {
     for (const [reached, total, missing, expected] of [
       [1, 2, ['b'], /Start b, or repair .* if it is off/],
       [2, 5, ['c', 'd', 'e'], /Start c, d, or e, or repair .* if all of them are off/],
@@ -14,7 +14,7 @@ describe('a lost quorum', () => {
       assert.match(describeLostQuorum({ reached, total, missing }), expected);
   });
 
-  it('gets names from the known nodes only if they leave no doubt', () => {
+  it('the error for a lost quorum names the missing nodes only if they are certain', () => {
     const known = ['c', 'b', 'a', 'd'].map((name) => ({ name, urls: [`https://${name}`] as const }));
     const missing = (reached: number, total: number, url: string) =>
       withKnownNames({ reached, total }, known, url).missing;

@@ -11,7 +11,7 @@ import { sampled } from '../support/size.ts';
 import { documentOf, operationsOf } from './document.ts';
 
 describe('GET /api/v1/openapi.json', () => {
-  it('is a valid OpenAPI 3.1 document of this version', async () => {
+  it('openapi.json is a valid OpenAPI 3.1 document with the current version', async () => {
     const { handler } = await createTestApp();
     const { body: document } = await request(handler).get('/api/v1/openapi.json').expect(200);
     const validator = new Validator();
@@ -21,7 +21,7 @@ describe('GET /api/v1/openapi.json', () => {
     assert.equal(document.info.version, '1.2.3');
   });
 
-  it('names the objects of all requests and responses, and keeps the names that clients have', async () => {
+  it('openapi.json names all request and response objects, and keeps the names that clients use', async () => {
     const { handler } = await createTestApp();
     const { body: document } = await request(handler).get('/api/v1/openapi.json');
     const names = readFileSync(new URL('schema-names.txt', import.meta.url), 'utf8')
@@ -37,7 +37,7 @@ describe('GET /api/v1/openapi.json', () => {
     );
   });
 
-  it('describes an endpoint for each handler, which the application serves', async () => {
+  it('openapi.json describes an endpoint for each handler that the application serves', async () => {
     const cluster = new Cluster({
       membership: new FakeMembership([]),
       node: '1',
@@ -59,7 +59,7 @@ describe('GET /api/v1/openapi.json', () => {
     }
   });
 
-  it('has unique operation ids, and every path parameter', async () => {
+  it('openapi.json has unique operation IDs, and declares every path parameter', async () => {
     const { handler } = await createTestApp();
     const operations = operationsOf(await documentOf(handler));
     const names = operations.map(({ operation }) => operation.operationId);
@@ -78,7 +78,7 @@ describe('GET /api/v1/openapi.json', () => {
 });
 
 describe('GET /api/v1/openapi-hook.json', () => {
-  it('is a valid OpenAPI 3.0 document with the seven calls of a hook, under their usual IDs', async () => {
+  it("openapi-hook.json is valid OpenAPI 3.0, with a hook's seven calls under their usual IDs", async () => {
     const { handler } = await createTestApp();
     const { body: document, text } = await request(handler).get('/api/v1/openapi-hook.json').expect(200);
     const validator = new Validator();

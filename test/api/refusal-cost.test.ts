@@ -9,7 +9,7 @@ import { finish } from '../../src/collections/steps.ts';
 import { parsedBody } from '../../src/http/requests/plain-body.ts';
 
 describe('the cost of odd bodies', () => {
-  it('does not include the known names again for each unknown one', (t) => {
+  it('validation does not normalize all known field names again for each unknown field', (t) => {
     const check = rowChecker('allocation row', AllocationRow, NetworkAllocation);
     const row = (count: number) => ({
       vm_id: 'a',
@@ -35,23 +35,23 @@ describe('the cost of odd bodies', () => {
     return { field: 'problem' in checked ? checked.problem.field : undefined, reads };
   }
 
-  it('names a nested list that is too long without looking for errors in its entries', () => {
+  it('validation rejects an overlong nested list without looking for errors in its entries', () => {
     const { field, reads } = refuse(50_001);
     assert.equal(field, 'listings[1].resources');
     assert.ok(reads <= refuse(50_000).reads + refuse(1).reads, `${reads} reads`);
   });
 
-  it('names the first invalid entry of a long list, and only checks the others', () => {
+  it('validation explains only the first invalid entry of a long list', () => {
     const { field, reads } = refuse(1000, { 700: { kind: 'vm' }, 900: { kind: 'vm', id: 7 } });
     assert.equal(field, 'listings[1].resources[700].id');
     assert.ok(reads <= 2 * refuse(700).reads, `${reads} reads`);
   });
 
-  it('names an invalid member next to a long, valid list', () => {
+  it('validation names an invalid field next to a long, valid list', () => {
     assert.equal(refuse(1000, {}, 7).field, 'provider');
   });
 
-  it('refuses more than a million objects before parsing them', async (t) => {
+  it('a body with more than a million objects is refused before it is parsed', async (t) => {
     const parse = t.mock.method(JSON, 'parse');
     await assert.rejects(async () => parsedBody(Buffer.from(`[${'{},'.repeat(999_999)}{}]`)), { code: 'invalid_json' });
     assert.equal(parse.mock.callCount(), 0);

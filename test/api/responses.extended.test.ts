@@ -155,7 +155,7 @@ const LARGE = new Set([
 ]);
 
 describe('every response', () => {
-  it('is completely described by the document, and every described response occurs', async (t) => {
+  it('the OpenAPI document fully describes every response, and every described response occurs', async (t) => {
     t.mock.method(WebhookSender.prototype, 'send', () => Promise.reject(new Error('it responded with 500')));
     const running = await start();
     const document = await documentOf(running.handler);
@@ -213,7 +213,7 @@ describe('every response', () => {
     assert.deepEqual(occurred.sort(), own.sort());
   });
 
-  it('that is a list, and no other, is also described as lines', async () => {
+  it('the OpenAPI document offers NDJSON for exactly the responses that are lists', async () => {
     const { handler, api } = await start();
     const document = await documentOf(handler);
     const made = /^post \/api\/v1\/(networks|allocations|ip\/allocate)$/;
@@ -237,7 +237,7 @@ describe('every response', () => {
     }
   });
 
-  it('to an unsupported method is 405 with the supported ones', async () => {
+  it('an unsupported method gets 405 with the supported methods', async () => {
     const { handler, api } = await start();
     const document = await documentOf(handler);
     for (const [path, methods] of sampled(Object.entries(document.paths), 7)) {
@@ -253,7 +253,7 @@ describe('every response', () => {
     }
   });
 
-  it('to an internal error is 500, without its message', async () => {
+  it("an internal error gets 500, without the error's message", async () => {
     const broken = await startFailing(new TypeError('cannot read x of undefined'));
     const document = await documentOf(broken.handler);
     for (const [name, , where, body] of FULL) {

@@ -17,7 +17,7 @@ function spellingsOf(name: string): string[] {
 }
 
 describe('the suggestion for a name in another case or with other separators', () => {
-  it('is that name', () => {
+  it('a name in another case or with other separators gets the correct name as a suggestion', () => {
     const wrong = LISTS.flatMap((names) => {
       const known = new KnownNames(names);
       return names.flatMap((name) =>

@@ -24,12 +24,12 @@ describe('the loss of a node', () => {
     uuuud: 'would be survived (4 of 5 nodes work, and 3 are needed)',
     duuud: 'would stop the service (hv1, hv5 are down, and 3 of the 5 nodes are needed)',
   }))
-    it(text, () => {
+    it(`the loss of a node ${text}`, () => {
       const survival = survivalOf(clusterOf(states));
       assert.deepEqual([describeSurvival(survival), survival.isPair === true], [text, states === 'uu']);
     });
 
-  it('is not promised while another node reaches too few', () => {
+  it('surviving the loss of a node is not promised while another node reaches too few peers', () => {
     const withCut = (states: string) => {
       const cluster = clusterOf(states);
       cluster.members[1].cannot_reach = ['hv3'];
@@ -39,7 +39,7 @@ describe('the loss of a node', () => {
     assert.deepEqual([withCut('uuuuu').survives, withCut('uuuud').survives], [true, false]);
   });
 
-  it('is survived by two nodes whose database is elsewhere', () => {
+  it('two nodes with an external database survive the loss of one node', () => {
     const survives = (states: string) => survivalOf(clusterOf(states, 'client')).survives;
     assert.deepEqual([survives('uu'), survives('ud')], [true, false]);
   });

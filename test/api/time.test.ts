@@ -19,7 +19,7 @@ describe('parseTime', () => {
     ['2028-02-29', Date.UTC(2028, 1, 29)],
     ['9999-12-31T23:59:59.999Z', 253_402_300_799_999],
   ];
-  for (const [text, at] of times) it(`reads ${text}`, () => assert.equal(parseTime(text), at));
+  for (const [text, at] of times) it(`parseTime reads ${text}`, () => assert.equal(parseTime(text), at));
 
   const problems: readonly (readonly [text: string, message: RegExp])[] = [
     ['2026-02-30', /2026-02-30 does not exist/],
@@ -41,7 +41,7 @@ describe('parseTime', () => {
     ['31 Jan 2026', /RFC 3339/],
   ];
   for (const [text, message] of problems) {
-    it(`refuses ${JSON.stringify(text)} with the remedy`, () => {
+    it(`parseTime refuses ${JSON.stringify(text)} with the remedy`, () => {
       const problem = parseTime(text);
       assert.ok(typeof problem === 'object');
       assert.match(problem.message, message);
@@ -66,13 +66,13 @@ describe('parseRelativeTime', () => {
     ['2026-01-31T13:00:00Z', 1, 1],
   ];
   for (const [text, past, future] of times) {
-    it(`reads ${text}`, () => {
+    it(`parseRelativeTime reads ${text}`, () => {
       const found = [parseRelativeTime(text, NOON, 'past'), parseRelativeTime(text, NOON, 'future')];
       assert.deepEqual(found, [NOON + past * HOUR, NOON + future * HOUR]);
     });
   }
 
-  it('refuses a number without a unit, an unknown unit, and a time out of range, with the remedy', () => {
+  it('parseRelativeTime refuses a missing or unknown unit and a time out of range, with the remedy', () => {
     const problemOf = (text: string) => JSON.stringify(parseRelativeTime(text, NOON, 'past'));
     for (const text of ['12', '2026', '1M', '1y', '1.5h', 'h', '+1d ago', ''])
       assert.match(problemOf(text), /such as 12h/);

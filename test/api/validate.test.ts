@@ -12,13 +12,13 @@ describe('checker', () => {
     return 'problem' in checked ? checked.problem : assert.fail('accepted');
   };
 
-  it('returns a valid value unchanged, including unknown members', () => {
+  it('validation returns a valid value unchanged, including unknown fields', () => {
     for (const value of [{ vm_id: 'a' }, { vm_id: 'a', hostname: 'b' }, { vm_id: 'a', hostname: null, more: 1 }]) {
       assert.deepEqual(check(value), { value });
     }
   });
 
-  it('names a missing or invalid field, and its rule', () => {
+  it('validation names a missing or invalid field, and its rule', () => {
     assert.equal(problemOf({}).field, 'vm_id');
     assert.equal(problemOf({ vm_id: 7 }).field, 'vm_id');
     assert.equal(problemOf({ vm_id: 'a', hostname: '\n' }).field, 'hostname');
@@ -26,16 +26,16 @@ describe('checker', () => {
     assert.match(problemOf({ vm_id: 'a', hostname: '\n' }).message, /255 printable characters/);
   });
 
-  it('names the first of several problems', () => {
+  it('validation names the first of several problems', () => {
     assert.equal(problemOf({ hostname: '\n' }).field, 'vm_id');
     assert.equal(problemOf({ vm_id: '-', hostname: '\n' }).field, 'vm_id');
   });
 
-  it('names the body if it is not an object', () => {
+  it('validation names the body if it is not an object', () => {
     for (const value of [undefined, null, 'a', 7, [], [{ vm_id: 'a' }]]) assert.equal(problemOf(value).field, 'body');
   });
 
-  it('ignores inherited members', () => {
+  it('validation ignores inherited properties', () => {
     assert.equal(problemOf(JSON.parse('{"__proto__":{"vm_id":"a"}}')).field, 'vm_id');
     const odd = checker(Type.Object({ constructor: Type.String() }));
     assert.equal('problem' in odd({}), true);
@@ -43,7 +43,7 @@ describe('checker', () => {
 });
 
 describe('the pattern of vm_id', () => {
-  it('refuses path segments of other routes, but not longer words', () => {
+  it('vm_id refuses words that are path segments of other routes, but not longer words', () => {
     const check = checker(VmId);
     for (const word of ROUTE_WORDS) {
       assert.equal('problem' in check(word), true);
@@ -53,7 +53,7 @@ describe('the pattern of vm_id', () => {
 });
 
 describe('the address of a member', () => {
-  it('has a valid port', () => {
+  it("a cluster member's address must have a valid port", () => {
     const check = checker(NodeRequest);
     const isRight = (port: string) => 'value' in check({ node_id: 4, addr: `node4:${port}` });
     for (const port of ['1', '80', '5004', '9999', '10000', '59999', '60000', '65499', '65529', '65535']) {
