@@ -20,11 +20,11 @@ function upward(rows: [string, string[]][]): string[] {
 }
 
 describe('the import tables', () => {
-  it('let a part import only the parts before it', () => assert.deepEqual(upward(PARTS), []));
+  it('each part of src/ may import only the parts listed before it', () => assert.deepEqual(upward(PARTS), []));
 
-  it('let a room import only the rooms before it', () => assert.deepEqual(upward(Object.entries(ROOMS)), []));
+  it('a service folder imports only the folders before it', () => assert.deepEqual(upward(Object.entries(ROOMS)), []));
 
-  it('let a part import only from lower layers of ARCHITECTURE.md', () => {
+  it('each part of src/ may import only from lower layers of ARCHITECTURE.md', () => {
     const layers = new Map(
       tableRows('ARCHITECTURE.md', 'in `src/`', 'layer').flatMap(([names = '', layer]) =>
         [...names.matchAll(/`([^`]+)`/g)].map(([, name]) => [name, Number(layer)]),

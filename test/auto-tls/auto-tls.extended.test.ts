@@ -41,7 +41,7 @@ async function statusOf(url: string, dir: string, host = '127.0.0.1'): Promise<n
 }
 
 describe('serve --tls-auto', () => {
-  it("serves the machine's names and those that the operator adds", async (t) => {
+  it("the --tls-auto certificate covers the machine's names and those that the operator adds", async (t) => {
     const dir = folder(t);
     const flags = {
       'tls-name': 'A.example.,2001:db8::5',
@@ -56,7 +56,7 @@ describe('serve --tls-auto', () => {
   });
 
   it(
-    'renews without a restart when its clock jumps two years, for clients with either time',
+    '--tls-auto renews without a restart when the clock jumps two years, for clients with either time',
     { timeout: LIMIT_MS },
     async (t) => {
       const dir = folder(t);
@@ -71,46 +71,46 @@ describe('serve --tls-auto', () => {
     },
   );
 
-  it('is trusted on another machine that has a copy of the key', async (t) => {
+  it("a --tls-auto server is trusted on another machine that has a copy of the CA's key", async (t) => {
     const [first, second] = [folder(t), folder(t)];
     await openAuthority(first);
     copyFileSync(join(first, 'ca.key'), join(second, 'ca.key'));
     assert.equal(await statusOf(await serve(t, second), first), 200);
   });
 
-  it('counts as alive for the other nodes of a cluster', async (t) => {
+  it('a --tls-auto node passes the liveness probe of the other cluster nodes', async (t) => {
     t.mock.method(AbortSignal, 'timeout', () => t.signal);
     // The probe skips the usual spellings of loopback.
     const url = (await serve(t, folder(t))).replace('127.0.0.1', '[::ffff:127.0.0.1]');
     assert.equal(await clusterProbe({ timeLimits: RAISED_LIMITS }, { hasEnded: () => false }).node({ url }), true);
   });
 
-  it('is found by cluster status if it listens on all addresses', async (t) => {
+  it('cluster status finds a --tls-auto node that listens on all addresses', async (t) => {
     const dir = folder(t);
     await noteApiUrl(dir, (await serve(t, dir)).replace('127.0.0.1', '0.0.0.0'));
     assert.equal(await statusOf(notedApiUrl(dir)!, dir, new URL(notedApiUrl(dir)!).hostname), 200);
   });
 
-  it('still requires client certificates', async (t) => {
+  it('serve --tls-auto still requires client certificates', async (t) => {
     const [dir, clients] = [folder(t), folder(t)];
     await openAuthority(clients);
     assert.equal(await statusOf(await serve(t, dir, { 'tls-client-ca': join(clients, 'ca.pem') }), dir), 403);
   });
 
-  it('refuses contradicting settings and invalid names', () => {
+  it('serve --tls-auto refuses conflicting settings and invalid names', () => {
     const names = ['https://a', 'a:8080', '10.0.0.256', 'a b', '*.example', '0.0.0.0', 'a,,b'];
     for (const flags of [{ 'tls-cert': 'a' }, { socket: '/tmp/a' }, ...names.map((name) => ({ 'tls-name': name }))])
       assert.throws(() => loadConfig({ 'tls-auto': true, ...flags }, undefined, {}), { code: 'usage' });
   });
 
-  it("finds the machine's full name in /etc/hosts", () => {
+  it("serve --tls-auto finds the machine's full name in /etc/hosts", () => {
     const hosts = '127.0.1.1 hv1.example.com hv1 # hv1.old\n10.0.0.2 hv1.elsewhere.com\n';
     assert.deepEqual(machineNames('HV1', hosts), ['hv1.example.com', 'hv1']);
   });
 });
 
 describe('RenewingCertificate', () => {
-  it('renews after 30 days, after the clock goes back, and for a new address', async (t) => {
+  it('the certificate is renewed after 30 days, after the clock goes back, and for a new address', async (t) => {
     let [now, address] = [20_000 * DAY, '192.0.2.1'];
     const options = { files: new ServerTls({}), names: () => [address], now: () => now };
     const certificate = await RenewingCertificate.issue({ authority: await openAuthority(folder(t)), ...options });
@@ -126,7 +126,7 @@ describe('RenewingCertificate', () => {
     assert.equal(new X509Certificate(certificate.current.cert!).subjectAltName, 'IP Address:192.0.2.2');
   });
 
-  it('keeps an address whose link is down until the next renewal', async (t) => {
+  it('the certificate keeps an address whose link is down until the next renewal', async (t) => {
     let [now, addresses] = [20_000 * DAY, ['192.0.2.1', '192.0.2.2']];
     const options = { names: () => addresses, now: () => now };
     const certificate = await RenewingCertificate.issue({ authority: await openAuthority(folder(t)), ...options });
@@ -140,7 +140,7 @@ describe('RenewingCertificate', () => {
 });
 
 describe('openAuthority', () => {
-  it('creates one CA with a private key, even if several nodes start at once', async (t) => {
+  it('only one CA and private key are created, even if several nodes start at once', async (t) => {
     const dir = join(folder(t), 'data', 'tls');
     const all = await Promise.all([1, 2, 3].map(() => openAuthority(dir)));
     assert.equal(new Set([...all, await openAuthority(dir)].map(({ certificate }) => certificate)).size, 1);
@@ -148,7 +148,7 @@ describe('openAuthority', () => {
     assert.equal(statSync(join(dir, 'ca.key')).mode & 0o777, 0o600);
   });
 
-  it('never replaces a CA whose key is foreign, damaged, or missing', async (t) => {
+  it('a CA is never replaced if its key is mismatched, damaged, or missing', async (t) => {
     const [dir, other] = [folder(t), folder(t)];
     const { certificate } = await openAuthority(dir);
     await openAuthority(other);
