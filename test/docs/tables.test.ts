@@ -7,8 +7,7 @@ import { STATUS } from '../../src/http/errors.ts';
 import { RULE_SEVERITIES } from '../../src/health-checks/finding.ts';
 import { DEFAULT_SCHEDULES } from '../../src/service/reports/jobs.ts';
 import { CONFLICT_SEVERITIES } from '../../src/service/reports/verification.ts';
-import { SUITES } from '../faults/cluster/suites.ts';
-import { pageText, tableRows } from '../support/page.ts';
+import { tableRows } from '../support/page.ts';
 
 describe('the table of exit codes in docs/reference/cli-conventions.md', () => {
   it('has every exit code', () => {
@@ -17,26 +16,6 @@ describe('the table of exit codes in docs/reference/cli-conventions.md', () => {
     const unreachable = new Unreachable('http://127.0.0.1:8080', new Error('refused'));
     assert.deepEqual(new Set(documented), new Set([0, ...[...errors, unreachable].map(exitCodeOf)]));
   });
-});
-
-describe('the tables in docs/operate/failures.md', () => {
-  const sections = pageText('docs/operate/failures.md').split(/^## /m);
-  const faultsUnder = (heading: string) => {
-    const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? '';
-    return Array.from(section.matchAll(/^\| (.+?) \|/gm), ([, fault]) => fault).slice(1);
-  };
-
-  for (const [heading, { faults }] of [
-    ['etcd', SUITES.etcd],
-    ['PostgreSQL', SUITES.postgres],
-  ] as const) {
-    it(`have every fault that is tested on ${heading}`, () => {
-      assert.deepEqual(
-        new Set([...faultsUnder('Any cluster'), ...faultsUnder(heading)]),
-        new Set(faults.map(({ name }) => name)),
-      );
-    });
-  }
 });
 
 describe('the table of jobs in docs/reference/health-checks.md', () => {

@@ -5,7 +5,41 @@
  *     to start from an offer:   write the claim,    then check that the offer is still there
  *     to confirm a hold:        remove the offer,   then check that there is no claim
  *
- * pmxcfs applies all writes in one order, so at least one of two nodes sees the other's step. docs/concepts/failover.md has the argument.
+ * docs/concepts/failover.md describes the files and the limits. Proxmox guarantees that:
+ *
+ * - Every node applies all writes to /etc/pve in the same order. A write needs quorum, and returns when the writer has applied it.
+ * - A rename replaces a file atomically.
+ * - Only the node that has a VM's configuration file starts the VM. HA moves that file only after it has fenced the node.
+ *
+ * A read may lag behind the writes of other nodes. Despite that lag, and without clocks or locks, no address is shared:
+ *
+ * 1. An offered address is protected. When the service takes an address from a node, it holds the address until that node confirms. The
+ *    node removes its offer first. Floating and expiring addresses are never offered.
+ * 2. A claimed address is protected. If the claim comes first in the order of writes, the confirming node sees it and keeps the hold. If
+ *    the removal of the offer comes first, the starting node sees that and refuses the start.
+ * 3. The protection passes on without a gap. A claim stays until the service places the VM on the new node. If the address was replaced
+ *    meanwhile, its hold then follows the VM, as after a migration.
+ * 4. A dead node leaves no offer behind. Each agent reports the nodes of its cluster. When an operator declares a node dead, the service
+ *    holds all of that node's addresses for the others. Each of them removes the dead node's offer and checks for claims before it
+ *    confirms. An agent offers nothing unless the service supports this, and otherwise removes the offers of all nodes.
+ * 5. A VM has one guest. Proxmox runs each VMID once. If two files share a UUID or a MAC, only the VMID in the offer may claim it. Before
+ *    another VMID with that UUID starts, its node removes the offer and checks for claims, as in step 2. It also refuses the start if
+ *    another node has an offer that is newer than its own record. While a copy exists on another node, a takeover needs a claim even if
+ *    the service is up.
+ * 6. A late report cannot move a VM back. An agent takes the VM from another node only while it has quorum and the VM's file.
+ *
+ * An agent that does not support offers can take over a VM only through the service. The service then holds the addresses until the
+ * former node confirms, as in step 1.
+ *
+ * A guest without the hookscript starts before its new node has written the claim. Meanwhile it may have brought its address along, or
+ * leased it from its former node. Two rules cover that time:
+ *
+ * - A node confirms a hold only if it has found the guest stopped *after* dnsmasq forgot the address.
+ * - If the guest's configuration file has moved to another node, the former node keeps its holds. The new node inherits them once the
+ *   service records that the guest is there.
+ *
+ * The simulation in test/faults/agents/proxmox checks steps 1 to 4 with lagging reads, lost quorum, crashes, and partitions. It has no
+ * restores, and only guests without the hookscript migrate live. test/agent/proxmox/takeovers.integration.test.ts checks step 5.
  */
 import type { PeerStates } from '../../api/schemas/hosts.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';

@@ -23,7 +23,7 @@ import type { ProgramOf } from './service.ts';
 
 /** The same clients and checks for every database. */
 export interface Suite {
-  /** In the order in which they strike. The guide of the database has a row for each. */
+  /** In the order in which they strike. docs/operate/failures.md tells operators about each kind. */
   readonly faults: readonly Fault[];
   /** Why the suite cannot run on this machine, or false. */
   readonly missing: () => string | false;
