@@ -6,7 +6,7 @@ import { settled } from '../../support/manual-store.ts';
 import { ELSEWHERE, ipIn, ipOf, isPending, rejects, startService } from '../../support/service.ts';
 
 describe('allocations.allocate', () => {
-  it('commits the outcome with the time, the actor, and the request id', async () => {
+  it('an allocation is committed with the time, the actor, and the request ID', async () => {
     const { allocate, commit } = await startService();
     const allocation = allocate('a', 'web-1');
     await settled();
@@ -17,7 +17,7 @@ describe('allocations.allocate', () => {
     assert.equal((await allocation).created, true);
   });
 
-  it('responds, and shows the allocation, only when it is durable', async () => {
+  it('an allocation is returned and becomes visible only when it is durable', async () => {
     const { allocate, get, visible, counts, commit } = await startService();
     const allocation = allocate('a');
     assert.equal(await isPending(allocation), true);
@@ -30,7 +30,7 @@ describe('allocations.allocate', () => {
     assert.deepEqual(counts(), { total: 5, allocated: 1, available: 4 });
   });
 
-  it('makes a second request of the same owner wait for the first, and returns the same address', async () => {
+  it('a second request of the same owner waits for the first, and gets the same address', async () => {
     const { allocate, commit, store } = await startService();
     const first = allocate('a');
     const second = allocate('a');
@@ -42,7 +42,7 @@ describe('allocations.allocate', () => {
     assert.equal(store.commits.length, 0);
   });
 
-  it('treats first requests of a UUID in either case as those of one owner', async () => {
+  it('concurrent first requests with one UUID in upper and lower case count as one owner', async () => {
     const { allocate, commit, store } = await startService();
     const uuid = '550e8400-e29b-41d4-a716-446655440000';
     const all = [uuid, uuid.toUpperCase(), `550E8400${uuid.slice(8)}`].map((vm_id) => allocate(vm_id));
@@ -56,7 +56,7 @@ describe('allocations.allocate', () => {
     );
   });
 
-  it('lets the second request allocate if the first fails', async () => {
+  it("an owner's second request allocates if the first request fails", async () => {
     const { allocate, commit } = await startService();
     const first = allocate('a');
     const second = allocate('a');
@@ -69,7 +69,7 @@ describe('allocations.allocate', () => {
     assert.equal(ipOf(await second), '10.0.0.2');
   });
 
-  it('does not wait for other owners, and allocates a different address to each', async () => {
+  it('requests of different owners do not wait for each other, and get different addresses', async () => {
     const { allocate, store } = await startService();
     const all = ['a', 'b', 'c', 'd', 'e'].map((vm_id) => allocate(vm_id));
     await settled();
@@ -106,7 +106,7 @@ describe('allocations.allocate', () => {
     assert.equal(ipOf(await again), '10.0.0.2');
   });
 
-  it('reports "exhausted" only after a barrier, which may deliver a release', async () => {
+  it('reports "exhausted" only after catching up with the store, which may bring a release', async () => {
     const { allocate, hold, store, commit } = await startService('10.0.0.0/30');
     await hold('a');
     store.barriers = 0;
@@ -119,7 +119,7 @@ describe('allocations.allocate', () => {
     assert.equal(ipOf(await late), '10.0.0.2');
   });
 
-  it('reports an existing allocation only after a barrier, which may deliver its release', async () => {
+  it('returns an existing allocation only after catching up, which may bring its release', async () => {
     const { allocate, hold, store, commit } = await startService();
     await hold('a');
     store.atBarrier = () => {
@@ -132,7 +132,7 @@ describe('allocations.allocate', () => {
     assert.equal((await again).created, true);
   });
 
-  it('decides again after a conflict, on the state that the other writer left', async () => {
+  it('retries an allocation after a conflict, on the state that the other writer left', async () => {
     const { allocate, store, commit } = await startService();
     const allocation = allocate('a');
     await settled();
@@ -144,7 +144,7 @@ describe('allocations.allocate', () => {
     assert.equal(ipOf(await allocation), '10.0.0.3');
   });
 
-  it('gives up if conflicts continue, and frees its in-flight address', async () => {
+  it('an allocation gives up after repeated conflicts, and frees its in-flight address', async () => {
     const { allocate, store, counts, network } = await startService();
     const ended = rejects(allocate('a'), 'conflict');
     let conflicts = 0;
@@ -181,7 +181,7 @@ describe('allocations.allocate', () => {
 });
 
 describe('allocations.get', () => {
-  it('reads after a barrier', async () => {
+  it('reads an allocation only after catching up with the store', async () => {
     const { get, store } = await startService();
     store.atBarrier = () => store.deliver({ type: 'ip_allocated', ip: '10.0.0.5', vm_id: 'z', ...ELSEWHERE });
     assert.equal(ipOf(await get('z')), '10.0.0.5');

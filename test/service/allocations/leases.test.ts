@@ -29,7 +29,7 @@ async function startLeased(cidr?: string, options = {}) {
 }
 
 describe('a lease', () => {
-  it('ends exactly at its expiry, and is then invisible, whether its release is recorded or not', async () => {
+  it('a lease becomes invisible exactly at its expiry, whether or not its release is recorded', async () => {
     const { get, list, pass, store, commit, allocations, listing, network } = await startLeased();
     const [allocation] = [...network.allocations()];
     const id = allocationIdOf('10.0.0.2', allocation?.allocated_at ?? 0);
@@ -49,7 +49,7 @@ describe('a lease', () => {
     await rejects(renewed, 'allocation_not_found');
   });
 
-  it('is released by the sweeper after its expiry, in a separate commit', async () => {
+  it('the sweeper releases an expired lease in a separate commit', async () => {
     const { sweep, pass, commit, store, visible } = await startLeased();
     await sweep();
     assert.equal(store.commits.length, 0);
@@ -70,7 +70,7 @@ describe('a lease', () => {
     assert.equal(store.commits.length, 0);
   });
 
-  it('is released after its expiry, before another owner gets "exhausted"', async () => {
+  it('an expired lease is released before another owner gets "exhausted"', async () => {
     const { ask, pass, commit, durable } = await startLeased('10.0.0.0/30');
     await rejects(ask('b'), 'pool_exhausted');
     pass(MINUTE);
@@ -80,7 +80,7 @@ describe('a lease', () => {
     assert.equal(ipOf(await durable(late)), '10.0.0.2');
   });
 
-  it('is not revived after its expiry: its owner gets a new one', async () => {
+  it('an expired lease is not revived: its owner gets a new lease', async () => {
     const { ask, pass, durable } = await startLeased();
     pass(MINUTE);
     const again = await durable(ask('a', { ttl: 60 }));
@@ -88,7 +88,7 @@ describe('a lease', () => {
     assert.equal(again.allocation.allocated_at, NOW + MINUTE);
   });
 
-  it('does not prevent a change of its network after its expiry', async () => {
+  it('an expired lease does not prevent a change of its network', async () => {
     const { networks, pass, durable, pool } = await startLeased();
     await rejects(networks.remove(SCOPE, 'default', false), 'network_in_use');
     pass(MINUTE);
@@ -96,7 +96,7 @@ describe('a lease', () => {
     assert.equal(pool.find('default'), undefined);
   });
 
-  it('is released once, either by its owner or by the sweeper', async () => {
+  it('a lease is released only once, either by its owner or by the sweeper', async () => {
     for (const first of ['owner', 'sweeper']) {
       const { release, releaseByIp, sweep, pass, commit, store, visible } = await startLeased();
       if (first === 'sweeper') pass(MINUTE);
@@ -117,7 +117,7 @@ describe('a lease', () => {
     }
   });
 
-  it('lasts while it is renewed, also while a renewal is in flight', async () => {
+  it('a lease lasts while it is renewed, also while a renewal is in flight', async () => {
     const { ask, sweep, pass, commit, store, visible } = await startLeased();
     pass(MINUTE - 1);
     const renewed = ask('a', { ttl: 60 });
@@ -135,7 +135,7 @@ describe('a lease', () => {
     assert.equal(store.commits.length, 0);
   });
 
-  it('keeps its duration when the wall clock is set back', async () => {
+  it('a lease keeps its duration when the wall clock is set back', async () => {
     const { get, clock, pass } = await startLeased();
     clock.now -= 60 * MINUTE;
     pass(MINUTE - 1);
@@ -164,7 +164,7 @@ describe('a lease that expires while the disk is full', () => {
     return { ...service, full };
   }
 
-  it('does not prevent other owners from getting their existing allocations', async () => {
+  it('on a full disk, an expired lease does not keep other owners from their existing allocations', async () => {
     const { ask, full, list, get } = await startFull();
     const again = await full(ask('b'));
     assert.equal(again.created, false);
@@ -172,7 +172,7 @@ describe('a lease that expires while the disk is full', () => {
     await rejects(get('a'), 'allocation_not_found');
   });
 
-  it('is not renewed, and its address is not allocated to others', async () => {
+  it('on a full disk, an expired lease is not renewed, and its address goes to nobody else', async () => {
     const { ask, full, network } = await startFull();
     await rejects(full(ask('a')), 'storage_full');
     await rejects(full(ask('c', { ip: '10.0.0.2' })), 'address_taken');
@@ -180,7 +180,7 @@ describe('a lease that expires while the disk is full', () => {
     assert.equal(network.free.count, 3n);
   });
 
-  it('is released as soon as there is space', async () => {
+  it('a lease that expired on a full disk is released as soon as there is space', async () => {
     const { ask, sweep, full, durable, visible } = await startFull();
     await rejects(full(sweep()), 'storage_full');
     assert.deepEqual(visible(), ['a', 'b']);
@@ -191,7 +191,7 @@ describe('a lease that expires while the disk is full', () => {
 });
 
 describe('many leases', () => {
-  it('that expire together are released in few commits', async () => {
+  it('many leases that expire together are released in a few commits', async () => {
     const { askAll, durable, networks, pass, store, commit, network } = await startService('10.0.0.0/20');
     const requests = Array.from({ length: 2500 }, (_, i) => requestOf(`vm-${i}`, { ttl: 60 }));
     await durable(askAll(...requests));

@@ -88,7 +88,7 @@ const condition = fc.oneof<fc.Arbitrary<ListFilter>[]>(
 const anyFilter = fc.tuple(condition, fc.option(condition, { freq: 2 })).map(([a, b]) => ({ ...a, ...b }));
 
 describe('a filtered list of allocations', () => {
-  it('has what a test of every allocation finds, also of those that were added since the last list', async () => {
+  it('a filtered list matches a full scan, including allocations added since the last list', async () => {
     const round = fc.tuple(fc.array(anyAllocation, { minLength: 4 }), fc.array(anyFilter, { minLength: 8 }));
     await fc.assert(
       fc.asyncProperty(fc.array(round, { minLength: 3, maxLength: 3 }), async (rounds) => {
@@ -117,7 +117,7 @@ describe('a filtered list of allocations', () => {
     'missing VM': [{ missing_since: NOW }, { isMissing: true }],
   };
   for (const [name, [rare, filter]] of Object.entries(RARE)) {
-    it(`reads only the allocation with a rare ${name}`, async (t) => {
+    it(`a list filtered by a rare ${name} reads only the matching allocation`, async (t) => {
       const { add, list } = await startSite(3000, { expires_at: NOW + 3_600_000 });
       add(5001, rare);
       const read = t.mock.method(AllocationRecords.prototype, 'read');
@@ -126,7 +126,7 @@ describe('a filtered list of allocations', () => {
     });
   }
 
-  it('asks about a block once, and again when it has got an allocation during the list', async (t) => {
+  it('a filtered list checks each block once, and again if the block gains an allocation meanwhile', async (t) => {
     const { add, release, network } = await startSite(3000);
     add(3001, { description: 'long enough for a block with larger slots', tags: ['gold'] });
     release(2000); // the next allocation of this size gets its slot
@@ -140,13 +140,13 @@ describe('a filtered list of allocations', () => {
     assert.deepEqual(found, ['vm-3001', 'v']);
   });
 
-  it('counts an eighth of a glance for what it skips, so that a list still pauses', async () => {
+  it('a filtered list counts skipped allocations as an eighth of the work, so it still pauses', async () => {
     const { network } = await startSite(4000);
     const work = workOf(network, { tag: 'gold' });
     assert.ok(work >= 500 && work < 550, `${work} glances`);
   });
 
-  it('counts the search for allocations that are far apart', async () => {
+  it('a filtered list counts the search for scattered allocations as work', async () => {
     const { pool } = await createTestApp({ cidr: '10.0.0.0/8' });
     for (let n = 0; n < 100; n++)
       pool.apply({ type: 'ip_allocated', ...ELSEWHERE, ip: `10.${n}.0.5`, vm_id: `vm-${n}` });
@@ -154,19 +154,19 @@ describe('a filtered list of allocations', () => {
     assert.ok(work >= 100 * 32, `${work} glances`);
   });
 
-  it('counts the filters that it makes', async () => {
+  it('a filtered list counts building its text filters as work', async () => {
     const { network } = await startSite(5);
     const [first, second] = [workOf(network, { text: 'none' }), workOf(network, { text: 'none' })];
     assert.ok(first > second + 1000, `${first} glances, and then ${second}`);
   });
 
-  it('finds more leases than it sorts', async () => {
+  it('the filter for expiring leases finds them all, even beyond the number that it sorts', async () => {
     const { add, list } = await startSite(4100, { expires_at: NOW + 60_000 });
     add(1, { expires_at: NOW + 60_001 });
     assert.equal((await list({ expiresWithin: 60 })).length, 4100);
   });
 
-  it('skips what the filters of the first search exclude, but not for a limited caller: they cover others', async (t) => {
+  it('a search reuses earlier filters to skip allocations, except for a limited caller', async (t) => {
     const { list } = await startSite(3000);
     for (const text of ['needle', 'needle']) await list({ text });
     const contains = t.mock.method(RecordCursor.prototype, 'contains');

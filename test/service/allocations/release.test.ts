@@ -4,7 +4,7 @@ import { settled } from '../../support/manual-store.ts';
 import { ELSEWHERE, ipOf, isPending, rejects, startService } from '../../support/service.ts';
 
 describe('allocations.release', () => {
-  it('keeps the address visible and unavailable to others until the release is durable', async () => {
+  it('a released address stays visible and unavailable to others until the release is durable', async () => {
     const { allocate, hold, release, get, counts, commit } = await startService('10.0.0.0/30');
     await hold('a');
     const released = release('a');
@@ -21,7 +21,7 @@ describe('allocations.release', () => {
     assert.equal(ipOf(await next), '10.0.0.2');
   });
 
-  it('changes nothing if its commit fails', async () => {
+  it('a release changes nothing if its commit fails', async () => {
     const { hold, release, get, counts, commit } = await startService();
     await hold('a');
     const released = release('a');
@@ -32,7 +32,7 @@ describe('allocations.release', () => {
     assert.deepEqual(counts(), { total: 5, allocated: 1, available: 4 });
   });
 
-  it('happens once: a second release finds nothing, by owner or by address', async () => {
+  it('a second release finds nothing, whether by owner or by address', async () => {
     const { hold, release, releaseByIp, commit } = await startService();
     await hold('a');
     const first = release('a');
@@ -45,7 +45,7 @@ describe('allocations.release', () => {
     await rejects(third, 'allocation_not_found');
   });
 
-  it('waits for an allocation of the same owner in flight', async () => {
+  it('a release waits for an in-flight allocation of the same owner', async () => {
     const { allocate, release, get, commit } = await startService();
     const allocation = allocate('a');
     const released = release('a', '10.0.0.2');
@@ -58,7 +58,7 @@ describe('allocations.release', () => {
     await rejects(get('a'), 'allocation_not_found');
   });
 
-  it('reports "not found" and "another address" only after a barrier', async () => {
+  it('a release reports "not found" or "another address" only after catching up with the store', async () => {
     const { hold, release, releaseByIp, store, commit } = await startService();
     await rejects(release('a'), 'allocation_not_found');
     await rejects(releaseByIp('10.0.0.2'), 'allocation_not_found');

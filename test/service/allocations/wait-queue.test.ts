@@ -30,7 +30,7 @@ async function start() {
 }
 
 describe('waiting.allocate', () => {
-  it('gives a caller a place although others have taken all, and nobody more than its share', async () => {
+  it('a full wait queue makes room for a new caller, and limits each caller to its share', async () => {
     const { request, begun, end } = await start();
     const refused: string[] = [];
     const come = (actor: string) => request(actor, full).catch(() => refused.push(actor));
@@ -47,7 +47,7 @@ describe('waiting.allocate', () => {
     assert.equal(refused.filter((actor) => actor === 'c').length, 1);
   });
 
-  it('does not allocate for a client that disconnects while earlier ones are served', async () => {
+  it('does not allocate for a waiting client that disconnects while earlier ones are served', async () => {
     const { request, begun, end } = await start();
     const earlier = request('a', full);
     await begun(1);

@@ -13,7 +13,7 @@ function cluster(members: FakeMembership, { ownsMembers = false, ...more }: Part
 }
 
 describe('cluster.status', () => {
-  it('takes the leader from the newest term', async () => {
+  it('the cluster status takes the leader from the newest term', async () => {
     const old = member('1');
     const late = { ...old, state: { ...old.state!, leader: 'a3', term: 1 } };
     const found = await cluster(new FakeMembership([late, member('2'), member('3')])).status(SCOPE);
@@ -22,7 +22,7 @@ describe('cluster.status', () => {
     assert.equal(found.cluster, 'cafe');
   });
 
-  it('reports no leader if no member follows one', async () => {
+  it('the cluster status reports no leader if no member follows one', async () => {
     const lost = member('1');
     const alone = { ...lost, state: { ...lost.state!, leader: undefined } };
     assert.equal((await cluster(new FakeMembership([alone])).status(SCOPE)).leader, undefined);
@@ -37,7 +37,7 @@ describe('a probe', () => {
     },
   });
 
-  it('takes precedence over what the store still says of a killed node', async () => {
+  it("a probe of a killed node takes precedence over the node's stale entry in the store", async () => {
     const members = new FakeMembership([member('10'), member('2'), member('1')]);
     members.nodes = () => Promise.resolve(['10', '2', '1'].map(live));
     const found = await cluster(members, silent('10')).status(SCOPE);
@@ -55,7 +55,7 @@ describe('a probe', () => {
     );
   });
 
-  it('shows that a killed leader leads no longer, and protects the quorum at once', async () => {
+  it('a probe shows that a killed leader no longer leads, and protects the quorum at once', async () => {
     const members = new FakeMembership([member('1'), member('2'), member('3')]);
     const service = cluster(members, { ...silent('1'), node: '2' });
     assert.equal((await service.status(SCOPE)).leader, undefined);
@@ -68,7 +68,7 @@ describe('a probe', () => {
 
 describe('the removal of the leader', () => {
   for (const step of ['remove', 'fenceOff'] as const)
-    it(`outlasts an election that interrupts ${step}`, async () => {
+    it(`removing the leader survives an election that interrupts ${step}`, async () => {
       const members = new FakeMembership([member('1'), member('2'), member('3')]);
       const call = members[step].bind(members);
       let attempts = 0;
@@ -90,13 +90,13 @@ describe('a change of the members that etcd refuses', () => {
     return { members, attempts: () => attempts };
   };
 
-  it('is repeated while all members respond', async () => {
+  it('a membership change that etcd rejects is retried while all members respond', async () => {
     const { members } = refusing(1);
     await cluster(members, { settleMs: 60_000 }).add(SCOPE, '2', '10.0.0.2:5001');
     assert.deepEqual(members.calls, ['add 2 10.0.0.2:5001']);
   });
 
-  it('is refused at once when one does not respond, and otherwise in the end', async () => {
+  it('a membership change that etcd rejects is refused at once if a member is down, else after retries', async () => {
     const down = refusing(9, member('2', DOWN));
     await assert.rejects(cluster(down.members, { settleMs: 60_000 }).add(SCOPE, '3', 'a:1'), {
       code: 'quorum_at_risk',
@@ -120,7 +120,7 @@ describe('cluster.remove', () => {
     { what: 'one that is not there', up: [1, 2, 3], down: [], leaving: '9', code: 'node_not_found' },
   ] as const;
   for (const { what, up, down, leaving, code } of table) {
-    it(`${code === undefined ? 'removes' : 'refuses'} ${what}`, async () => {
+    it(`cluster.remove ${code === undefined ? 'removes' : 'refuses'} ${what}`, async () => {
       const members = new FakeMembership([
         ...up.map((id) => member(String(id))),
         ...down.map((id) => member(String(id), DOWN)),
@@ -137,7 +137,7 @@ describe('cluster.remove', () => {
     });
   }
 
-  it('also finds a member by its id and its address, and fences off its node', async () => {
+  it('cluster.remove also finds a member by its ID or address, and fences off its node', async () => {
     for (const named of ['a3', '10.0.0.3:5001']) {
       const members = new FakeMembership([member('1'), member('2'), member('3')]);
       await cluster(members).remove(SCOPE, named);
@@ -145,20 +145,20 @@ describe('cluster.remove', () => {
     }
   });
 
-  it('removes a learner even if members are down, because it has no vote', async () => {
+  it('removes a learner from the cluster even if members are down, because it has no vote', async () => {
     const members = new FakeMembership([member('1'), member('2', { isLearner: true, ...DOWN })]);
     await cluster(members).remove(SCOPE, '2');
     assert.deepEqual(members.calls, ['remove a2', 'fence 2']);
   });
 
-  it('fences off a node that has no member', async () => {
+  it('cluster.remove fences off a node that has no etcd member', async () => {
     const members = new FakeMembership([member('1')]);
     members.fences.add('host-a');
     await cluster(members).remove(SCOPE, 'host-a');
     assert.deepEqual(members.calls, ['fence host-a']);
   });
 
-  it('keeps the fence of a node if etcd does not remove its member', async () => {
+  it('cluster.remove keeps a node fenced off if etcd does not remove its member', async () => {
     const members = three();
     members.remove = () => Promise.reject(new PoolError('quorum_at_risk', 'unhealthy cluster'));
     await assert.rejects(cluster(members).remove(SCOPE, '3'), { code: 'quorum_at_risk' });
@@ -166,7 +166,7 @@ describe('cluster.remove', () => {
     assert.deepEqual(members.calls, []);
   });
 
-  it('is completed by a second call if it was interrupted after removing the member', async () => {
+  it("a second call completes a node's removal that was interrupted after removing the member", async () => {
     for (const named of ['3', 'a3', '10.0.0.3:5001']) {
       const members = three();
       const fenceOff = members.fenceOff.bind(members);
@@ -180,7 +180,7 @@ describe('cluster.remove', () => {
     }
   });
 
-  it('is completed by a second call if the outcome of the first is unknown', async () => {
+  it("a second call completes a node's removal if the outcome of the first is unknown", async () => {
     for (const hasCounted of [true, false]) {
       const members = three();
       const remove = members.remove.bind(members);
@@ -207,14 +207,14 @@ describe('cluster.remove', () => {
 });
 
 describe('cluster.add', () => {
-  it('refuses an existing node or address', async () => {
+  it('cluster.add refuses an existing node or address', async () => {
     const members = new FakeMembership([member('1')]);
     await assert.rejects(cluster(members).add(SCOPE, '1', 'x:1'), { code: 'node_exists' });
     await assert.rejects(cluster(members).add(SCOPE, '2', '10.0.0.1:5001'), { code: 'node_exists' });
     assert.deepEqual(members.calls, []);
   });
 
-  it('promotes a learner when it has caught up, and only once', async () => {
+  it('promotes an etcd learner when it has caught up, and only once', async () => {
     const members = new FakeMembership([member('1')]);
     const service = cluster(members);
     await service.tend();
@@ -227,7 +227,7 @@ describe('cluster.add', () => {
     assert.deepEqual(members.calls, ['add 2 10.0.0.2:5001', 'promote a2', 'promote a2', 'promote a2']);
   });
 
-  it('finds learners that another node has added, if nodes run their own members', async () => {
+  it('finds etcd learners that another node has added, if nodes run their own members', async () => {
     const members = new FakeMembership([member('1'), member('2', { isLearner: true })]);
     await cluster(members).tend();
     assert.deepEqual(members.calls, []);

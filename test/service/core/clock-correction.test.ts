@@ -79,7 +79,7 @@ async function boot(earlier: readonly PoolEvent[] = []) {
 }
 
 describe('a clock that is set after the start', () => {
-  it('lets a lease of 1970 begin then, with its full duration', async () => {
+  it('when the clock is set, a lease made in 1970 restarts with its full duration', async () => {
     const { ask, pass, setClock, sweep, expiryOf } = await boot();
     await ask('vm-1', 3600);
     await ask('vm-2');
@@ -99,7 +99,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(expiryOf('vm-1'), undefined);
   });
 
-  it('ends no lease between the jump and the next sweep, whatever is requested', async () => {
+  it('no lease ends between a clock correction and the next sweep, whatever is requested', async () => {
     const { ask, setClock, sweep, expiryOf, listing } = await boot();
     const before = ipOf(await ask('vm-1', 3600));
     setClock(TODAY);
@@ -109,7 +109,7 @@ describe('a clock that is set after the start', () => {
     assert.deepEqual([expiryOf('vm-1'), expiryOf('vm-2')], [TODAY + HOUR, TODAY + MINUTE]);
   });
 
-  it('ends a lease in 1970 whose time is over there', async () => {
+  it('a lease still expires on time while the clock says 1970', async () => {
     const { ask, pass, sweep, expiryOf } = await boot();
     await ask('vm-1', 60);
     pass(MINUTE);
@@ -117,7 +117,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(expiryOf('vm-1'), undefined);
   });
 
-  it('lets a reservation begin then, under its id, unless its client had the right time', async () => {
+  it('when the clock is set, a reservation restarts under its ID, unless its end was a correct time', async () => {
     const { reservations, setClock, sweep, network, events } = await boot();
     const reserve = async (range: string, expires_at: number) => {
       const spec = { range: parseRange(range)!, reason: 'test', owner: undefined, expires_at };
@@ -131,7 +131,7 @@ describe('a clock that is set after the start', () => {
     assert.deepEqual(replayed(events), [...network.reservations.values()]);
   });
 
-  it('lets a reserved network last as long as it was meant to, unless its client had the right time', async () => {
+  it('when the clock is set, a reserved network keeps its duration, unless its end was a correct time', async () => {
     const { networks, setClock, sweep } = await boot();
     const reserve = (id: string, cidr: string, expires_at: number) =>
       networks.add(SCOPE, { cidr: parseCidr(cidr)!, gateway: 'first', status: 'reserved', expires_at }, id);
@@ -151,7 +151,7 @@ describe('a clock that is set after the start', () => {
     );
   });
 
-  it('keeps the end of a reservation that is a right time', async () => {
+  it('a clock correction keeps the end of a reservation that was given as a correct time', async () => {
     const { reservations, setClock, sweep, network } = await boot();
     const spec = { range: parseRange('10.0.0.5')!, reason: 'test', owner: undefined, expires_at: TODAY + DAY };
     const { reservation } = await reservations.add(SCOPE, 'default', spec);
@@ -160,7 +160,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(network.reservations.get(reservation.id)?.expires_at, TODAY + DAY);
   });
 
-  it('keeps a released address cooling', async () => {
+  it('a clock correction keeps a released address in its cool-down', async () => {
     const { ask, release, pass, setClock, sweep, network } = await boot();
     await ask('vm-1');
     await release('vm-1');
@@ -175,7 +175,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(network.cooldown.cooling, 0n);
   });
 
-  it('leaves earlier leases of the folder alone, and lets those since the boot begin', async () => {
+  it('a clock correction restarts only the leases made since the boot, and leaves earlier ones', async () => {
     const first = await boot();
     first.setClock(TODAY);
     await first.sweep();
@@ -190,7 +190,7 @@ describe('a clock that is set after the start', () => {
     assert.deepEqual([expiryOf('old'), expiryOf('new')], [TODAY + 7 * DAY, TODAY + 3 * DAY + HOUR]);
   });
 
-  it('also corrects a folder that was last used before the clock was set', async () => {
+  it('a clock correction also applies to a data folder that was last used before the clock was set', async () => {
     const first = await boot();
     await first.ask('vm-1', 3600);
     const { setClock, sweep, expiryOf } = await boot(first.events);
@@ -199,7 +199,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(expiryOf('vm-1'), TODAY + HOUR);
   });
 
-  it('keeps the old time if the correction cannot be stored, and tries again', async () => {
+  it('keeps the old time if a clock correction cannot be stored, and tries again', async () => {
     const { ask, setClock, sweep, clock, expiryOf, store } = await boot();
     await ask('vm-1', 3600);
     setClock(TODAY);

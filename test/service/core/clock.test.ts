@@ -17,14 +17,14 @@ function start(wall = 1_000_000) {
 }
 
 describe('clock.now', () => {
-  it('is the wall clock, in whole milliseconds', () => {
+  it('clock.now returns the wall clock, in whole milliseconds', () => {
     const { clock, pass } = start(1_000_000.9);
     assert.equal(clock.now(), 1_000_000);
     pass(1500.3);
     assert.equal(clock.now(), 1_001_501);
   });
 
-  it('is not ahead after a pause between the readings of both clocks', () => {
+  it('clock.now is not ahead after a pause between reading the wall and monotonic clocks', () => {
     let time = 0;
     const pauses = [0, 0, 50]; // of a busy machine, before a reading
     const read = () => (time += pauses.shift() ?? 0);
@@ -32,14 +32,14 @@ describe('clock.now', () => {
     for (let n = 0; n < 3; n++) assert.ok(clock.now() <= 2e12 + time, `${clock.now() - 2e12} after ${time} ms`);
   });
 
-  it('follows a step forward at once', () => {
+  it('clock.now follows a forward step of the wall clock at once', () => {
     const { clock, time } = start();
     clock.now();
     time.wall += 3_600_000;
     assert.equal(clock.now(), 4_600_000);
   });
 
-  it('continues with the monotonic clock after a step back, and never decreases', () => {
+  it('clock.now uses the monotonic clock after the wall clock steps back, and never decreases', () => {
     const { clock, time, pass } = start();
     pass(10_000);
     assert.equal(clock.now(), 1_010_000);
@@ -51,7 +51,7 @@ describe('clock.now', () => {
     assert.equal(clock.now(), 4_512_000);
   });
 
-  it('is the wall clock again after that has caught up', () => {
+  it('clock.now returns to the wall clock once the wall clock has caught up', () => {
     const { clock, time } = start();
     clock.now();
     time.wall -= 5_000;
@@ -62,7 +62,7 @@ describe('clock.now', () => {
     assert.equal(clock.now(), 1_009_000);
   });
 
-  it('loses no time after a step back, however often it is read', () => {
+  it('clock.now loses no time after the wall clock steps back, however often it is read', () => {
     const { clock, time } = start();
     clock.now();
     time.wall -= 60_000;
@@ -73,7 +73,7 @@ describe('clock.now', () => {
     assert.ok(Math.abs(clock.now() - 1_019_000) <= 2, String(clock.now()));
   });
 
-  it('tolerates a monotonic clock that goes back', () => {
+  it('clock.now tolerates a monotonic clock that goes back', () => {
     const { clock, time } = start();
     const before = clock.now();
     time.wall -= 1000;
@@ -83,7 +83,7 @@ describe('clock.now', () => {
 });
 
 describe('clock.notBefore', () => {
-  it('is the start after a restart with a clock that was set back', () => {
+  it('after a restart with a clock that was set back, time starts at clock.notBefore', () => {
     const { clock, pass } = start(1_000_000);
     clock.notBefore(9_000_000);
     assert.equal(clock.now(), 9_000_000);
@@ -91,7 +91,7 @@ describe('clock.notBefore', () => {
     assert.equal(clock.now(), 9_000_700);
   });
 
-  it('changes nothing if that time is in the past', () => {
+  it('clock.notBefore changes nothing if the given time is in the past', () => {
     const { clock, time, pass } = start();
     pass(5_000);
     clock.now();
@@ -102,7 +102,7 @@ describe('clock.notBefore', () => {
 });
 
 describe('clock.ahead', () => {
-  it('is 0 while the time is that of the wall clock', () => {
+  it("clock.ahead is 0 while the service's time equals the wall clock", () => {
     const { clock, time, pass } = start(1_000_000.9);
     assert.equal(clock.ahead(), 0);
     pass(1500.3);
@@ -110,7 +110,7 @@ describe('clock.ahead', () => {
     assert.equal(clock.ahead(), 0);
   });
 
-  it('is the lag of the wall clock behind the newest event, until it has caught up', () => {
+  it("clock.ahead is the wall clock's lag behind the newest event, until it has caught up", () => {
     const { clock, time, pass } = start(1_000_000);
     clock.notBefore(9_000_000);
     assert.equal(clock.ahead(), 8_000_000);
@@ -127,7 +127,7 @@ describe('clock.jump', () => {
   const YEAR = 365 * 24 * 3_600_000;
   const RIGHT = 56 * YEAR; // 2025
 
-  it('is what a clock that was not set jumps over, and the time waits for it to be followed', () => {
+  it('clock.jump reports that an unset clock was set, and time stays put until follow is called', () => {
     const { clock, time, pass } = start(1_000_000);
     clock.now();
     pass(5_000);
@@ -139,7 +139,7 @@ describe('clock.jump', () => {
     assert.deepEqual([clock.jump, clock.now()], [undefined, RIGHT]);
   });
 
-  it('begins at the newest record, whether that or the clock was read first', () => {
+  it('a clock jump begins at the newest record, whether the record or the clock was read first', () => {
     const { clock, time } = start(1_000_000);
     clock.now();
     clock.notBefore(RIGHT);
@@ -147,7 +147,7 @@ describe('clock.jump', () => {
     assert.deepEqual(clock.jump, { from: RIGHT, to: RIGHT + YEAR });
   });
 
-  it('is none if the clock is not ahead of the time that has passed', () => {
+  it('there is no clock jump if the wall clock is not ahead of the elapsed time', () => {
     const { clock, time } = start(1_000_000);
     clock.notBefore(RIGHT);
     clock.now();

@@ -11,7 +11,7 @@ describe('expired leases', () => {
   const conflict = () => new PoolError('conflict', 'another was first');
   const typesOf = (events: readonly PoolEvent[]) => events.map(({ type }) => type);
 
-  it('delay only requests that need them', async () => {
+  it('expired leases delay only the requests that need them released', async () => {
     const { ask, pass, durable, networks, commit, store } = await startService();
     await durable(ask('a', { ttl: 10 }));
     await durable(ask('b', { ttl: 100 }));
@@ -30,7 +30,7 @@ describe('expired leases', () => {
     await swept;
   });
 
-  it('are released only as needed by a request, not all at once', async () => {
+  it('a request releases only the expired leases that it needs, not all at once', async () => {
     const { ask, pass, durable, commit, visible } = await startService();
     for (const vm of ['a', 'b']) await durable(ask(vm, { ttl: 10 }));
     pass(11_000);
@@ -41,7 +41,7 @@ describe('expired leases', () => {
     assert.deepEqual(visible(), ['a', 'b']);
   });
 
-  it('are released before any decision that depends on them, however often another node is first', async () => {
+  it('expired leases are released before decisions that depend on them, despite repeated conflicts', async () => {
     const { ask, pass, durable, commit, store } = await startService();
     await durable(ask('a', { ttl: 10 }));
     pass(11_000);
@@ -56,7 +56,7 @@ describe('expired leases', () => {
     assert.equal((await durable(ask('a'))).created, true);
   });
 
-  it('are those of both families', async () => {
+  it('a dual-stack request replaces the expired leases of both address families', async () => {
     const { askAll, add, pass, durable } = await startService();
     await add('fd00:1::/64', 'six');
     const both = () => durable(askAll(requestOf('a', { ttl: 10 }), requestOf('a', { ttl: 10, network: 'six' })));
@@ -68,7 +68,7 @@ describe('expired leases', () => {
     }
   });
 
-  it('do not exceed the limit of a commit', async () => {
+  it('releasing expired leases does not exceed the size limit of a commit', async () => {
     const { askAll, ask, pass, durable, commit, allocations } = await startService('10.0.0.0/24', { atOnce: 2 });
     const requests = ['a', 'b', 'c'].map((vm) => requestOf(vm, { ttl: 10 }));
     await durable(askAll(...requests));
@@ -85,7 +85,7 @@ describe('expired leases', () => {
     assert.deepEqual(sizes, [2, 1, 3]);
   });
 
-  it('cannot be renewed while the store is full, also in a cluster', async () => {
+  it('expired leases cannot be renewed while the store is full, also in a cluster', async () => {
     for (const isSweptBefore of [false, true]) {
       const { ask, pass, durable, commit, store, networks } = await startService(undefined, { timeoutMs: 60_000 });
       await durable(ask('a', { ttl: 10 }));
@@ -104,7 +104,7 @@ describe('expired leases', () => {
 });
 
 describe('the sweeper', () => {
-  it('continues while it makes progress, however often other nodes are first', async () => {
+  it('the sweeper continues while it makes progress, however often other nodes commit first', async () => {
     const { askAll, pass, durable, network, store, networks } = await startService('10.0.0.0/24', { atOnce: 1 });
     await durable(askAll(...Array.from({ length: 20 }, (_, n) => requestOf(`vm-${n}`, { ttl: 10 }))));
     pass(11_000);
@@ -121,7 +121,7 @@ describe('the sweeper', () => {
     assert.equal(network.count, 0);
   });
 
-  it('skips a reservation whose network is removed while it waits', async () => {
+  it('the sweeper skips a reservation whose network is removed while it waits', async () => {
     const { networks, reservations, add, pass, commit, durable, store } = await startService();
     const network = await add('10.9.0.0/24', 'other');
     const range = parseRange('10.9.0.9') ?? assert.fail();
@@ -138,7 +138,7 @@ describe('the sweeper', () => {
     assert.deepEqual(store.commits, []);
   });
 
-  it('continues with other networks and with reservations after a conflict in one network', async () => {
+  it('the sweeper continues with other networks and reservations after a conflict in one network', async () => {
     const { ask, add, networks, reservations, pass, durable, store, network } = await startService();
     const other = await add('10.9.0.0/24', 'other');
     const range = parseRange('10.0.0.6') ?? assert.fail();
@@ -159,7 +159,7 @@ describe('the sweeper', () => {
     assert.deepEqual([network.reservations.size, other.count], [0, 0]);
   });
 
-  it('gives up after repeated conflicts', async () => {
+  it('the sweeper gives up after repeated conflicts', async () => {
     const { ask, pass, commit, durable, networks, store } = await startService();
     await durable(ask('a', { ttl: 10 }));
     pass(11_000);
@@ -175,7 +175,7 @@ describe('the sweeper', () => {
     await swept;
   });
 
-  it('delays a request only once, however many leases expire', async () => {
+  it('the sweeper delays a request only once, however many leases expire', async () => {
     const { ask, pass, commit, durable, hold } = await startService();
     await durable(ask('a', { ttl: 10 }));
     await durable(ask('b', { ttl: 20 }));

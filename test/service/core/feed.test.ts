@@ -46,7 +46,7 @@ function noting(more: Partial<FeedListener> = {}) {
 const upTo = (last: number, first = 1) => Array.from({ length: last - first + 1 }, (_, n) => first + n);
 
 describe('service.feed', () => {
-  it('passes on what is delivered from now on, in order', async () => {
+  it('the event feed passes on new commits in order', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();
     await commit(2);
@@ -56,7 +56,7 @@ describe('service.feed', () => {
     assert.deepEqual(seen, [3, 4, 5]);
   });
 
-  it('calls no listener while it publishes', async () => {
+  it('the event feed calls no listener synchronously while it publishes', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();
     feed.subscribe(listener);
@@ -66,7 +66,7 @@ describe('service.feed', () => {
     assert.deepEqual(seen, [1]);
   });
 
-  it('resumes after a position, from the history into the ring, each delivery once', async () => {
+  it('the event feed resumes from the history into its ring buffer, delivering each commit once', async () => {
     for (let from = 0; from <= 30; from++) {
       const { feed, commit } = await site();
       feed.subscribe(noting().listener); // keeps the ring filled
@@ -80,7 +80,7 @@ describe('service.feed', () => {
     }
   });
 
-  it('continues after an exception and a rejection, and logs them', async () => {
+  it('the event feed continues after a listener throws or rejects, and logs the error', async () => {
     const { feed, commit, logged } = await site();
     const { seen, ended, listener } = noting();
     feed.subscribe({
@@ -96,7 +96,7 @@ describe('service.feed', () => {
     assert.deepEqual([seen, ended, logged.length], [[1, 2, 3], [], 2]);
   });
 
-  it('does not wait for a listener that never resolves', async () => {
+  it('the event feed does not wait for a listener that never resolves', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();
     let calls = 0;
@@ -107,7 +107,7 @@ describe('service.feed', () => {
     assert.deepEqual([calls, seen], [1, upTo(50)]);
   });
 
-  it('continues from the history for a listener that is behind the ring', async () => {
+  it('the event feed reads from the history for a listener that has fallen behind its ring buffer', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();
     let go: () => void = () => undefined;
@@ -121,7 +121,7 @@ describe('service.feed', () => {
     assert.deepEqual(seen, upTo(50));
   });
 
-  it('keeps only the latest large commits in memory', async () => {
+  it('the event feed keeps only the latest large commits in memory', async () => {
     const { store, feed } = await site(4096);
     feed.subscribe(noting({ receive: () => undefined }).listener);
     const positions = [];
@@ -138,7 +138,7 @@ describe('service.feed', () => {
     assert.deepEqual([late.ended, late.seen.length], [[], 40_000]);
   });
 
-  it('ends with position_gone if the history does not go back that far, or is empty', async () => {
+  it('the event feed ends with position_gone if the history is empty or too short', async () => {
     const { feed, commit } = await site();
     await commit(10_050);
     for (const position of [formatPosition(49), formatPosition(20_000), 'x']) {
@@ -150,7 +150,7 @@ describe('service.feed', () => {
     }
   });
 
-  it('passes on nothing after close', async () => {
+  it('the event feed delivers nothing after it is closed', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();
     const subscription = feed.subscribe(listener);
@@ -162,7 +162,7 @@ describe('service.feed', () => {
     assert.deepEqual(seen, [1]);
   });
 
-  it('matches a list of all deliveries while listeners subscribe, unsubscribe, lag, and fail', async () => {
+  it('the event feed matches a model while listeners subscribe, unsubscribe, lag, and fail', async () => {
     for (let seed = 1; seed <= sized(10, 100); seed++) {
       const random = new Random(seed);
       const pick = (limit: number) => Math.floor(random.next() * limit);
@@ -201,7 +201,7 @@ describe('service.feed', () => {
     }
   });
 
-  it('gives a large commit to only one listener in each turn of the event loop', async () => {
+  it('the event feed gives a large commit to only one listener in each turn of the event loop', async () => {
     const { feed, store } = await site();
     const listeners = [noting(), noting(), noting()];
     for (const { listener } of listeners) feed.subscribe(listener);
@@ -215,7 +215,7 @@ describe('service.feed', () => {
   });
 });
 
-it('a feed that keeps recent deliveries resumes without the history, although it had no listener', async () => {
+it('a feed that keeps recent commits resumes without the history, although it had no listener', async () => {
   const feed = new Feed({ history: { after: assert.fail }, barrier: assert.fail, log: { warn: () => undefined } });
   feed.keepRecent();
   const { position } = feed;

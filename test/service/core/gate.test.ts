@@ -22,7 +22,7 @@ describe('the gate', () => {
     'one token twice': [token, token],
   })) {
     for (const method of ['commit', 'commitLarge'] as const) {
-      it(`${method} refuses ${name}, writes nothing, and logs and counts it`, async () => {
+      it(`the gate's ${method} refuses ${name}, writes nothing, and logs and counts it`, async () => {
         const { gate, hold, store, log } = await startService();
         await hold('a');
         await rejects(gate[method](events), 'internal');
@@ -35,14 +35,14 @@ describe('the gate', () => {
     }
   }
 
-  it('accepts events that build on each other', async () => {
+  it('the commit gate accepts events that build on each other', async () => {
     const { gate, hold, durable, visible } = await startService();
     await hold('a');
     await durable(gate.commit([released('10.0.0.2', 'a'), allocated('10.0.0.2', 'b'), allocated('10.0.0.3', 'a')]));
     assert.deepEqual(visible(), ['b', 'a']);
   });
 
-  it('lets independent commits share a sync', async () => {
+  it('the commit gate lets independent commits share a disk sync', async () => {
     const { gate, store, durable } = await startService();
     const both = [gate.commit([allocated('10.0.0.2', 'a')]), gate.commit([allocated('10.0.0.3', 'b')])];
     assert.equal(store.commits.length, 2);
@@ -50,7 +50,7 @@ describe('the gate', () => {
   });
 
   for (const outcome of ['succeed', 'fail'] as const) {
-    it(`reports a conflict only when the commit in flight has ended (${outcome})`, async () => {
+    it(`the commit gate reports a conflict only when the commit in flight has ended (${outcome})`, async () => {
       const { gate, store, commit } = await startService();
       gate.commit([allocated('10.0.0.2', 'a')]).catch(() => undefined);
       const second = rejects(gate.commit([allocated('10.0.0.2', 'b')]), 'conflict');
@@ -61,7 +61,7 @@ describe('the gate', () => {
     });
   }
 
-  it('checks a large commit after those in flight, and lets none pass until it is applied', async () => {
+  it('the commit gate checks a large commit after those in flight, and blocks others until it is applied', async () => {
     const { gate, store, commit, durable, visible } = await startService();
     void gate.commit([allocated('10.0.0.2', 'a')]);
     const overtaken = rejects(gate.commitLarge([allocated('10.0.0.2', 'b')]), 'conflict');
@@ -74,7 +74,7 @@ describe('the gate', () => {
     assert.deepEqual(await durable(Promise.all([large, later])), [undefined, ['a', 'b']]);
   });
 
-  it('makes a large commit wait for every commit in flight, and for another large one', async () => {
+  it('a large commit waits for every commit in flight, and for another large commit', async () => {
     const { gate, store, commit, durable, visible } = await startService();
     void gate.commit([allocated('10.0.0.2', 'a')]);
     void gate.commit([allocated('10.0.0.3', 'b')]);
@@ -88,7 +88,7 @@ describe('the gate', () => {
   });
 
   for (const method of ['commit', 'commitLarge'] as const) {
-    it(`${method} notes a full store until a commit succeeds`, async () => {
+    it(`the gate's ${method} remembers that the store is full until a commit succeeds`, async () => {
       const { gate, store, commit, durable } = await startService();
       const failed = rejects(gate[method]([allocated('10.0.0.2', 'a')]), 'storage_full');
       await store.untilCommit();
@@ -100,7 +100,7 @@ describe('the gate', () => {
     });
   }
 
-  it('is the only code that commits to a store', () => {
+  it('the commit gate is the only code that commits to a store', () => {
     const src = new URL('../../../src/', import.meta.url);
     const files = readdirSync(src, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
     const callers = files.filter((name) => /store\.commit\(/i.test(readFileSync(new URL(name, src), 'utf8')));
@@ -109,7 +109,7 @@ describe('the gate', () => {
 });
 
 describe('a use case that forgets its locks', () => {
-  it('is decided again as often as it takes, and loses nothing', async (t) => {
+  it('a use case that forgets its locks is retried as often as needed, and loses no update', async (t) => {
     const { ask, durable, visible, gate } = await startService();
     t.mock.method(InFlight.prototype, 'before', () => undefined);
     const takeOver = (n: number) => ask(`lb${n}`, { ip: '10.0.0.5', attributes: { floating: true } });
@@ -133,7 +133,7 @@ describe('a change that conflicts with a stream of allocations', () => {
       ),
   };
   for (const [name, change] of Object.entries(changes)) {
-    it(`is not overtaken forever: ${name}`, async (t) => {
+    it(`a change is not starved by a stream of conflicting allocations: ${name}`, async (t) => {
       const commit = t.mock.method(Transactions.prototype, 'commit');
       const { add, ask, durable, store, tokens } = await startService('10.0.0.0/24');
       await add('10.1.0.0/24', 'other');
@@ -149,7 +149,7 @@ describe('a change that conflicts with a stream of allocations', () => {
 });
 
 describe("a hook's request with a wrong decision", () => {
-  it('gets 500 without the details, and changes nothing', async (t) => {
+  it("a hook's request whose commit is invalid gets 500 without details, and changes nothing", async (t) => {
     const { handler, allocations, pool, gate } = await createTestApp({ strategy: 'lowest' });
     await allocations.allocate(SCOPE, { network: 'default', owner: { vm_id: 'secret', nic: '' }, attributes: {} });
     const network = pool.network('default');

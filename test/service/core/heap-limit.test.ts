@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { startSite } from '../../support/site.ts';
 
 describe('a server whose heap is nearly full', () => {
-  it('refuses the first allocation of a network, also in a dry run', async () => {
+  it("with a nearly full heap, the server refuses a network's first allocation, also in a dry run", async () => {
     const { api } = await startSite({ heapShare: () => 0.7 });
     for (const path of ['/api/v1/vms/first', '/api/v1/vms/first?dry_run=true']) {
       const { status, text } = await api.put(path).send({ nics: [{ name: 'eth0', networks: ['default'] }] });
@@ -12,7 +12,7 @@ describe('a server whose heap is nearly full', () => {
     }
   });
 
-  it('lets the only VM of a network stop and start again', async () => {
+  it('with a nearly full heap, the only VM of a network can still stop and start again', async () => {
     let share = 0;
     const { post, remove } = await startSite({ heapShare: () => share });
     assert.equal((await post('/ip/allocate', { vm_id: 'only' })).status, 201);

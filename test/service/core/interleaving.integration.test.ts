@@ -182,5 +182,6 @@ async function run(random: Random): Promise<void> {
 
 describe('large commits, interleaved at random with small requests and failed writes', () => {
   for (let seed = SEED; seed < SEED + RUNS; seed++)
-    it(`leave the state that a replay gives, and keep to the quota (seed ${seed})`, () => run(new Random(seed)));
+    it(`interleaved large and small commits match a replay, and keep to the quota (seed ${seed})`, () =>
+      run(new Random(seed)));
 });

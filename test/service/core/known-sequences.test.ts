@@ -24,14 +24,14 @@ async function start(t: TestContext) {
 }
 
 describe('a bulk that takes over a floating address', () => {
-  it('gives it to the last of two VMs', async (t) => {
+  it('a bulk request in which two VMs take a floating address gives it to the last VM', async (t) => {
     const { bulk, durable, takeOver, visible } = await start(t);
     await durable(takeOver('lb1'));
     assert.deepEqual(await durable(bulk(floating('lb2'), floating('lb3'))), ['lb2', 'lb3']);
     assert.deepEqual(visible(), ['lb3']);
   });
 
-  it('keeps it if the previous VM is deleted at the same time', async (t) => {
+  it('a VM keeps a floating address taken in a bulk if the previous VM is deleted concurrently', async (t) => {
     const { bulk, durable, takeOver, visible, vmChanges } = await start(t);
     await durable(takeOver('lb1'));
     const taken = bulk(floating('lb2'));
@@ -43,7 +43,7 @@ describe('a bulk that takes over a floating address', () => {
 });
 
 describe('a reconcile beside takeovers of a floating address', () => {
-  it('does not judge the new VM by what it has found out about the previous one', async (t) => {
+  it("reconcile does not judge a floating address's new VM by what it found about the previous VM", async (t) => {
     const { durable, takeOver, reclaim, network, commit } = await start(t);
     await durable(takeOver('lb1'));
     const second = takeOver('lb2');
@@ -58,7 +58,7 @@ describe('a reconcile beside takeovers of a floating address', () => {
 });
 
 describe('an expired lease that a change names twice', () => {
-  it('is released once if a renumbering maps an address without an owner onto it', async (t) => {
+  it('an expired lease is released once if a renumbering maps an unowned address onto it', async (t) => {
     const { add, ask, durable, renumberings, allocations, pass, pool } = await start(t);
     await add('10.2.0.0/24', 'new');
     const anonymous = await durable(ask('', { ip: '10.0.0.50' }));
@@ -70,7 +70,7 @@ describe('an expired lease that a change names twice', () => {
     assert.deepEqual([ipOf(adopted), adopted.allocation.vm_id, pool.network('new').count], ['10.0.0.50', 'v', 0]);
   });
 
-  it('is released once if its VM has two NICs in the network', async (t) => {
+  it('an expired lease is released once if its VM has two NICs in the network', async (t) => {
     const { ask, durable, vms, pass, visible } = await start(t);
     await durable(ask('web', { ttl: 1 }));
     await durable(ask('web', { owner: { vm_id: 'web', nic: 'eth1' } }));
@@ -83,7 +83,7 @@ describe('an expired lease that a change names twice', () => {
 describe('an import with one UUID in both cases', () => {
   const UUID = '6f9619ff-8b86-d011-b42d-00c04fc964ff';
 
-  it('refuses the rows that repeat a spelling, with and without a network', async () => {
+  it('an import with one UUID in both cases refuses the rows that repeat a spelling', async () => {
     const { handler, pool } = await createTestApp({ cidr: '10.0.0.0/24' });
     const allocations = [
       { vm_id: UUID, ip: '10.0.0.11' },

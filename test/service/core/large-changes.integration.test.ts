@@ -52,14 +52,14 @@ describe('a change of a network with many allocations', () => {
     resize: ({ reshaping }: Service) => reshaping.resize(SCOPE, 'large', { cidr: parseCidr('10.1.0.0/21')! }, COMMIT),
   };
   for (const [name, change] of Object.entries(changes)) {
-    it(`never reads all of them in one turn: ${name}`, async (t) => {
+    it(`a change of a large network never reads all allocations in one turn: ${name}`, async (t) => {
       const service = await start();
       assert.ok((await mostReads(t, service, () => change(service))) < COUNT);
       assert.equal(service.pool.network('large').count, name === 'merge' ? 2 * COUNT : COUNT);
     });
   }
 
-  it('lets allocations in other networks pass, and shows nothing before it is durable', async () => {
+  it('a large network change lets other networks allocate, and is invisible until it is durable', async () => {
     const service = await start();
     const { pool, commit, allocate, ask, durable } = service;
     const moved = changes.move(service);
@@ -81,7 +81,7 @@ describe('a change of a network with many allocations', () => {
     assert.equal((await durable(inside)).network.vrf, 'blue');
   });
 
-  it('includes what another node allocates during the preparation', async () => {
+  it('a large network change includes what another node allocates while it is prepared', async () => {
     const service = await start();
     const split = changes.split(service);
     await settled();
@@ -92,7 +92,7 @@ describe('a change of a network with many allocations', () => {
     assert.deepEqual([service.pool.network('large').count, service.pool.ofVm('late').length], [COUNT + 1, 1]);
   });
 
-  it('frees what it has prepared if the commit fails', async () => {
+  it('a large network change frees what it has prepared if the commit fails', async () => {
     const service = await start();
     const moved = rejects(changes.move(service), 'storage_full');
     await service.store.untilCommit();
@@ -102,7 +102,7 @@ describe('a change of a network with many allocations', () => {
     assert.deepEqual([service.pool.hasStoredIds, service.pool.network('large').count], [false, COUNT]);
   });
 
-  it('refuses a merge if a VM is in both networks', async () => {
+  it('refuses to merge large networks if a VM is in both', async () => {
     const service = await start();
     service.store.deliver({ type: 'ip_allocated', ...ELSEWHERE, network: 'next', ip: '10.1.31.9', vm_id: 'large-7' });
     await rejects(changes.merge(service), 'network_in_use');
@@ -114,7 +114,7 @@ describe('a change with many parts', () => {
   const many = <T>(item: (n: number) => T) => Array.from({ length: MANY }, (_, n) => item(n));
   const vmsOf = ({ commit }: Service) => commit().events.map((event) => ('vm_id' in event ? event.vm_id : ''));
 
-  it('makes other VMs wait, and then gives them other addresses', async () => {
+  it('a large change makes other VMs wait, and then gives them other addresses', async () => {
     const service = await startService('10.0.0.0/20');
     const { allocate, askAll, durable, network } = service;
     const all = askAll(...many((n) => requestOf(`vm-${n}`)));
@@ -127,7 +127,7 @@ describe('a change with many parts', () => {
     assert.equal(network.count, MANY + 1);
   });
 
-  it('counts against a quota before it is durable', async () => {
+  it('a large change counts against a quota before it is durable', async () => {
     const service = await startService('10.0.0.0/20', { max_addresses: MANY });
     const all = service.askAll(...many((n) => requestOf(`vm-${n}`)));
     await settled();
@@ -152,7 +152,7 @@ describe('a change with many parts', () => {
     return imports.restore(SCOPE, [{ list: 'networks', index: 0, row: network }, ...allocations], false);
   };
 
-  it('restores an export with an ID that a new allocation could get', async () => {
+  it('a new allocation avoids an ID that a concurrent restore of an export is using', async () => {
     const service = await startService();
     const restored = restore(service, `0a000002-${NOW.toString(36)}`);
     await service.store.untilCommit();
@@ -162,7 +162,7 @@ describe('a change with many parts', () => {
     assert.deepEqual([service.pool.network('new').count, allocation.allocated_at], [MANY, NOW + 1]);
   });
 
-  it('carves in slices, which readers of the free space do not notice, and gives no block twice', async () => {
+  it('a large carving runs in slices that readers do not notice, and gives no block twice', async () => {
     const { carving, pool, store, durable } = await startService();
     store.deliver({ type: 'container_added', ...ELSEWHERE, network: 'top', cidr: '11.0.0.0/8', excluded: [] });
     let keys = 0;
@@ -192,7 +192,7 @@ describe('a change with many parts', () => {
     assert.equal(new Set(cidrs).size, MANY + 94);
   });
 
-  it('plans in slices, which other readers of the free space do not notice', async () => {
+  it('a large plan is made in slices that other readers of the free space do not notice', async () => {
     const { plans, pool, store, allocate, commit } = await startService();
     store.deliver({ type: 'container_added', ...ELSEWHERE, network: 'top', cidr: '11.0.0.0/8', excluded: [] });
     const wanted = many((n) => ({ ref: `p${n}`, kind: 'network', prefixLength: 24, settings: {} }));
@@ -216,7 +216,7 @@ describe('an allocation among many networks', () => {
     return service;
   }
 
-  it('looks for a generated MAC only in the networks that have it', async (t) => {
+  it('an allocation looks for a generated MAC only in the networks that have that MAC', async (t) => {
     const { ask, durable, pool } = await startMany();
     const auto = async (vm_id: string) =>
       (await durable(ask(vm_id, { ip: '10.0.0.9', attributes: { mac: 'auto' } }))).allocation;
@@ -231,7 +231,7 @@ describe('an allocation among many networks', () => {
     );
   });
 
-  it('is charged to its tenant without visiting the other networks', async (t) => {
+  it('an allocation is charged to its tenant without visiting the other networks', async (t) => {
     const { allocations, tokens, durable, pool } = await startMany();
     await durable(tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: ['n0'], addresses: 3 }));
     const allocate = (network: string) => durable(allocations.allocate(SCOPE, requestOf('a', { network })));

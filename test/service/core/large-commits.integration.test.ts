@@ -82,7 +82,7 @@ async function assertStored({ store, place, pool }: Service): Promise<void> {
 }
 
 describe('while a large commit is being applied', () => {
-  it('other networks wait, and the feed and the history keep the order of the journal', async (t) => {
+  it("during a large commit, other networks wait, and feed and history keep the journal's order", async (t) => {
     const service = await start(t);
     const { allocations, allocate, feed, store } = service;
     const published: number[] = [];
@@ -99,7 +99,7 @@ describe('while a large commit is being applied', () => {
     await assertStored(service);
   });
 
-  it('its own network waits, so that no address is given twice', async (t) => {
+  it('during a large commit, its network waits, so that no address is given twice', async (t) => {
     const service = await start(t);
     const { allocations, allocate, store } = service;
     const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
@@ -114,7 +114,7 @@ describe('while a large commit is being applied', () => {
     await assertStored(service);
   });
 
-  it('its quota counts all of it', async (t) => {
+  it('a quota counts all of a large commit while it is being applied', async (t) => {
     const service = await start(t);
     const { allocations, allocate, tokens } = service;
     await tokens.setTenant(SCOPE, { name: 'acme', vrfs: [], networks: ['default', 'large'], addresses: MANY });
@@ -124,7 +124,7 @@ describe('while a large commit is being applied', () => {
     await Promise.all([resume(), refused]);
   });
 
-  it('a lookup, an export, and a backup wait for all of it', async (t) => {
+  it('a lookup, an export, and a backup wait until a large commit is fully applied', async (t) => {
     const service = await start(t);
     const { imports, listing, exports, backups } = service;
     const resume = await service.stopped(() => imports.import(SCOPE, importRows(), false));
@@ -137,7 +137,7 @@ describe('while a large commit is being applied', () => {
     for (const pieces of [await exported, await backup]) assert.equal(pieces.join('').match(/"vm-\d+"/g)?.length, MANY);
   });
 
-  it('no snapshot is taken until it has ended', async (t) => {
+  it('no snapshot is taken until a large commit is fully applied', async (t) => {
     const service = await start(t, { compactBytes: 4096, compactRatio: 0 });
     const { allocations, allocate, logs } = service;
     const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
@@ -148,7 +148,7 @@ describe('while a large commit is being applied', () => {
     await assertStored(service);
   });
 
-  it('a shutdown waits for it', async (t) => {
+  it('a shutdown waits until a large commit is fully applied', async (t) => {
     const service = await start(t);
     const { allocations, allocate, store, pool } = service;
     const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
@@ -193,7 +193,7 @@ describe('a large commit in a store that the test controls', () => {
     return service;
   }
 
-  it('is applied before a later commit of other state is written', async () => {
+  it('a large commit is applied before a later commit of other state is written', async () => {
     const { askAll, commit, store, tokens, pool } = await start();
     const allocated = askAll(...requests());
     await until(() => store.commits.length === 1, EVERY_TURN);
@@ -210,7 +210,7 @@ describe('a large commit in a store that the test controls', () => {
     await allocated;
   });
 
-  it('shows nothing if it fails, and frees its addresses before its network allocates again', async () => {
+  it('a failed large commit shows nothing, and frees its addresses before its network allocates', async () => {
     const { ask, askAll, commit, durable, store, pool } = await start();
     const failed = rejects(askAll(...requests()), 'storage_full');
     await until(() => store.commits.length === 1, EVERY_TURN);

@@ -4,7 +4,7 @@ import { ELSEWHERE, SCOPE, startService } from '../../support/service.ts';
 
 const DAY = 86_400_000;
 
-it('a change of a node whose clock is a day ahead ends no lease', async () => {
+it('a change by a node whose clock is a day ahead ends no lease', async () => {
   const { durable, ask, store, networks, network, pass, visible } = await startService(undefined, {
     timeoutMs: 60_000,
   });

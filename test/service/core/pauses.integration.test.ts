@@ -19,7 +19,7 @@ async function finished<T>({ store }: Service, change: Promise<T>): Promise<T> {
 }
 
 describe('a list of allocations that is decided in slices', () => {
-  it('takes a floating address from a VM that got it just before, and which then cannot release it', async () => {
+  it('a large batch takes a floating address from a VM that just got it, which then cannot release it', async () => {
     const service = await startService('10.0.0.0/20');
     const { allocations, askAll, commit, store } = service;
     const floating = (vm_id: string) =>
@@ -36,7 +36,7 @@ describe('a list of allocations that is decided in slices', () => {
     await finished(service, Promise.all([all, refused]));
   });
 
-  it('earmarks its address if a renumbering leads all of its requests to one allocation', async () => {
+  it('a large batch earmarks its address if a renumbering leads all its requests to one allocation', async () => {
     const service = await startService('10.0.0.0/20');
     const { add, ask, askAll, durable, renumberings } = service;
     await add('10.1.0.0/20', 'new');
@@ -48,7 +48,7 @@ describe('a list of allocations that is decided in slices', () => {
     assert.notEqual(ipOf(a!), ipOf(b));
   });
 
-  it('does not return a lease that has expired while it waited for another change', async () => {
+  it('a large batch does not return a lease that expired while it waited for another change', async () => {
     const service = await startService('10.0.0.0/20');
     const { ask, askAll, durable, networks, pass } = service;
     await durable(ask('vm-0', { ttl: 10 }));
@@ -90,7 +90,7 @@ describe('a read of networks that are replaced meanwhile', () => {
     ['a split of the network that it names', split('low'), { network: 'low' }, 400],
     ['a move of the network that it names', move, { network: 'low' }, MANY],
   ] as const) {
-    it(`lists each allocation once in spite of ${name}`, async () => {
+    it(`a list shows each allocation once despite ${name} during the read`, async () => {
       const { service, ips } = await start();
       const listed: string[] = [];
       for await (const slice of service.listing.list(SCOPE, filter)) {
@@ -102,7 +102,7 @@ describe('a read of networks that are replaced meanwhile', () => {
     });
   }
 
-  it('lists a network once that has grown into the place of a deleted one', async () => {
+  it('a list shows a network once if it grows into the place of a deleted one during the read', async () => {
     const { service, ips } = await start();
     const listed: string[] = [];
     for await (const slice of service.listing.list(SCOPE, {})) {
@@ -116,7 +116,7 @@ describe('a read of networks that are replaced meanwhile', () => {
     assert.deepEqual(listed.slice(listed.indexOf(ips[MANY]!)), ips.slice(MANY));
   });
 
-  it('ends a list of all addresses rather than show allocated ones as free', async () => {
+  it('an address list ends if its network is replaced, rather than show allocated addresses as free', async () => {
     const { service } = await start();
     const slices = service.addressList.list(SCOPE, 'low', {});
     await slices.next();
@@ -124,7 +124,7 @@ describe('a read of networks that are replaced meanwhile', () => {
     await rejects(slices.next(), 'conflict');
   });
 
-  it('does not take a release after a move for a contradiction of the history', async (t) => {
+  it("verification does not mistake a release after a network's move for a history mismatch", async (t) => {
     const { service, ips } = await start();
     const { store, verification } = service;
     const late = 540; // the last allocation that is compared with the history

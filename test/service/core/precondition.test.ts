@@ -20,7 +20,7 @@ const CHANGE: NetworkUpdated = {
 };
 
 describe('a change with a precondition', () => {
-  it('is refused if another node was first, although the state was the expected one when it was decided', async () => {
+  it('a change with a precondition is refused if another node commits first', async () => {
     const { networks, store, commit, network } = await startService();
     const change = networks.update(SCOPE, 'default', { description: 'ours' }, undefined, described(undefined));
     await settled();
@@ -32,7 +32,7 @@ describe('a change with a precondition', () => {
     assert.equal(network.settings.description, 'theirs');
   });
 
-  it('waits for an earlier change of this node', async () => {
+  it('a change with a precondition waits for an earlier change on the same node', async () => {
     const { networks, commit, network } = await startService();
     const [one, two] = ['one', 'two'].map((description) =>
       networks.update(SCOPE, 'default', { description }, undefined, described(undefined)),
@@ -44,7 +44,7 @@ describe('a change with a precondition', () => {
     assert.equal(network.settings.description, 'one');
   });
 
-  it('succeeds on a node that does not know the expected state yet', async () => {
+  it('a change with a precondition succeeds on a node that has not seen the expected state yet', async () => {
     const { networks, store, commit, network } = await startService();
     store.isShared = true;
     store.atBarrier = () => store.deliver(CHANGE);

@@ -14,7 +14,7 @@ async function start() {
 }
 
 describe('the quota of a token', () => {
-  it('counts what is requested and not durable yet', async () => {
+  it("a token's quota counts allocations that are not durable yet", async () => {
     const { allocations, durable, ci } = await start();
     const first = allocations.allocate(ci, requestOf('a'));
     const second = assert.rejects(allocations.allocate(ci, requestOf('b')), { code: 'quota_exceeded' });
@@ -22,7 +22,7 @@ describe('the quota of a token', () => {
     await durable(second);
   });
 
-  it('counts an import that is not durable yet', async () => {
+  it("a token's quota counts an import that is not durable yet", async () => {
     const { imports, allocations, durable, ci } = await start();
     const first = imports.import(
       ci,

@@ -32,7 +32,7 @@ function site() {
 }
 
 describe('SearchOrigin', () => {
-  it('is not part of the state: a snapshot has the cursor of the last allocation', () => {
+  it("a node's search origin is not stored: a snapshot has the cursor of the last allocation", () => {
     const { pool, scatter, at } = site();
     const before = JSON.stringify([...snapshotOf(pool)]);
     scatter.moveAll();
@@ -40,21 +40,21 @@ describe('SearchOrigin', () => {
     assert.equal(JSON.stringify([...snapshotOf(pool)]), before);
   });
 
-  it('ends with the next allocation of this node', () => {
+  it("a node's search origin ends with the node's next allocation", () => {
     const { pool, scatter, at } = site();
     scatter.moveAll();
     pool.apply(allocated('10.0.128.1'));
     assert.equal(at(), '10.0.128.1');
   });
 
-  it('applies allocations of other nodes without moving its search', () => {
+  it("a node applies other nodes' allocations without moving its own search for free IPs", () => {
     const { pool, scatter, at } = site();
     pool.apply(scatter.adopt(allocated('10.0.9.1')));
     assert.equal(pool.network('n').allocated, 2n);
     assert.equal(at(), '10.0.0.100');
   });
 
-  it('moves on before it meets the search of another node', () => {
+  it("a node moves its search for free IPs before it meets another node's search", () => {
     for (const [ip, place] of [
       ['10.0.0.100', '10.0.128.0'],
       ['10.0.1.99', '10.0.128.0'],
@@ -67,14 +67,14 @@ describe('SearchOrigin', () => {
     }
   });
 
-  it('stays after a request for a specific address, and where it has not searched yet', () => {
+  it("a node's search stays in place after a request for a specific address or an unknown network", () => {
     const { scatter, at } = site();
     scatter.adopt(allocated('10.0.0.101', { requested: true }));
     assert.equal(at(), '10.0.0.100');
     scatter.adopt(allocated('10.9.0.1', { network: 'unknown' }));
   });
 
-  it('moves on after another node was first', () => {
+  it('a node moves its search for free IPs after losing a race to another node', () => {
     const { scatter, at } = site();
     scatter.overtaken([allocated('10.0.0.101')]);
     assert.equal(at(), '10.0.128.0');

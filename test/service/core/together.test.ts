@@ -26,7 +26,7 @@ async function startDual() {
 }
 
 describe('allocations.allocateAll', () => {
-  it('allocates both families in one commit', async () => {
+  it('allocates IPv4 and IPv6 in one commit', async () => {
     const { both, commit, store, durable } = await startDual();
     const allocated = both('a');
     await settled();
@@ -43,7 +43,7 @@ describe('allocations.allocateAll', () => {
     );
   });
 
-  it('allocates nothing if one address is unavailable, and blocks no address afterwards', async () => {
+  it('a batch allocates nothing if one address is unavailable, and blocks no address afterwards', async () => {
     const { both, ask, durable, store, network, other } = await startDual();
     await durable(both('a'));
     await durable(both('b'));
@@ -55,7 +55,7 @@ describe('allocations.allocateAll', () => {
     assert.equal(ipOf(await durable(ask('c'))), '10.0.0.4');
   });
 
-  it('allocates nothing if the commit fails, and blocks no address afterwards', async () => {
+  it('a batch allocates nothing if the commit fails, and blocks no address afterwards', async () => {
     const { both, commit, network, other } = await startDual();
     const allocated = both('a');
     await settled();
@@ -66,7 +66,7 @@ describe('allocations.allocateAll', () => {
     assert.deepEqual([network.count, other.count], [0, 0]);
   });
 
-  it('returns existing allocations of the owner, and allocates what is missing', async () => {
+  it("a batch returns the owner's existing allocations, and allocates the missing ones", async () => {
     const { ask, both, durable } = await startDual();
     await durable(ask('a'));
     const allocated = await durable(both('a'));
@@ -82,7 +82,7 @@ describe('allocations.allocateAll', () => {
     assert.deepEqual(again.map(ipOf), allocated.map(ipOf));
   });
 
-  it('waits for changes in flight of all its owners, in all networks', async () => {
+  it('a batch waits for in-flight changes of all its owners, in all networks', async () => {
     const { ask, both, commit, durable, store } = await startDual();
     const one = ask('a', { network: 'six' });
     await settled();
@@ -107,7 +107,7 @@ describe('allocations.allocateAll', () => {
     assert.deepEqual((await durable(list('b', 2))).map(ipOf), ['10.0.0.5', '10.0.0.6']);
   });
 
-  it('refuses a duplicate owner before any decision', async () => {
+  it('a batch refuses a duplicate owner before allocating anything', async () => {
     const { askAll, store, network } = await startService();
     assert.equal(await indexOf(askAll(requestOf('a'), requestOf('b'), requestOf('a')), 'invalid_request'), 2);
     const key = { owner: { vm_id: '', nic: '', key: 'k' } };
@@ -116,19 +116,19 @@ describe('allocations.allocateAll', () => {
     assert.equal(network.free.count, 5n);
   });
 
-  it('does not treat two requests without an owner as duplicates', async () => {
+  it('a batch does not treat two requests without an owner as duplicates', async () => {
     const { askAll, durable } = await startService();
     const allocated = await durable(askAll(requestOf(''), requestOf('')));
     assert.deepEqual(allocated.map(ipOf), ['10.0.0.2', '10.0.0.3']);
   });
 
-  it('chooses no address that a later request demands', async () => {
+  it('a batch chooses no address that one of its later requests asks for', async () => {
     const { askAll, durable } = await startService();
     const allocated = await durable(askAll(requestOf('a'), requestOf('b', { ip: '10.0.0.2' })));
     assert.deepEqual(allocated.map(ipOf), ['10.0.0.3', '10.0.0.2']);
   });
 
-  it('refuses a duplicate address, also while others allocate', async () => {
+  it('a batch refuses a duplicate address, also while others allocate', async () => {
     const { askAll, ask, store, commit, network } = await startService();
     assert.equal(
       await indexOf(askAll(requestOf('a', { ip: '10.0.0.4' }), requestOf('b', { ip: '10.0.0.4' })), 'invalid_request'),
@@ -155,7 +155,7 @@ describe('allocations.allocateAll', () => {
 });
 
 describe('a named address', () => {
-  it('goes to the first of two requests; the second waits, and then gets an error with the owner', async () => {
+  it('of two requests for one address, the first wins; the second gets an error with the owner', async () => {
     const { ask, durable, commit, store } = await startService();
     const first = ask('a', { ip: '10.0.0.4' });
     const second = ask('b', { ip: '10.0.0.4' });
@@ -170,7 +170,7 @@ describe('a named address', () => {
     });
   });
 
-  it('goes to the second request if the first fails', async () => {
+  it('a requested address goes to the second request if the first fails', async () => {
     const { ask, commit } = await startService();
     const first = ask('a', { ip: '10.0.0.4' });
     const second = ask('b', { ip: '10.0.0.4' });
@@ -182,7 +182,7 @@ describe('a named address', () => {
     assert.equal(ipOf(await second), '10.0.0.4');
   });
 
-  it('is refused to an owner with another address, which the error names', async () => {
+  it('a requested address is refused to an owner with another address, which the error names', async () => {
     const { ask, hold } = await startService();
     await hold('a');
     await assert.rejects(ask('a', { ip: '10.0.0.4' }), (error) => {
@@ -196,7 +196,7 @@ describe('a named address', () => {
 describe('an idempotency key', () => {
   const key = (text: string) => ({ owner: { vm_id: '', nic: '', key: text } });
 
-  it('always gets the same address, and another key gets a different one', async () => {
+  it('an idempotency key always gets the same address, and another key gets a different one', async () => {
     const { ask, durable } = await startService();
     const first = await durable(ask('', key('k-1')));
     const again = await durable(ask('', key('k-1')));
@@ -205,7 +205,7 @@ describe('an idempotency key', () => {
     assert.notEqual(ipOf(await durable(ask('', key('k-2')))), ipOf(first));
   });
 
-  it('waits for the first request with the same key, and gets the same address', async () => {
+  it('a request waits for an earlier one with the same idempotency key, and gets the same address', async () => {
     const { ask, commit, store } = await startService();
     const [first, second] = [ask('', key('k-1')), ask('', key('k-1'))];
     assert.equal(await isPending(second), true);
@@ -215,7 +215,7 @@ describe('an idempotency key', () => {
     assert.deepEqual([(await first).created, (await second).created], [true, false]);
   });
 
-  it('is not the same owner as a VM with that name', async () => {
+  it('an idempotency key is not the same owner as a VM with that name', async () => {
     const { ask, durable, get } = await startService();
     const keyed = await durable(ask('', key('a')));
     const named = await durable(ask('a'));

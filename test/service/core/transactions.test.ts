@@ -22,7 +22,7 @@ function contradictions(events: readonly PoolEvent[]): string[] {
 }
 
 describe('a change of a network that is addressed by name', () => {
-  it('does not apply to another network that has got the name in the meantime', async () => {
+  it('a change by network name does not apply to another network that took the name meanwhile', async () => {
     const { networks, allocations, store, pool, durable } = await startService();
     const tiny = { cidr: cidr('10.10.0.0/28'), name: 'tiny' };
     await durable(networks.add(SCOPE, tiny));
@@ -77,7 +77,7 @@ describe('a request of a cluster that cannot write', () => {
     await Promise.race([refused, settled().then(() => assert.fail('a request still waits'))]);
   };
 
-  it('gets a response before the timeout, also after another request of the same owner', async () => {
+  it('if the cluster cannot write, a request queued behind the same owner is answered in time', async () => {
     const { ask, commit, store } = await startService(undefined, PATIENCE);
     await inTime(ask('a'), ask('a'), ask('a'));
     assert.equal(store.commits.length, 1);
@@ -86,7 +86,7 @@ describe('a request of a cluster that cannot write', () => {
     assert.deepEqual(store.commits, [], 'nothing is begun for whoever has gone');
   });
 
-  it('gets a response before the timeout if it changes a network after another request', async () => {
+  it('if the cluster cannot write, a network change queued behind another is answered in time', async () => {
     const { networks, ask, commit, store } = await startService(undefined, PATIENCE);
     await inTime(ask('a'), networks.update(SCOPE, 'default', { description: 'x' }));
     commit().fail();
@@ -94,14 +94,14 @@ describe('a request of a cluster that cannot write', () => {
     assert.deepEqual(store.commits, []);
   });
 
-  it('gets a response before the timeout if leases have expired', async () => {
+  it('if the cluster cannot write, a request is answered in time even if leases have expired', async () => {
     const { ask, pass, durable } = await startService(undefined, PATIENCE);
     await durable(ask('a', { ttl: 10 }));
     pass(11_000);
     await inTime(ask('b'), ask('a'));
   });
 
-  it('does not wait for the release of leases that is known to fail', async () => {
+  it('if the cluster cannot write, a request does not wait for the release of expired leases', async () => {
     const { ask, pass, durable, store, commit } = await startService(undefined, PATIENCE);
     await durable(ask('a', { ttl: 10 }));
     pass(11_000);

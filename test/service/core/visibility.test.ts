@@ -35,7 +35,7 @@ describe('Visibility', () => {
       assert.equal(find(ALL, text), undefined);
   });
 
-  it('finds the same text in the only VRF that has it, or in the VRF that is named', () => {
+  it('finds an ambiguous network name in the only VRF that has it, or in the given VRF', () => {
     const { find } = start();
     for (const text of ['vms', '10.1.0.0/24']) {
       assert.throws(() => find(ALL, text), hasCandidates('n-1', 'n-2'));
@@ -46,14 +46,14 @@ describe('Visibility', () => {
     assert.equal(find(ALL, 'n-2', 'default'), undefined, 'an id in another VRF');
   });
 
-  it('prefers an id to a name, unless the id is of a network that is not visible', () => {
+  it('a network lookup prefers an ID to a name, unless that ID belongs to a hidden network', () => {
     const { add, find } = start();
     add('six', '10.9.0.0/24');
     assert.equal(find(ALL, 'six'), 'six');
     assert.equal(find(only('n-3'), 'six'), 'n-3');
   });
 
-  it('says where the events of a tenant and a token are, also once the tenant gets another network', () => {
+  it('computes which events a tenant or token may see, also after the tenant gains a network', () => {
     const tenants = new TenantTable();
     const visibility = new Visibility(new AddressSpace(), tenants);
     const set = (networks: Record<string, number>) => {
@@ -71,7 +71,7 @@ describe('Visibility', () => {
     assert.equal(visibility.within(ALL), undefined);
   });
 
-  it('lists in an error only the candidates that are visible', () => {
+  it("an ambiguous lookup's error lists only the networks that the caller can see", () => {
     const { add, find, visibility } = start();
     add('n-5', '10.1.0.0/24', { vrf: 'red' });
     const scope = only('n-2', 'n-5');
@@ -81,7 +81,7 @@ describe('Visibility', () => {
     assert.equal(visibility.networkAt(only('n-3'), '10.1.0.9'), undefined);
   });
 
-  it('looks only at what a limited scope has: the time would show how much others have', () => {
+  it("a limited caller's lookup reads only its own networks, so timing reveals nothing of others", () => {
     const { add, pool } = start();
     add('n-6', '10.6.0.0/24', { vrf: 'blue', meta: { site: 'a' } });
     const tenants = new TenantTable();

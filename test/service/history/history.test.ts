@@ -45,7 +45,7 @@ async function start(before: readonly PoolEvent[], ...events: PoolEvent[]) {
 }
 
 describe('the searches of the history', () => {
-  it('let the store skip other host names, other MACs, and the reports of hosts', async (t) => {
+  it('history searches let the store skip other host names, other MACs, and host reports', async (t) => {
     const store = new MemoryStore();
     const { history } = await createTestApp({ store });
     const mac = '52:54:00:00:00:01';
@@ -67,7 +67,7 @@ describe('history.tenures of allocations that are older than the history', () =>
   const range = allocated('b', '172.16.0.16', 2, { end_ip: '172.16.0.31', hostname: 'web' });
   const old = [allocated('a', '172.16.0.9', 1), range];
 
-  it('returns active allocations, without the actor', async () => {
+  it('the history returns active allocations that predate it, without an actor', async () => {
     const { tenures, chronicle } = await start(old);
     assert.deepEqual(await tenures({ ip: '172.16.0.9' }), [['a', '172.16.0.9', 1, undefined]]);
     assert.deepEqual(await tenures({ ip: '172.16.0.20' }), [['b', '172.16.0.16', 2, undefined]]);
@@ -89,14 +89,14 @@ describe('history.tenures of allocations that are older than the history', () =>
     });
   });
 
-  it('returns allocations that have ended since, with their start', async () => {
+  it('the history returns ended allocations that began before it, with their start time', async () => {
     const { tenures, chronicle } = await start(old, ended('a', '172.16.0.9', 5, { allocated_at: NOW + 1000 }));
     assert.deepEqual(await tenures({ ip: '172.16.0.9' }), [['a', '172.16.0.9', 1, 5]]);
     const [tenure] = await all(chronicle.tenures(SCOPE, { ip: '172.16.0.9' }));
     assert.deepEqual([tenure?.allocated_by, tenure?.released_by, tenure?.reason], [undefined, 'anna', 'released']);
   });
 
-  it('lists them after those of the history, newest first', async () => {
+  it('the history lists allocations that predate it after the recorded ones, newest first', async () => {
     const c = [allocated('c', '172.16.0.50', 3), allocated('c', '172.16.0.40', 4, { nic: 'eth1' })];
     const { tenures } = await start(
       c,
@@ -111,14 +111,14 @@ describe('history.tenures of allocations that are older than the history', () =>
     assert.deepEqual(await tenures({ vmId: 'c', at: NOW + 3500 }), [['c', '172.16.0.50', 3, 9]]);
   });
 
-  it('accepts a release of version 1, which has no start, for the known period', async () => {
+  it('the history accepts a version 1 release, which has no start time, for the known period', async () => {
     const { tenures, chronicle } = await start([], ended('a', '172.16.0.9', 5));
     assert.deepEqual(await tenures({ ip: '172.16.0.9', at: NOW }), [['a', '172.16.0.9', -NOW / 1000, 5]]);
     const { event } = await chronicle.endedById(SCOPE, allocationIdOf('172.16.0.9', NOW + 5000));
     assert.equal(event.vm_id, 'a');
   });
 
-  it('has the host name of a version 1 allocation that has ended', async () => {
+  it('the history shows the host name of a version 1 allocation that has ended', async () => {
     const { chronicle } = await start(
       [],
       allocated('a', '172.16.0.9', 1, { hostname: 'web' }),
@@ -137,7 +137,7 @@ describe('history.tenures of leases', () => {
     expires_at: NOW + 61_000,
   });
 
-  it('end at their expiry, not when their release was recorded', async () => {
+  it('in the history, leases end at their expiry, not when their release was recorded', async () => {
     const { tenures } = await start([], lease, swept, allocated('b', '172.16.0.9', 301));
     const [a, b] = [
       ['a', '172.16.0.9', 1, 61],
@@ -148,7 +148,7 @@ describe('history.tenures of leases', () => {
     assert.deepEqual(await tenures({ ip: '172.16.0.9', at: NOW + 61_000 }), []);
   });
 
-  it('end at their expiry even if no release is recorded yet', async () => {
+  it('in the history, leases end at their expiry even if no release is recorded yet', async () => {
     for (const known of [[], [lease]]) {
       const { tenures, chronicle } = await start([lease], ...known);
       for (const requested of [{ ip: '172.16.0.9' }, { vmId: 'a' }]) {
@@ -161,14 +161,14 @@ describe('history.tenures of leases', () => {
     }
   });
 
-  it('end earlier if they are released', async () => {
+  it('in the history, a lease that is released early ends at its release', async () => {
     const { tenures } = await start([], lease, ended('a', '172.16.0.9', 30, { expires_at: NOW + 61_000 }));
     assert.deepEqual(await tenures({ vmId: 'a' }), [['a', '172.16.0.9', 1, 30]]);
   });
 });
 
 describe('history.endedById', () => {
-  it('returns the allocation that has ended, not an earlier or later one of the same address', async () => {
+  it('finds an ended allocation by ID, not an earlier or later one of the same address', async () => {
     const spans = [1, 3, 5].flatMap((from) => [
       allocated(`vm-${from}`, '172.16.0.9', from),
       ended(`vm-${from}`, '172.16.0.9', from + 1, { allocated_at: NOW + from * 1000 }),
@@ -186,7 +186,7 @@ describe('history.endedById', () => {
 });
 
 describe('resourceOf', () => {
-  it('is the address, the range, or the network that an event is about', () => {
+  it("an event's resource is the address, range, or network that the event is about", () => {
     assert.equal(resourceOf(allocated('a', '172.16.0.9', 1)), '172.16.0.9');
     assert.equal(resourceOf(allocated('a', '172.16.0.9', 1, { end_ip: '172.16.0.12' })), '172.16.0.9-172.16.0.12');
     const settings = { network: 'net-1', excluded: [], strategy: 'lowest' } as const;

@@ -32,7 +32,7 @@ async function start(t: TestContext, limited: string) {
 
 for (const limited of ['token', 'tenant', 'network', 'pool']) {
   describe(`the quota of a ${limited}`, () => {
-    it('limits the holds of replacements until the host confirms them, and allows a way back', async (t) => {
+    it('a quota limits the holds of replaced addresses until the host confirms, but allows an undo', async (t) => {
       const { hv1, caller } = await start(t, limited);
       const replace = (last: number) => caller.vms.replaceAddresses('vm1', { ips: [`10.9.0.${last}`] });
       for (const last of [11, 12, 13]) await replace(last);
@@ -43,7 +43,7 @@ for (const limited of ['token', 'tenant', 'network', 'pool']) {
       await replace(14);
     });
 
-    it('limits the holds of releases, and refuses only addresses that no guest has yet', async (t) => {
+    it('a quota limits the holds of released addresses, and refuses only addresses that no guest has', async (t) => {
       const { hv1, caller } = await start(t, limited);
       const create = (vm: number) =>
         caller.allocations.create({ network: 'lan', vm_id: `vm${vm}`, mac: macOf(vm), host: 'hv1' });

@@ -13,7 +13,7 @@ async function start(t: TestContext) {
 }
 
 describe('whether a VM has kept all its addresses', () => {
-  it('is true until a hold ends, and stays false after another start', async (t) => {
+  it('kept_all_addresses is true until a hold on an address ends, and stays false after a restart', async (t) => {
     const { admin, hv1, hasKeptAll } = await start(t);
     await hv1.declare(1);
     assert.equal((await hv1.get(1)).kept_all_addresses, undefined);
@@ -24,7 +24,7 @@ describe('whether a VM has kept all its addresses', () => {
     assert.equal(await hasKeptAll(), false);
   });
 
-  it('is false for an entered VM until its domain has started', async (t) => {
+  it('kept_all_addresses is false for a user-entered VM until its domain has started', async (t) => {
     const { admin, hosts, hasKeptAll } = await start(t);
     await admin.vms.set('vm1', { host: 'hv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     assert.equal(await hasKeptAll(), false);
@@ -32,13 +32,13 @@ describe('whether a VM has kept all its addresses', () => {
     assert.equal(await hasKeptAll(UUID), true);
   });
 
-  it('is false for the VM of another host', async (t) => {
+  it('kept_all_addresses is false for the VM of another host', async (t) => {
     const { register, hasKeptAll } = await start(t);
     await (await register(2)).declare(1);
     assert.equal(await hasKeptAll(), false);
   });
 
-  it('is false if the history does not reach back to the allocation', async (t) => {
+  it('kept_all_addresses is false if the history does not reach back to the allocation', async (t) => {
     const [earlier, { app, hv1, hasKeptAll }] = [await start(t), await start(t)];
     await earlier.hv1.declare(1);
     for (const event of earlier.app.reducers.snapshot().events)

@@ -18,7 +18,7 @@ const staleFor = (epoch: number) => (error: unknown) => {
 };
 
 describe('the epoch of a VM', () => {
-  it('rises with each start, new NIC, and move, whatever the clock and the agent say', async (t) => {
+  it("a VM's epoch rises with each start, new NIC, and move, whatever the clock and the agent say", async (t) => {
     const { app, hv1, hv2, epoch } = await start(t);
     assert.deepEqual([epoch, (await hv2.get(1)).epoch], [app.clock.now, 0]);
     const steps = [
@@ -34,7 +34,7 @@ describe('the epoch of a VM', () => {
     );
   });
 
-  it('refuses a start or a migration that is older than the last one, even with force', async (t) => {
+  it('refuses a start or a migration with an outdated epoch, even with force', async (t) => {
     const { hv1, hv2, epoch } = await start(t);
     await assert.rejects(hv2.declare(1, {}, 0), { code: 'host_mismatch' });
     await assert.rejects(hv2.declare(1, { reason: 'migrate' }, 0), staleFor(epoch));
@@ -52,7 +52,7 @@ describe('the epoch of a VM', () => {
     assert.deepEqual(await hv1.get(1), restarted);
   });
 
-  it('makes a DELETE leave a hold, because the VM may have started from the cache since', async (t) => {
+  it('a DELETE with an epoch leaves a hold, because the VM may have started from the cache since', async (t) => {
     const { hv1, hv2, holds, epoch } = await start(t);
     await hv1.release(1, epoch);
     assert.deepEqual(await holds(), ['10.9.0.2 hv1']);
@@ -61,7 +61,7 @@ describe('the epoch of a VM', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('lets a DELETE without an epoch free an address at once, unless it is still held', async (t) => {
+  it('a DELETE without an epoch frees an address at once, unless it is still held', async (t) => {
     const { admin, hv1, holds } = await start(t);
     await admin.vms.delete('vm1');
     await hv1.declare(1, { nics: [nicOf(1), nicOf(2)] });
@@ -69,14 +69,14 @@ describe('the epoch of a VM', () => {
     assert.deepEqual(await holds(), ['10.9.0.2 hv1']);
   });
 
-  it('stays when a user replaces all addresses of the VM', async (t) => {
+  it("a VM's epoch stays when a user replaces all addresses of the VM", async (t) => {
     const { admin, hv1, epoch } = await start(t);
     await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24' });
     await admin.vms.set('vm1', { nics: [{ name: 'eth0', networks: ['other'] }] });
     assert.equal((await hv1.get(1)).epoch, epoch);
   });
 
-  it('is kept by a recovery, which may name a held address and must not be older', async (t) => {
+  it('recovering a VM keeps its epoch and may name a held address, but an older epoch is refused', async (t) => {
     const { hv1, epoch } = await start(t);
     const recovery = { reason: 'recover' as const, nics: [{ ...nicOf(1), ips: ['10.9.0.2'] }] };
     await hv1.release(1, epoch, macOf(1));
@@ -88,7 +88,7 @@ describe('the epoch of a VM', () => {
 });
 
 describe('the claim of a running guest', () => {
-  it('is refused for a guest that is older than the last start, for a deleted VM, and with another reason', async (t) => {
+  it("a running guest's claim is refused if outdated, for a deleted VM, or with the wrong reason", async (t) => {
     const { app, admin, register } = await startSite(t);
     const [hv1, hv2] = [await register(1), await register(2)];
     const { epoch } = await hv1.declare(1);

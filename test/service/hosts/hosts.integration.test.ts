@@ -32,7 +32,7 @@ async function start(t: TestContext) {
 }
 
 describe('hosts', () => {
-  it('start a VM at the address of its fixed MAC, and leave its NIC primary', async (t) => {
+  it('a host starts a VM at the address of its fixed MAC, and leaves its NIC primary', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.networks.update('lan', { fixed_macs: { '10.9.0.3': macOf(3) } });
     assert.deepEqual([await hv1.declare(2), await hv1.declare(3)], ['10.9.0.4', '10.9.0.3']);
@@ -41,7 +41,7 @@ describe('hosts', () => {
     assert.equal((await hv1.hosts.getVm('hv1', 'vm3')).vm.nics[0]?.primary, true);
   });
 
-  it('keep a released address from other VMs until each host that served it has confirmed (rule 1)', async (t) => {
+  it('a released address is withheld until each host that served it has confirmed (rule 1)', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv2.declare(1, { reason: 'migrate' });
     const id = (await admin.vms.get('vm1')).nics[0]?.addresses[0]?.allocation_id ?? '';
@@ -58,7 +58,7 @@ describe('hosts', () => {
     assert.deepEqual(await admin.networks.reservations('lan'), []);
   });
 
-  it('keep a user from removing a hold, unless its host has stopped serving the network', async (t) => {
+  it('a user cannot remove a hold, unless its host has stopped serving the network', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.vms.delete('vm1');
     const [id = ''] = await hv1.held('vm1');
@@ -69,7 +69,7 @@ describe('hosts', () => {
     await admin.networks.unreserve('lan', id);
   });
 
-  it('let no reservation pass for a hold', async (t) => {
+  it("a user's reservation cannot pose as a hold", async (t) => {
     const { admin } = await start(t);
     await admin.vms.delete('vm1');
     const [hold] = await admin.networks.reservations('lan');
@@ -80,7 +80,7 @@ describe('hosts', () => {
     await assert.rejects(admin.networks.reserve('lan', withField), { details: { field: 'held_for' } });
   });
 
-  it('store the hosts of a hold in a field, beside the reason by which earlier releases recognize it', async (t) => {
+  it('a hold stores its hosts in a field, beside the reason by which earlier releases recognize it', async (t) => {
     const { app, admin, hv2 } = await start(t);
     await hv2.declare(1, { reason: 'migrate' });
     await admin.vms.delete('vm1');
@@ -91,7 +91,7 @@ describe('hosts', () => {
     assert.deepEqual([shown?.held_for, shown?.reason], [undefined, reason]);
   });
 
-  it('get their holds back from an export that is imported into a new service', async (t) => {
+  it('hosts get their holds back from an export that is imported into a new service', async (t) => {
     const { admin } = await start(t);
     await admin.vms.delete('vm1');
     const exported = JSON.parse(await text(admin.export()));
@@ -121,7 +121,7 @@ describe('hosts', () => {
     assert.equal((await hv1.held('vm1')).length, 1);
   });
 
-  it('refuse a dry run as they refuse the request', async (t) => {
+  it("a host's dry run is refused whenever the real request would be", async (t) => {
     const { app, admin } = await start(t);
     const id = (await admin.vms.get('vm1')).nics[0]?.addresses[0]?.allocation_id ?? '';
     const handOver = { vm_id: 'other', mac: macOf(7), force: true };
@@ -137,7 +137,7 @@ describe('hosts', () => {
     await assert.rejects(admin.import(exported, { dryRun: true }), { code: 'agents_pending' });
   });
 
-  it('release only as the holder, and never during a migration (rule 2)', async (t) => {
+  it('only the host that holds a VM can release it, and never during a migration (rule 2)', async (t) => {
     const { admin, hv1, hv2, placeOf } = await start(t);
     await hv2.hosts.releaseVm('hv2', 'vm1');
     await hv2.declare(1, { reason: 'migrate' });
@@ -151,7 +151,7 @@ describe('hosts', () => {
     assert.equal(await hv1.declare(2), '10.9.0.2', 'a host that has stopped serving an address needs no hold');
   });
 
-  it('add NICs by their MACs, and release none that a declaration lacks (rule 4)', async (t) => {
+  it("a host's declaration adds NICs by their MACs, and releases none that it omits (rule 4)", async (t) => {
     const { admin, hv1 } = await start(t);
     const nics = (number: number) => [{ mac: macOf(number), networks: ['lan'] }];
     await hv1.declare(1, { reason: 'attach', nics: nics(2) });
@@ -161,7 +161,7 @@ describe('hosts', () => {
     assert.deepEqual(named, [`eth0 ${macOf(3)}`, `eth1 ${macOf(2)}`]);
   });
 
-  it('serve only networks with unique MACs, which cannot be turned off under them (rule 5)', async (t) => {
+  it('hosts serve only networks with unique_mac, which then cannot be turned off (rule 5)', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await assert.rejects(hv2.declare(2, { nics: [{ mac: macOf(1), networks: ['lan'] }] }), { code: 'mac_taken' });
     await assert.rejects(admin.networks.update('lan', { unique_mac: false }), { code: 'network_in_use' });
@@ -172,7 +172,7 @@ describe('hosts', () => {
     assert.match(problems.join(), /--unique-mac/);
   });
 
-  it('let a token act only for its host, and take over only VMs of agents whose MAC it knows (rule 9)', async (t) => {
+  it("a token acts only for its host, and takes over only agents' VMs whose MAC it knows (rule 9)", async (t) => {
     const { admin, hv2, placeOf } = await start(t);
     await assert.rejects(hv2.hosts.releaseVm('hv1', 'vm1'), { code: 'forbidden' });
     await assert.rejects(hv2.hosts.declareDead('hv2', { force: true }), { code: 'forbidden' });
@@ -186,7 +186,7 @@ describe('hosts', () => {
     assert.equal((await admin.hosts.get('hv1')).held_addresses, 1);
   });
 
-  it('get a feed with their own VMs, and with only the names of the others (rule 9)', async (t) => {
+  it("a host's feed has its own VMs, and only the names of other VMs (rule 9)", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv2.declare(2);
     const seen: string[] = [];
@@ -199,7 +199,7 @@ describe('hosts', () => {
     assert.deepEqual(seen, ['10.9.0.2 web1', '10.9.0.3 web2', 'vm2', '10.9.0.2 null']);
   });
 
-  it('go offline when they are silent, and can then be declared dead and removed', async (t) => {
+  it('a silent host goes offline, and can then be declared dead and removed', async (t) => {
     const { app, admin, hv1, hv2, placeOf } = await start(t);
     await hv2.declare(1, { reason: 'migrate' });
     await assert.rejects(admin.hosts.declareDead('hv2'), { code: 'host_alive' });

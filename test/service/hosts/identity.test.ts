@@ -14,7 +14,7 @@ async function start(t: TestContext) {
 }
 
 describe('the identity of a host', () => {
-  it('keeps a clone from starting, changing, releasing, and confirming anything', async (t) => {
+  it("a host's identity keeps a clone from starting, changing, releasing, or confirming anything", async (t) => {
     const { admin, hv1, clone, holds } = await start(t);
     await hv1.declare(2);
     await admin.vms.delete('vm2');
@@ -27,7 +27,7 @@ describe('the identity of a host', () => {
     assert.deepEqual([await hv1.get(1), await holds()], [before, ['10.9.0.3 hv1']]);
   });
 
-  it('reports a clone until it has been silent for a while, and does not take it for a sign of life', async (t) => {
+  it("a host's clone is reported until it falls silent, and does not count as a sign of life", async (t) => {
     const { app, admin, hv1, clone } = await start(t);
     const { last_seen } = await admin.hosts.get('hv1');
     app.pass(100_000);
@@ -40,7 +40,7 @@ describe('the identity of a host', () => {
     assert.equal((await hv1.report()).in_step, true);
   });
 
-  it('stores the requests of a clone at most once a minute', async (t) => {
+  it("the requests of a host's clone are stored at most once a minute", async (t) => {
     const { app, clone } = await start(t);
     const storedAt = async (ms: number) => {
       app.pass(ms);
@@ -51,7 +51,7 @@ describe('the identity of a host', () => {
     assert.deepEqual([await storedAt(30_000), await storedAt(30_000)], [first, first + 60_000]);
   });
 
-  it('keeps the first marks when a NIC is added, and when a request has none', async (t) => {
+  it('a host keeps its first machine fingerprints when a NIC is added, or a request has none', async (t) => {
     const { admin, agentOf, clone } = await start(t);
     const withMarks = (...machine: string[]) => agentOf('hv1', { identity: { version: '2.1.0', machine } });
     assert.equal((await (await withMarks(...machineOf(1).machine, 'mac:22222222')).report()).agent_version, '2.1.0');
@@ -61,7 +61,7 @@ describe('the identity of a host', () => {
     await assert.rejects(clone.report(), CONFLICT);
   });
 
-  it('passes to the refused machine when an operator replaces the host', async (t) => {
+  it("a host's identity passes to the refused machine when an operator replaces the host", async (t) => {
     const { app, admin, hv1, clone } = await start(t);
     await assert.rejects(admin.hosts.replace('hv1'), { code: 'invalid_request', message: /start the agent/ });
     await assert.rejects(clone.report(), CONFLICT);
@@ -75,14 +75,14 @@ describe('the identity of a host', () => {
     await hv1.report();
   });
 
-  it('passes to any machine after the host was declared dead', async (t) => {
+  it("a host's identity passes to any machine after the host was declared dead", async (t) => {
     const { admin, hv1, clone } = await start(t);
     await admin.hosts.declareDead('hv1', { force: true });
     assert.equal((await clone.report()).in_step, true);
     await assert.rejects(hv1.report(), CONFLICT);
   });
 
-  it('does not return from the dead with a delayed report, but with one that its agent repeats', async (t) => {
+  it('a dead host is not revived by a delayed report, only by one that its agent repeats', async (t) => {
     const { admin, url, hv1 } = await start(t);
     await admin.hosts.declareDead('hv1', { force: true });
     const late = await fetch(`${url}/api/v1/hosts/hv1`, {
@@ -95,7 +95,7 @@ describe('the identity of a host', () => {
     assert.equal((await hv1.report()).status, 'online');
   });
 
-  it('answers a request that was stored just before the host was replaced', async (t) => {
+  it("a host's request is answered if it was stored just before the host was replaced", async (t) => {
     const { app, hv1 } = await start(t);
     const report = [...app.reducers.snapshot().events].find(({ type }) => type === 'host_reported');
     const apply = app.reducers.apply.bind(app.reducers);
@@ -107,7 +107,7 @@ describe('the identity of a host', () => {
     await assert.rejects(hv1.get(2), CONFLICT);
   });
 
-  it('refuses malformed headers, and names them', async (t) => {
+  it('refuses malformed host identity headers, and names them', async (t) => {
     const { app, hv1 } = await start(t);
     const cases = [
       ['X-Machine', ''],

@@ -18,7 +18,7 @@ describe('a VM that a user has entered', () => {
     ['migrate', {}],
     ['link', { host: 'hv1' }],
   ] as const) {
-    it(`is linked by "${reason}", and keeps its address, NIC, name, and labels`, async (t) => {
+    it(`a user-entered VM is linked to its domain at "${reason}", and keeps address, NIC, name, and labels`, async (t) => {
       const { admin, hv1, list, holds } = await start(t, [{ ...ROW, ...more }]);
       const [before] = await list();
       const { vm, dhcp } = await hv1.start({ reason }, UUID.toUpperCase());
@@ -30,7 +30,7 @@ describe('a VM that a user has entered', () => {
     });
   }
 
-  it('is found by its UUID in lists, searches, and the calls of a hook, also among many networks', async (t) => {
+  it('a linked VM is found by its UUID in lists, searches, and hook calls, also among many networks', async (t) => {
     const { admin, hv1, list } = await start(t);
     await hv1.start();
     await admin.import({ networks: Array.from({ length: 9 }, (_, index) => ({ cidr: `10.7.${index}.0/24` })) });
@@ -41,7 +41,7 @@ describe('a VM that a user has entered', () => {
     assert.equal((await admin.allocations.create({ network: 'lan', vm_id: UUID })).ip, IP);
   });
 
-  it('keeps its link and its host when its rows are imported again after a migration', async (t) => {
+  it('a linked VM keeps its link and host when its rows are imported again after a migration', async (t) => {
     const rows = [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }].map((row) => ({ ...row, host: 'hv1' }));
     const { hv1, hv2, enter, list } = await start(t, rows);
     const nics = [nicOf(1), nicOf(2, 'dmz')];
@@ -57,7 +57,7 @@ describe('a VM that a user has entered', () => {
     assert.deepEqual(ipsOf(await hv2.get()), ['10.8.0.9', IP, '10.9.0.6']);
   });
 
-  it('keeps its link when it is declared again under either ID, even in another network', async (t) => {
+  it('a linked VM keeps its link when it is declared again under either ID, even in another network', async (t) => {
     const { admin, hv1 } = await start(t, []);
     const declare = (id: string, network: string, ip: string) =>
       admin.vms.set(id, { nics: [{ name: 'net0', ...nicOf(1, network), ips: [ip] }] });
@@ -73,7 +73,7 @@ describe('a VM that a user has entered', () => {
     }
   });
 
-  it('passes its link to a new address, but a floating address leaves it behind', async (t) => {
+  it('a linked VM passes its link to a new address, but a floating address leaves the link behind', async (t) => {
     const { admin, hv1, list } = await start(t);
     await hv1.start();
     const floating = { network: 'dmz', ip: '10.8.0.9', nic: 'vip', floating: true };
@@ -83,7 +83,7 @@ describe('a VM that a user has entered', () => {
     assert.equal((await list({ vm_id: UUID })).length, 1);
   });
 
-  it('keeps its link through an export and an import', async (t) => {
+  it('a VM keeps its link to a domain through an export and an import', async (t) => {
     const { admin, hv1 } = await start(t, [{ ...ROW, ip: '10.8.0.9' }]);
     await hv1.start({ nics: [nicOf(1, 'dmz')] });
     const exported = await new Response(await admin.export({ network: 'dmz' })).text();
@@ -94,7 +94,7 @@ describe('a VM that a user has entered', () => {
     assert.equal((await other.vms.get(UUID)).vm_id, 'web1');
   });
 
-  it('is linked again after the restore of an older backup, whichever host that names', async (t) => {
+  it('a VM is linked to its domain again after an older backup is restored, whichever host it names', async (t) => {
     const { admin, hv2, restore } = await start(t, [{ ...ROW, host: 'hv1' }]);
     restore();
     await hv2.start({ reason: 'recover', nics: [{ ...nicOf(1), ips: [IP] }] });
@@ -102,14 +102,14 @@ describe('a VM that a user has entered', () => {
     assert.deepEqual([linked_uuid, host], [UUID, 'hv2']);
   });
 
-  it('counts as live for reconcile if the list has its UUID', async (t) => {
+  it("a linked VM counts as live for reconcile if the list has its domain's UUID", async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.start();
     const missing = async (id: string) => (await admin.reconcile({ live: [id], force: true })).missing.length;
     assert.deepEqual([await missing(UUID), await missing('web1'), await missing(OTHER)], [0, 0, 1]);
   });
 
-  it('is held for its domain when a user deletes it', async (t) => {
+  it("a linked VM's address is held for its domain when a user deletes the VM", async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.start();
     await admin.vms.delete('web1');
@@ -119,7 +119,7 @@ describe('a VM that a user has entered', () => {
     });
   });
 
-  it('cannot be released, or reported under its own ID, with the token of its host', async (t) => {
+  it("a host's token cannot release a linked VM, or report it under the user's VM ID", async (t) => {
     const { hv1 } = await start(t);
     await hv1.start();
     await assert.rejects(hv1.client.vms.delete(UUID), { code: 'forbidden' });
@@ -128,7 +128,7 @@ describe('a VM that a user has entered', () => {
     assert.deepEqual(ipsOf(await hv1.get()), [IP]);
   });
 
-  it('cannot be taken under its own ID by a host that knows its MAC, before or after a link', async (t) => {
+  it('a host that knows its MAC cannot take a user-entered VM by its ID, before or after a link', async (t) => {
     const { hv1, hv2, enter, list } = await start(t);
     const tryToFree = async () => {
       for (const reason of ['start', 'attach', 'migrate', 'recover'] as const)
@@ -147,7 +147,7 @@ describe('a VM that a user has entered', () => {
     assert.deepEqual(ipsOf(await hv2.start()), [IP]);
   });
 
-  it("does not share its link with another tenant's VM of the same ID", async (t) => {
+  it("a linked VM does not share its link with another tenant's VM of the same ID", async (t) => {
     const { admin, hv1, list } = await start(t, [ROW, { vm_id: 'web1', ip: '10.8.0.9', mac: macOf(2) }]);
     await admin.tokens.setTenant({ name: 'a', networks: ['lan'] });
     await admin.tokens.setTenant({ name: 'b', networks: ['dmz'] });
@@ -165,7 +165,7 @@ describe('a VM that a user has entered', () => {
 });
 
 describe("a VM that a host's token has declared under a name", () => {
-  it('migrates to another host although it has no epoch', async (t) => {
+  it("a VM that a host's token declared under a name can migrate although it has no epoch", async (t) => {
     const { hv1, hv2 } = await start(t, []);
     await hv1.client.vms.set('web1', { nics: [{ name: 'eth0', ...nicOf(1), ips: [IP] }] });
     assert.deepEqual(ipsOf(await hv2.start({ reason: 'migrate' }, 'web1')), [IP]);
@@ -173,7 +173,7 @@ describe("a VM that a host's token has declared under a name", () => {
 });
 
 describe('an address that has lost its host', () => {
-  it('does not let a second guest have an address that is held for the first', async (t) => {
+  it('an address that has lost its host is not given to a second guest while held for the first', async (t) => {
     const { admin, hv1, hv2, register, list } = await start(t, []);
     const hv3 = await register(3, {});
     const nics = [nicOf(1), nicOf(2)];
@@ -187,7 +187,7 @@ describe('an address that has lost its host', () => {
 });
 
 describe('deleting a linked domain', () => {
-  it('releases only what the agent has added, and leaves the rest as a leak suspect', async (t) => {
+  it('deleting a linked domain releases only what the agent added, and marks the rest as a possible leak', async (t) => {
     const { admin, hv1, list } = await start(t);
     assert.equal((await hv1.start({ nics: [nicOf(1), nicOf(2)] })).dhcp.length, 2);
     assert.equal((await admin.vms.get('web1')).nics.length, 2);
@@ -199,7 +199,7 @@ describe('deleting a linked domain', () => {
     assert.equal((await list({ missing: true })).length, 1);
   });
 
-  it('keeps an address of the agent that a user has imported since, unless the row was exported', async (t) => {
+  it('deleting a linked domain keeps an address that a user has imported, unless from an export', async (t) => {
     const { hv1, enter, list } = await start(t);
     await hv1.start({ nics: [nicOf(1), nicOf(2), nicOf(3)] });
     const all = await list();
@@ -213,14 +213,14 @@ describe('deleting a linked domain', () => {
     );
   });
 
-  it('releases nothing that a user has entered, even through the call of a deletion hook', async (t) => {
+  it('deleting a linked domain releases nothing that a user entered, even through a deletion hook', async (t) => {
     const { admin, hv1, list } = await start(t);
     await hv1.start();
     await assert.rejects(admin.ip.release(UUID, { network: '*' }), GONE);
     assert.equal((await list()).length, 1);
   });
 
-  it('lets a new domain have the VM, once the former host has confirmed', async (t) => {
+  it('after a linked domain is deleted, a new domain can have the VM once the old host confirms', async (t) => {
     const { admin, hv1, hv2, list } = await start(t);
     await admin.networks.add({ name: 'unserved', cidr: '10.7.0.0/24' });
     await admin.allocations.create({ network: 'unserved', vm_id: 'web1' });
@@ -232,7 +232,7 @@ describe('deleting a linked domain', () => {
     assert.deepEqual(await list({ missing: true }), []);
   });
 
-  it('or one of its NICs keeps the address until that NIC returns', async (t) => {
+  it('deleting a linked domain or its NIC keeps the address until that NIC returns', async (t) => {
     const { hv1 } = await start(t, [ROW, { ...ROW, nic: 'eth0', ip: '10.9.0.6', mac: macOf(2) }]);
     await hv1.start({ nics: [nicOf(1), nicOf(2)] });
     assert.deepEqual(ipsOf(await hv1.remove(macOf(2))), [IP]);
@@ -240,14 +240,14 @@ describe('deleting a linked domain', () => {
     assert.deepEqual(ipsOf(await hv1.start({ reason: 'attach', nics: [nicOf(2)] })), ['10.9.0.2', IP, '10.9.0.6']);
   });
 
-  it("or one of its NICs does not give that NIC's address to another with the same name", async (t) => {
+  it('a deleted NIC of a linked domain does not pass its address to another NIC of the same name', async (t) => {
     const { hv1 } = await start(t, [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }]);
     await hv1.start({ nics: [nicOf(1), nicOf(2, 'dmz')] });
     await hv1.remove(macOf(2));
     await assert.rejects(hv1.start({ reason: 'attach', nics: [nicOf(1, 'dmz')] }), { code: 'address_mismatch' });
   });
 
-  it('differs from deleting a domain whose VM was entered under its UUID, which is released', async (t) => {
+  it("deleting a domain releases a VM that was entered under the domain's UUID", async (t) => {
     const { admin, hv1 } = await start(t, [{ ...ROW, vm_id: UUID }]);
     await hv1.start();
     await hv1.remove();
@@ -262,7 +262,7 @@ describe('a domain is not linked', () => {
     ['by a floating address', [{ ...ROW, nic: 'vip', floating: true }], /mac/i],
     ['to a VM that is on a host under a UUID', [{ ...ROW, vm_id: OTHER, host: 'hv1' }], /www .* on host hv1/],
   ] as const) {
-    it(`${when}, even by force`, async (t) => {
+    it(`a domain is not linked ${when}, even by force`, async (t) => {
       const { hv1, list } = await start(t, [...rows]);
       const before = await list();
       await assert.rejects(hv1.start({ nics: [nicOf(1), nicOf(2)], force: true }), { ...REFUSED, message });
@@ -270,7 +270,7 @@ describe('a domain is not linked', () => {
     });
   }
 
-  it('by its name, outside the bindings of its host, or while it is stopped and the VM names no host', async (t) => {
+  it("a domain is not linked by name, outside its host's networks, or while stopped to a hostless VM", async (t) => {
     const { admin, hv1, register } = await start(t);
     const { client } = await register(3, { networks: ['dmz'] });
     await assert.rejects(client.hosts.declareVm('hv3', UUID, { reason: 'start', nics: [nicOf(1)] }), REFUSED);
@@ -279,7 +279,7 @@ describe('a domain is not linked', () => {
     assert.equal((await admin.vms.get('web1')).linked_uuid, undefined);
   });
 
-  it('to a VM that is migrating to its host from a dead one', async (t) => {
+  it('a domain is not linked to a VM that is migrating to its host from a dead one', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await hv2.start({ reason: 'migrate' });
@@ -287,14 +287,14 @@ describe('a domain is not linked', () => {
     await assert.rejects(hv2.start({}, OTHER), REFUSED);
   });
 
-  it('to a VM under another UUID that was moved from a host without an agent', async (t) => {
+  it('a domain is not linked to a VM under another UUID that was moved from a host without an agent', async (t) => {
     const { admin, hv2 } = await start(t, [{ ...ROW, vm_id: UUID, host: 'HV2' }]);
     await admin.vms.move(UUID, { host: 'hv2', force: true });
     await assert.rejects(hv2.start({}, OTHER), REFUSED);
     assert.deepEqual(ipsOf(await hv2.start()), [IP]);
   });
 
-  it('to a running VM that came from a dead host, by a NIC which that VM has lost', async (t) => {
+  it('a domain is not linked to a running VM that came from a dead host, by a NIC which that VM has lost', async (t) => {
     const { admin, hv1, hv2 } = await start(t, [ROW, { ...ROW, nic: 'eth1', ip: '10.9.0.6', mac: macOf(2) }]);
     const nics = [nicOf(1), nicOf(2)];
     await hv1.start({ nics });
@@ -305,7 +305,7 @@ describe('a domain is not linked', () => {
     await assert.rejects(hv2.start({ nics }, OTHER), REFUSED);
   });
 
-  it('if another domain is linked at the same time', async (t) => {
+  it('a domain is not linked if another domain is linked at the same time', async (t) => {
     const { hv1 } = await start(t);
     const outcomes = [UUID, OTHER].map((id) =>
       hv1.start({}, id).then(
@@ -317,7 +317,7 @@ describe('a domain is not linked', () => {
   });
 
   for (const former of ['web1', UUID]) {
-    it(`if it has had the ID ${former}, and a new VM has got its MAC`, async (t) => {
+    it(`a domain that has had the ID ${former} is not linked to a new VM that has got its MAC`, async (t) => {
       const { admin, hv1, hv2 } = await start(t, []);
       const declare = async (id: string) =>
         (await admin.vms.set(id, { nics: [{ name: 'eth0', networks: ['lan'], mac: 'auto' }] })).nics[0].mac;
@@ -331,13 +331,13 @@ describe('a domain is not linked', () => {
     });
   }
 
-  it('to a VM that was entered under another UUID, unless the start is forced', async (t) => {
+  it('a domain is not linked to a VM that was entered under another UUID, unless the start is forced', async (t) => {
     const { hv1 } = await start(t, [{ ...ROW, vm_id: OTHER }]);
     await assert.rejects(hv1.start(), REFUSED);
     assert.deepEqual(ipsOf(await hv1.start({ force: true })), [IP]);
   });
 
-  it('if its MAC was last seen on another host, unless the start is forced', async (t) => {
+  it('a domain is not linked if its MAC was last seen on another host, unless the start is forced', async (t) => {
     const { pool } = (await start(t)).app;
     const resolved = pool.ofVm('web1').map(({ network }) => network);
     const realms = new Realms(new TenantTable());
@@ -357,7 +357,7 @@ describe('a domain is not linked', () => {
     assert.deepEqual([link('hv2', true), link('hv1'), link('dead'), link(undefined)], [1, 1, 1, 1]);
   });
 
-  it('while a cluster has a node that would drop the link', async (t) => {
+  it('a domain is not linked while a cluster has a node that would drop the link', async (t) => {
     const store = Object.assign(new MemoryStore(), { sharedFormat: 7 });
     const { hv1 } = await start(t, [ROW], { store });
     await assert.rejects(hv1.start(), { code: 'store_unavailable' });
@@ -365,7 +365,7 @@ describe('a domain is not linked', () => {
     assert.deepEqual(ipsOf(await hv1.start()), [IP]);
   });
 
-  it('to a running VM, whose UUID the token of a host does not learn from the refusal', async (t) => {
+  it("a domain is not linked to a running VM, and the refusal hides that VM's UUID from the host", async (t) => {
     const { hv1, hv2 } = await start(t, []);
     await hv1.start();
     const { code, message, details } = await hv2.start({}, OTHER).catch((error) => error);

@@ -24,7 +24,7 @@ async function start(t: TestContext, at = Date.now()) {
 }
 
 describe('a lease that its agent could not renew', () => {
-  it('lasts until the guest is reported as stopped', async (t) => {
+  it('a lease that its agent could not renew lasts until the guest is reported as stopped', async (t) => {
     const { report, nameAfter } = await start(t);
     await report('running');
     assert.equal(await nameAfter(HOUR_MS), 'web1');
@@ -32,7 +32,7 @@ describe('a lease that its agent could not renew', () => {
     assert.equal(await nameAfter(HOUR_MS), undefined);
   });
 
-  it('expires if its host is dead', async (t) => {
+  it('a lease that its agent could not renew expires if the host is dead', async (t) => {
     const { app, admin, report } = await start(t);
     await report('running');
     await admin.hosts.declareDead('hv1', { force: true });
@@ -41,7 +41,7 @@ describe('a lease that its agent could not renew', () => {
   });
 
   for (const renew of [true, false]) {
-    it(`${renew ? 'can be renewed for' : 'expires after'} a minute if it ended before the service started`, async (t) => {
+    it(`a lease that ended while the service was down ${renew ? 'can be renewed for' : 'expires after'} a minute`, async (t) => {
       const { hv1, nameAfter } = await start(t, HOUR_MS);
       assert.equal(await nameAfter(0), 'web1');
       await hv1.update(1, { renew });

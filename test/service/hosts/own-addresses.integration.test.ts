@@ -23,7 +23,7 @@ async function setUp(...options: Parameters<typeof startSite>) {
 }
 
 describe("a host's own address", () => {
-  it('goes to no VM, whichever way it asks', async (t) => {
+  it("a host's own address goes to no VM, however the VM asks", async (t) => {
     const { admin, hv1, allocate, reserved } = await setUp(t);
     const { in_step } = await hv1.report({ addresses: ['10.9.0.1', '10.9.0.2', '10.9.0.4', '192.0.2.7'] });
     assert.equal(in_step, true);
@@ -37,7 +37,7 @@ describe("a host's own address", () => {
     await assert.rejects(allocate('last'), { code: 'pool_exhausted' });
   });
 
-  it('is recognized in IPv6, however it is written', async (t) => {
+  it("a host's own IPv6 address is recognized in any spelling", async (t) => {
     const { admin, agentOf, allocate } = await setUp(t);
     await admin.networks.add({
       name: 'v6',
@@ -52,7 +52,7 @@ describe("a host's own address", () => {
     await assert.rejects(hv2.report({ addresses: ['br0'] }), { code: 'invalid_request', message: /addresses\[0\]/ });
   });
 
-  it('stays with a VM that has it, as a problem of the host, and goes to no other VM afterwards', async (t) => {
+  it('a VM keeps an address that a host claims, which is reported, but no other VM gets it later', async (t) => {
     const { admin, hv1, register, allocate } = await setUp(t);
     const hv2 = await register(2);
     await hv2.declare(1);
@@ -69,13 +69,13 @@ describe("a host's own address", () => {
     assert.equal(await allocate('web'), '10.9.0.4');
   });
 
-  it('is no problem if it is allocated to the host itself', async (t) => {
+  it("a host's own address is not a problem if it is allocated to the host itself", async (t) => {
     const { hv1, allocate } = await setUp(t);
     const addresses = [await allocate('hv1'), await allocate('4711', { hostname: 'HV1.example.org' })];
     assert.deepEqual((await hv1.report({ addresses })).problems, []);
   });
 
-  it('can be recorded for the host itself afterwards', async (t) => {
+  it("a host's own address can be recorded as an allocation of that host afterwards", async (t) => {
     const { admin, hv1, allocate } = await setUp(t);
     const addresses = ['10.9.0.2', '10.9.0.3'];
     await hv1.report({ addresses });
@@ -92,7 +92,7 @@ describe("a host's own address", () => {
     assert.deepEqual((await hv1.report({ addresses })).problems, []);
   });
 
-  it('may be a floating address that keepalived moves between hosts', async (t) => {
+  it("a host's own address may be a floating address that keepalived moves between hosts", async (t) => {
     const { admin, hv1, register, allocate } = await setUp(t);
     const hv2 = await register(2);
     const vip = { ip: '10.9.0.6', nic: 'vip', floating: true };
@@ -107,7 +107,7 @@ describe("a host's own address", () => {
     assert.deepEqual((await admin.hosts.get('hv2')).problems, []);
   });
 
-  it('does not keep a network from shrinking', async (t) => {
+  it("a host's own address does not keep a network from shrinking", async (t) => {
     const { admin, hv1, reserved } = await setUp(t);
     await admin.networks.update('lan', { cidr: '10.9.0.0/24' });
     await hv1.report({
@@ -119,14 +119,14 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.2', '10.9.0.7']);
   });
 
-  it('is no finding of a verification, however long it is reserved', async (t) => {
+  it("verification does not report a host's own address, however long it is reserved", async (t) => {
     const { app, admin, hv1 } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2'] });
     app.pass(2 * 86_400_000);
     assert.deepEqual((await admin.verify()).conflicts, []);
   });
 
-  it('does not keep an import from replacing an unused network', async (t) => {
+  it("a host's own address does not keep an import from replacing an unused network", async (t) => {
     const { admin, hv1 } = await setUp(t);
     const exported = JSON.parse(await text(admin.export())) as { networks: object[] };
     await hv1.report({ addresses: ['10.9.0.2'] });
@@ -134,7 +134,7 @@ describe("a host's own address", () => {
     assert.equal((await admin.networks.get('lan')).domain, 'vm.test');
   });
 
-  it('is reserved only when no node of an earlier release is left, which expects reservations not to overlap', async (t) => {
+  it("a host's own address is reserved only once the cluster has no node of an earlier release", async (t) => {
     const store = Object.assign(new MemoryStore(), { sharedFormat: 6 });
     const { hv1, reserved } = await setUp(t, { store });
     assert.deepEqual((await hv1.report({ addresses: ['10.9.0.2'] })).problems, []);
@@ -144,7 +144,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.2']);
   });
 
-  it('is reserved by the very change of the network that would expose it', async (t) => {
+  it("a host's own address is reserved by the same network change that would expose it", async (t) => {
     const { admin, hv1, allocate, reserved } = await setUp(t);
     await admin.networks.update('lan', { excluded: ['10.9.0.2'] });
     await hv1.report({ addresses: ['10.9.0.1', '10.9.0.2'] });
@@ -153,14 +153,14 @@ describe("a host's own address", () => {
     assert.equal(await allocate('web'), '10.9.0.3');
   });
 
-  it("may lie in a user's reservation, even in one for a VM", async (t) => {
+  it("a host's own address may lie in a user's reservation, even in one for a VM", async (t) => {
     const { admin, hv1, allocate } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2'] });
     await admin.networks.reserve('lan', { range: '10.9.0.2-10.9.0.3', reason: 'for web', vm_id: 'web' });
     assert.equal(await allocate('web'), '10.9.0.3');
   });
 
-  it('is exported unless it overlaps another reservation, which earlier releases refuse', async (t) => {
+  it("the reservation of a host's address is exported unless it overlaps another reservation", async (t) => {
     const { admin, hv1, register } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2', '10.9.0.5'] });
     await (await register(2)).report({ addresses: ['10.9.0.5'] });
@@ -175,7 +175,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await other.reserved(), ['10.9.0.2-10.9.0.3', '10.9.0.5']);
   });
 
-  it('stays reserved for a while after the host has lost it, and for as long as the host has no other', async (t) => {
+  it("a host's lost address stays reserved for a while, and for as long as the host has no other", async (t) => {
     const { hv1, reserved } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2', '10.9.0.3'] });
     await hv1.report();
@@ -187,7 +187,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.2', '10.9.0.3']);
   });
 
-  it('cannot be freed by a user while the host has it, and is freed when the host is deleted', async (t) => {
+  it("a user cannot free a host's own address; it is freed when the host is deleted", async (t) => {
     const { admin, hv1, reserved } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2'] });
     const [reservation] = await admin.networks.reservations('lan');
@@ -198,7 +198,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), []);
   });
 
-  it('stays reserved if the host still has it when it leaves the network', async (t) => {
+  it("a host's own address stays reserved if the host still has it when it leaves the network", async (t) => {
     const { admin, hv1, reserved } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2', '10.9.0.3'] });
     await hv1.report({ bindings: [], addresses: ['10.9.0.2'] });
@@ -208,14 +208,14 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), []);
   });
 
-  it('does not keep an empty network from being deleted', async (t) => {
+  it("a host's own address does not keep an empty network from being deleted", async (t) => {
     const { admin, hv1 } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2'] });
     await admin.networks.remove('lan');
     assert.match(String((await hv1.report({ addresses: ['10.9.0.2'] })).problems), /^Network lan not found/);
   });
 
-  it('lets a faulty host take only a quarter of a network, however often it changes its addresses', async (t) => {
+  it('a faulty host can reserve only a quarter of a network, however often its addresses change', async (t) => {
     const { admin, hv1, reserved } = await setUp(t);
     const addresses = [2, 3, 4, 5, 6].map((last) => `10.9.0.${last}`);
     const { problems } = await hv1.report({ addresses });
@@ -227,7 +227,7 @@ describe("a host's own address", () => {
     assert.deepEqual((await hv1.report({ addresses })).problems, []);
   });
 
-  it("cannot be claimed with a tenant's token, or with one for another network", async (t) => {
+  it("a token of a tenant or of another network cannot claim an address as a host's own", async (t) => {
     const { admin, clientWith, reserved } = await setUp(t);
     await admin.networks.add({ name: 'own', cidr: '10.8.0.0/24', unique_mac: true });
     await admin.tokens.setTenant({ name: 'blue', networks: ['own'] });
@@ -241,7 +241,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), []);
   });
 
-  it('does not keep a VM from registering its address after a restore', async (t) => {
+  it("a host's own address does not keep a VM from registering its address after a restore", async (t) => {
     const { hv1, restore, reserved } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2'] });
     const done = restore();
@@ -253,7 +253,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.3']);
   });
 
-  it('is reserved by an edit during a restore only if the edit exposes it', async (t) => {
+  it("during a restore, an edit reserves a host's own address only if the edit exposes it", async (t) => {
     const { admin, hv1, restore, reserved } = await setUp(t);
     await admin.networks.update('lan', { excluded: ['10.9.0.4'] });
     restore();
@@ -263,14 +263,14 @@ describe("a host's own address", () => {
     await hv1.declare(3, { reason: 'recover', nics: [{ ...nicOf(3), ips: ['10.9.0.3'] }] });
   });
 
-  it('is not taken from a clone of the host', async (t) => {
+  it("the addresses that a host's clone reports are not reserved", async (t) => {
     const { agentOf, reserved } = await setUp(t);
     const clone = await agentOf('hv1', { identity: machineOf(2) });
     await assert.rejects(clone.report({ addresses: ['10.9.0.2'] }), { code: 'host_conflict' });
     assert.deepEqual(await reserved(), []);
   });
 
-  it('is reported by the agent when it starts, before it asks for a VM, and when it appears', async (t) => {
+  it("the agent reports its host's addresses at startup, before each VM, and when they appear", async (t) => {
     const { url, tokenOf, reserved } = await setUp(t);
     // Many other addresses must not crowd out those that matter.
     const own = [...Array.from({ length: 1100 }, (_, index) => `fd00::${index + 1}`), '10.9.0.1'];

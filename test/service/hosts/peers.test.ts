@@ -10,7 +10,7 @@ async function start(t: TestContext) {
 }
 
 describe('Proxmox nodes with different domains', () => {
-  it('do not count as dead, and are reported', async (t) => {
+  it('Proxmox nodes with different DNS domains are reported, and do not count as dead', async (t) => {
     const report = await start(t);
     await report('pve2', '.example.org');
     const { peers, problems } = await report('pve1', '');
@@ -18,7 +18,7 @@ describe('Proxmox nodes with different domains', () => {
     assert.match(String(problems), /pve2 .* registered as pve2\.example\.org/);
   });
 
-  it('are no problem if they belong to different clusters', async (t) => {
+  it('Proxmox nodes of different clusters may have different DNS domains', async (t) => {
     const report = await start(t);
     for (const node of ['pve1', 'pve2']) await report(node, '.example.org');
     const { peers, problems } = await report('pve1', '');

@@ -23,14 +23,14 @@ async function start(t: TestContext, networks: string[]) {
 
 for (const networks of [['lan'], ['lan', 'theirs']]) {
   describe(`the VM of another tenant with the same ID, for a host that serves ${networks.join(' and ')}`, () => {
-    it('does not keep a VM from starting', async (t) => {
+    it("another tenant's VM with the same ID does not keep a VM from starting", async (t) => {
       const { b, hv1, imitate } = await start(t, networks);
       const theirs = await imitate('elsewhere');
       assert.equal((await hv1.declare(1, {}, 0)).dhcp[0]?.nic, 'eth0');
       assert.deepEqual(await b.vms.get('vm1'), theirs);
     });
 
-    it('is not served, shown, renamed, or released, although it names the host', async (t) => {
+    it("a host does not serve, show, rename, or release another tenant's VM with the same ID", async (t) => {
       const { b, hv1, imitate } = await start(t, networks);
       const theirs = await imitate('hv1');
       const { vm, dhcp, epoch } = await hv1.declare(1);
@@ -46,7 +46,7 @@ for (const networks of [['lan'], ['lan', 'theirs']]) {
       assert.deepEqual(await b.vms.get('vm1'), theirs);
     });
 
-    it('affects neither the epoch nor the holds when it starts on another host', async (t) => {
+    it("the start of another tenant's VM with the same ID affects neither the epoch nor the holds", async (t) => {
       const { app, a, register, hv1, holds } = await start(t, networks);
       const { epoch } = await hv1.declare(1);
       app.pass(1000);
@@ -61,7 +61,7 @@ for (const networks of [['lan'], ['lan', 'theirs']]) {
 }
 
 describe('a host that serves two tenants', () => {
-  it('has a VM with NICs in the networks of both', async (t) => {
+  it('a host that serves two tenants can have a VM with NICs in the networks of both', async (t) => {
     const { admin, hv1 } = await start(t, ['lan', 'theirs']);
     const { dhcp, epoch } = await hv1.declare(1, { nics: [nicOf(1), nicOf(2, 'theirs')] });
     assert.equal(dhcp.length, 2);
@@ -69,7 +69,7 @@ describe('a host that serves two tenants', () => {
     await assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' });
   });
 
-  it('serves a VM that was declared through the API, or has started before there were epochs', async (t) => {
+  it('a host of two tenants serves a VM that was declared by API, or started before epochs existed', async (t) => {
     const { a, hv1 } = await start(t, ['lan', 'theirs']);
     await a.vms.set('vm1', { host: 'hv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     assert.equal((await hv1.get(1)).dhcp[0]?.ip, '10.9.0.2');
@@ -86,7 +86,7 @@ describe("an address that a host's token has added to another VM", () => {
     return { ...site, hv2 };
   }
 
-  it('does not let the host see or release the other addresses of that VM', async (t) => {
+  it("adding an address to another host's VM does not let a host see or release its other addresses", async (t) => {
     const { admin, hv2 } = await attached(t);
     assert.doesNotMatch(JSON.stringify(await hv2.get(1)), /10\.9\.0\.2/);
     await hv2.release(1);
@@ -96,7 +96,7 @@ describe("an address that a host's token has added to another VM", () => {
     );
   });
 
-  it('does not let the host take that VM over with its own MAC', async (t) => {
+  it("adding an address to another host's VM does not let a host take that VM over with its own MAC", async (t) => {
     const { admin, register, hv2 } = await attached(t);
     await assert.rejects(hv2.declare(1, { nics: [nicOf(9)] }), { code: 'host_mismatch' });
     await (await register(1)).declare(2);
@@ -104,7 +104,7 @@ describe("an address that a host's token has added to another VM", () => {
     await assert.rejects(hv2.declare(2, { nics: [nicOf(8)], force: true }), { code: 'host_mismatch' });
   });
 
-  it('differs from a floating address beside a VM of the host, which is released with it', async (t) => {
+  it("a floating address of a host's VM is released together with that VM", async (t) => {
     const { admin, register } = await startSite(t);
     const hv1 = await register(1);
     await hv1.declare(1);

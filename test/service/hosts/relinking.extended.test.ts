@@ -11,7 +11,7 @@ describe('a domain that has had another VM ID', () => {
   for (const mac of [macOf(1), DERIVED]) {
     const nics = [{ mac, networks: ['lan'] }];
 
-    it(`is linked to its restored VM after it has run under its UUID, with the MAC ${mac}`, async (t) => {
+    it(`a domain that has run under its UUID is linked to its restored VM, with the MAC ${mac}`, async (t) => {
       const { admin, hv1 } = await start(t, [{ ...ROW, mac }]);
       for (const id of ['web1', UUID]) {
         await hv1.start({ nics });
@@ -33,12 +33,12 @@ describe('a domain that has had another VM ID', () => {
     return boot;
   }
 
-  it('is linked to the corrected ID', async (t) => {
+  it('a domain that has had a wrong VM ID is linked to the corrected ID', async (t) => {
     const boot = await startCorrected(t, macOf(1));
     assert.deepEqual(ipsOf(await boot()), [IP]);
   });
 
-  it('needs force once if its MAC comes with the address', async (t) => {
+  it('relinking a domain to another VM ID needs force once if its MAC is derived from the address', async (t) => {
     const boot = await startCorrected(t, DERIVED);
     await assert.rejects(boot(), { ...REFUSED, message: /has had the VM ID wbe2/ });
     assert.deepEqual([ipsOf(await boot(true)), ipsOf(await boot())], [[IP], [IP]]);
@@ -48,7 +48,7 @@ describe('a domain that has had another VM ID', () => {
 describe('a new domain with the MAC of a VM', () => {
   for (const id of ['web1', UUID]) {
     for (const then of ['stays', 'is moved', 'loses that host'] as const) {
-      it(`replaces the domain of ${id} on a dead host if the VM ${then}`, async (t) => {
+      it(`a new domain with the same MAC replaces that of ${id} on a dead host if the VM ${then}`, async (t) => {
         const { admin, hv1, hv2, holds } = await start(t, [{ ...ROW, vm_id: id }]);
         await hv1.start();
         await admin.hosts.declareDead('hv1', { force: true });
@@ -65,7 +65,7 @@ describe('a new domain with the MAC of a VM', () => {
     }
   }
 
-  it('gives way to the original UUID by force once its own host is dead', async (t) => {
+  it("the original domain takes its VM back by force once the replacement's host is dead", async (t) => {
     const { admin, hv1, hv2, list } = await start(t, []);
     const ips = ipsOf(await hv1.start());
     await admin.hosts.declareDead('hv1', { force: true });
@@ -84,7 +84,7 @@ describe('a new domain with the MAC of a VM', () => {
     await assert.rejects(hv2.start({}, OTHER), REFUSED);
   });
 
-  it('is refused if the VM was moved from a living host', async (t) => {
+  it("a new domain with a VM's MAC is refused if the VM was moved from a living host", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await admin.vms.move('web1', { host: 'hv2', force: true });
@@ -96,7 +96,7 @@ describe('a new domain with the MAC of a VM', () => {
     assert.deepEqual(ipsOf(await hv2.start({ force: true }, OTHER)), [IP]);
   });
 
-  it('is refused if the domain has migrated before its host died', async (t) => {
+  it("a new domain with a VM's MAC is refused if the old domain migrated before its host died", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await hv2.start({ reason: 'migrate' });
@@ -105,7 +105,7 @@ describe('a new domain with the MAC of a VM', () => {
     await assert.rejects(hv2.start({}, OTHER), REFUSED);
   });
 
-  it('is refused if the new host reports that it has the former domain', async (t) => {
+  it("a new domain with a VM's MAC is refused if its host reports that it has the former domain", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await admin.hosts.declareDead('hv1', { force: true });
@@ -116,7 +116,7 @@ describe('a new domain with the MAC of a VM', () => {
 });
 
 describe('a VM that was entered for a misspelled host', () => {
-  it('is linked by force, and the refusal names the command that corrects the host', async (t) => {
+  it('a VM entered for a misspelled host is linked by force, and the refusal names the fix', async (t) => {
     const { hv2 } = await start(t, [{ ...ROW, host: 'HV2' }]);
     await assert.rejects(hv2.start(), { ...REFUSED, message: /ippool vm move web1 --to hv2 --force/ });
     assert.deepEqual(ipsOf(await hv2.start({ force: true })), [IP]);
@@ -124,7 +124,7 @@ describe('a VM that was entered for a misspelled host', () => {
 });
 
 describe('an entered VM whose network is renumbered', () => {
-  it('is linked in the new network', async (t) => {
+  it('a user-entered VM whose network is renumbered is linked in the new network', async (t) => {
     const { app, admin, hv1, hv2, list } = await start(t);
     await admin.networks.add({ name: 'next', cidr: '10.10.0.0/24', unique_mac: true });
     await admin.renumberings.start('lan', { to: 'next' });
@@ -143,7 +143,7 @@ describe('the deletion of a dead host', () => {
     ['entered', 'web1', false],
     ['known by its UUID', UUID, true],
   ] as const) {
-    it(`lets a VM that is ${kind} start once, on any host`, async (t) => {
+    it(`after a dead host is deleted, a VM that is ${kind} can start once, on any host`, async (t) => {
       const { admin, hv1, hv2 } = await start(t, [{ ...ROW, vm_id, host: 'hv1' }]);
       if (hasRun) await hv1.start();
       await admin.hosts.declareDead('hv1', { force: true });
@@ -158,7 +158,7 @@ describe('the deletion of a dead host', () => {
     ['hv1', null],
     ['no-agent', 'no-agent'],
   ] as const) {
-    it(`lets a deleted VM of ${host} be restored on ${restoredOn ?? 'no host'}`, async (t) => {
+    it(`after a dead host is deleted, a deleted VM of ${host} can be restored on ${restoredOn ?? 'no host'}`, async (t) => {
       const { admin } = await start(t, [{ ...ROW, host }]);
       await admin.vms.delete('web1');
       await admin.hosts.declareDead('hv1', { force: true });
@@ -168,7 +168,7 @@ describe('the deletion of a dead host', () => {
     });
   }
 
-  it('leaves a VM that was migrating away to its target', async (t) => {
+  it('deleting a dead host leaves a VM that was migrating away to its target host', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await hv2.start({ reason: 'migrate' });

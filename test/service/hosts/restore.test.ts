@@ -13,7 +13,7 @@ async function start(t: TestContext) {
 }
 
 describe('after a restore', () => {
-  it('no host starts a VM without force until all hosts of its network have registered', async (t) => {
+  it('after a restore, no VM starts without force until all hosts of its network have registered', async (t) => {
     const { admin, register, hv1, hv2, done } = await start(t);
     await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
     const hv3 = await register(3, { identity: machineOf(3), networks: ['other'] });
@@ -27,7 +27,7 @@ describe('after a restore', () => {
     assert.equal((await hv1.declare(1)).awaited, undefined);
   });
 
-  it('a feed ends whenever the hosts that it awaits change', async (t) => {
+  it("after a restore, a host's feed ends whenever the set of awaited hosts changes", async (t) => {
     const { hv1, hv2, done } = await start(t);
     const seen = [];
     for (const agent of [hv1, hv2]) {
@@ -40,7 +40,7 @@ describe('after a restore', () => {
     assert.deepEqual(seen, ['this_host', 'other_hosts']);
   });
 
-  it('the host with the higher epoch gets a VM, even from one that has registered it', async (t) => {
+  it('after a restore, the host with the higher epoch gets a VM, even if another has registered it', async (t) => {
     const { admin, hv1, hv2, epoch, done } = await start(t);
     await admin.vms.delete('vm1');
     await hv1.declare(1, RECOVERY, epoch);
@@ -52,14 +52,14 @@ describe('after a restore', () => {
     await assert.rejects(hv1.declare(1, RECOVERY, epoch), { code: 'stale_request' });
   });
 
-  it('a host with a lower epoch does not overrule the backup, but one with the same epoch does', async (t) => {
+  it('after a restore, a host overrules the backup with an equal epoch, but not with a lower one', async (t) => {
     const { hv2, epoch } = await start(t);
     const details = { field: 'host', vm_id: 'vm1', host: 'hv1' };
     await assert.rejects(hv2.declare(1, RECOVERY, epoch - 1), { code: 'host_mismatch', details });
     assert.equal((await hv2.declare(1, RECOVERY, epoch)).vm.host, 'hv2');
   });
 
-  it('an awaited host gets back the holds that the backup lacks', async (t) => {
+  it('after a restore, an awaited host gets back the holds that the backup lacks', async (t) => {
     const { hv1, hv2, holds, done } = await start(t);
     const hold = [{ vrf: 'default', ip: '10.9.0.3' }];
     const { held } = await hv1.update(2, { hold: [...hold, ...hold] }, 0);
@@ -73,14 +73,14 @@ describe('after a restore', () => {
     await assert.rejects(hv1.update(4, { hold: [{ vrf: 'default', ip: '10.9.0.5' }] }), { code: 'stale_request' });
   });
 
-  it('an awaited host gets back a hold inside the reservation of a user', async (t) => {
+  it('after a restore, an awaited host gets back a hold inside the reservation of a user', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.networks.reserve('lan', { range: '10.9.0.3-10.9.0.4', reason: 'mail', vm_id: 'vm2' });
     const { held } = await hv1.update(2, { hold: [{ vrf: 'default', ip: '10.9.0.4' }] });
     assert.equal(held[0]?.ip, '10.9.0.4');
   });
 
-  it('a host gets no hold on an address of another VM or outside its networks, and then none at all', async (t) => {
+  it("after a restore, a host's holds are all refused if one is for another VM's or a foreign address", async (t) => {
     const { hv1, holds } = await start(t);
     const hold = (vm: number, ...ips: string[]) => hv1.update(vm, { hold: ips.map((ip) => ({ vrf: 'default', ip })) });
     await hold(2, '10.9.0.3');
@@ -104,7 +104,7 @@ describe('a report with a disputed address', () => {
     return { ...site, disputed };
   }
 
-  it('leaves only the two VMs waiting, and lets them start by force', async (t) => {
+  it('an address dispute after a restore blocks only the two VMs, which can start by force', async (t) => {
     const { admin, hv1, hv2 } = await disputing(t);
     await hv2.report();
     assert.equal((await admin.hosts.get('hv2')).restored_at, null);
@@ -125,7 +125,7 @@ describe('a report with a disputed address', () => {
     ['an address inside its range', { end_ip: OTHER_IP }, { ip: OTHER_IP }],
     ['its UUID in upper case', {}, { ip: OTHER_IP, vm_id: UUID.toUpperCase() }],
   ] as const)
-    it(`involves a VM through ${how}`, async (t) => {
+    it(`an address dispute after a restore involves a VM through ${how}`, async (t) => {
       const { app, admin, hv1, hv2, done } = await start(t);
       const { id: network } = await admin.networks.get('lan');
       const origin = { at: app.clock.now, actor: '', request_id: '' };
@@ -137,7 +137,7 @@ describe('a report with a disputed address', () => {
       assert.equal((await hv1.get(1)).awaited, undefined);
     });
 
-  it('keeps the address from other VMs after its release, until the host is declared dead', async (t) => {
+  it('a disputed address is withheld after its release, until the reporting host is declared dead', async (t) => {
     const { admin, hv1 } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -149,7 +149,7 @@ describe('a report with a disputed address', () => {
     await ask();
   });
 
-  it('leaves a hold when the host stops reporting it, because its agent may have lost its cache', async (t) => {
+  it('a dispute that a host stops reporting leaves a hold, because the agent may have lost its cache', async (t) => {
     const { hv1, hv2, holds, done } = await start(t);
     const allocated = { vm_id: 'vm1', vrf: 'default', ip: '10.9.0.2' };
     const free = { vm_id: 'vm3', vrf: 'default', ip: '10.9.0.3' };
@@ -166,7 +166,7 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('leaves no hold if the report that ends it arrives after the host was declared dead', async (t) => {
+  it('a dispute leaves no hold if the report that ends it arrives after the host was declared dead', async (t) => {
     const { admin, hv1, hv2, holds, done } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -176,13 +176,13 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('leaves no hold if the address stays with the other VM', async (t) => {
+  it('a dispute leaves no hold if the address stays with the other VM', async (t) => {
     const { hv2, holds, done } = await disputing(t);
     await hv2.report(done);
     assert.deepEqual(await holds(), []);
   });
 
-  it('leaves no hold if the host has registered the address', async (t) => {
+  it('a dispute leaves no hold if the host has registered the address', async (t) => {
     const { admin, hv1, hv2, holds, done } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -191,7 +191,7 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('does not count for a later restore', async (t) => {
+  it('an address dispute from one restore does not count for a later restore', async (t) => {
     const { app, hv2, disputed } = await disputing(t);
     for (const event of app.reducers.afterRestore(app.clock.now + 1)) app.reducers.apply(event);
     await hv2.report({ disputed });
@@ -200,7 +200,7 @@ describe('a report with a disputed address', () => {
 });
 
 describe('a guest that was linked after the backup', () => {
-  it('is linked again, even if its agent first registers an address that the pool lacks', async (t) => {
+  it('a guest linked after the backup is linked again, even if it first registers an unknown address', async (t) => {
     const { admin, register, restore } = await startSite(t);
     const { hosts } = (await register(1)).client;
     const uuid = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';
@@ -214,7 +214,7 @@ describe('a guest that was linked after the backup', () => {
 });
 
 describe('a disputed address that is held for a running guest of another host', () => {
-  it('is a problem of that host, and can be registered after the restart that it advises', async (t) => {
+  it("a disputed address held for another host's guest can be registered after the advised restart", async (t) => {
     const { admin, register, restore } = await startSite(t);
     const [hv1, hv2] = [await register(1), await register(2)];
     const problems = async () => (await admin.hosts.get('hv1')).problems.join();

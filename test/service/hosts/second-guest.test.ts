@@ -14,7 +14,7 @@ async function startRunning(t: TestContext) {
 }
 
 describe('a VM that was deleted while it may be running', () => {
-  it('starts on no other host after a user has given it its address again, until its host has confirmed', async (t) => {
+  it('a deleted VM that gets its address back starts on no other host until its host has confirmed', async (t) => {
     const { admin, hv1, hv2, declare } = await startRunning(t);
     await admin.vms.delete('vm1');
     await declare({ host: 'hv2' });
@@ -26,7 +26,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.declare(1)).dhcp.length, 1);
   });
 
-  it('makes a start on another host wait only until its own host has answered', async (t) => {
+  it('a deleted VM that may be running starts elsewhere as soon as its own host has answered', async (t) => {
     const { admin, hv1, hv2 } = await startRunning(t);
     const awaited = () => hv2.declare(1).catch(({ details }: ApiError) => details.awaited);
     await admin.vms.delete('vm1');
@@ -35,7 +35,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal(await awaited(), undefined);
   });
 
-  it("gets no address from another host's token", async (t) => {
+  it("a deleted VM that may be running gets no address from another host's token", async (t) => {
     const { admin, hv1, hv2 } = await startRunning(t);
     await admin.vms.delete('vm1');
     const request = { network: 'lan', vm_id: 'vm1', nic: 'eth0', mac: macOf(9), host: 'hv2' };
@@ -44,7 +44,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.client.allocations.create(request)).host, 'hv2');
   });
 
-  it('starts on another host once its own has reported its domain as missing', async (t) => {
+  it('a deleted VM starts on another host once its own host has reported the domain as missing', async (t) => {
     const { admin, hv1, hv2 } = await startRunning(t);
     await admin.vms.delete('vm1');
     const kept = (await hv1.held(1)).map((id) => ({ id, by: 'unchecked' as const }));
@@ -54,7 +54,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.declare(1)).vm.host, 'hv2');
   });
 
-  it('becomes that of its new host, in the feed too, when its own reports only a saved guest', async (t) => {
+  it('a redeclared VM moves to its new host, in the feed too, when the old one has only a saved guest', async (t) => {
     const { admin, hv1, hv2, declare } = await startRunning(t);
     await admin.vms.delete('vm1');
     await declare({ host: 'hv2' });
@@ -67,7 +67,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.deepEqual(hosts, ['hv1', 'hv2']);
   });
 
-  it('becomes that of its new host, in the feed too, when its own confirms without any other news', async (t) => {
+  it('a redeclared VM moves to its new host, in the feed too, when the old host simply confirms', async (t) => {
     const { admin, hv1, hv2, declare } = await startRunning(t);
     await admin.vms.delete('vm1');
     await declare({ host: 'hv2' });
@@ -79,7 +79,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.deepEqual(hosts, [undefined, 'hv1', 'hv2']);
   });
 
-  it('stays on its host when a migration fails', async (t) => {
+  it('a deleted VM that may be running stays on its host when a migration fails', async (t) => {
     const { admin, hv2 } = await startRunning(t);
     await admin.vms.delete('vm1');
     const { vm, epoch } = await hv2.declare(1, { reason: 'migrate' }, 0);
@@ -90,7 +90,7 @@ describe('a VM that was deleted while it may be running', () => {
 });
 
 describe('a VM that a user has moved by force', () => {
-  it('starts on its new host at once', async (t) => {
+  it('a VM that a user has moved by force starts on its new host at once', async (t) => {
     const { hv2, declare } = await startRunning(t);
     await declare({ host: 'hv2', force: true });
     assert.equal((await hv2.declare(1)).vm.host, 'hv2');
@@ -98,7 +98,7 @@ describe('a VM that a user has moved by force', () => {
 });
 
 describe('a VM whose migration has not been reported', () => {
-  it('migrates neither to a third host nor back until the target has reported', async (t) => {
+  it("a VM migrates neither to a third host nor back until its last migration's target has reported", async (t) => {
     const { hv1, hv2, hv3, epoch: started } = await startRunning(t);
     const { epoch } = await hv2.declare(1, { reason: 'migrate' }, started);
     for (const agent of [hv3, hv1])
@@ -110,7 +110,7 @@ describe('a VM whose migration has not been reported', () => {
     assert.deepEqual([vm.host, vm.migrating_to], ['hv2', 'hv3']);
   });
 
-  it('still migrates to the host of an older agent', async (t) => {
+  it('a VM with an unreported migration can still migrate to a host with an older agent', async (t) => {
     const { hv2, epoch, register } = await startRunning(t);
     await hv2.declare(1, { reason: 'migrate' }, epoch);
     const older = await register(4, {});
@@ -119,7 +119,7 @@ describe('a VM whose migration has not been reported', () => {
 });
 
 describe('a VM that was started by force while its former host is off', () => {
-  it('starts without force after its address was replaced, and the former address stays held', async (t) => {
+  it('a force-started VM needs no force after an address replacement; its former address stays held', async (t) => {
     const { admin, hv2, hv3, holds } = await startRunning(t);
     await hv2.declare(1, { force: true });
     await admin.vms.replaceAddresses('vm1', { ips: ['10.9.0.5'] });
@@ -140,26 +140,26 @@ describe('a VM that was forced away from a silent host, and then deleted', () =>
     return site;
   }
 
-  it('starts without force, but only where it ran last', async (t) => {
+  it('a VM forced off a silent host and then deleted starts without force only where it ran last', async (t) => {
     const { hv2, hv3 } = await start(t);
     await assert.rejects(hv3.declare(1), { code: 'host_mismatch' });
     assert.equal((await hv2.declare(1)).vm.host, 'hv2');
   });
 
-  it('is not registered by the former host after a restore', async (t) => {
+  it('a VM forced off a silent host and then deleted is not registered by that host after a restore', async (t) => {
     const { hv1, hv2, epoch, restore } = await start(t);
     await hv2.report(restore());
     const nics = [{ mac: macOf(1), networks: ['lan'], ips: ['10.9.0.2'] }];
     await assert.rejects(hv1.declare(1, { reason: 'recover', nics }, epoch), /has started on host hv2 since/);
   });
 
-  it('is refused if the former host says that it still runs', async (t) => {
+  it('a VM forced off a host and then deleted is refused a start if that host says it still runs', async (t) => {
     const { hv1, hv2 } = await start(t);
     await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'running' })) });
     await assert.rejects(hv2.declare(1), { code: 'host_mismatch' });
   });
 
-  it('is refused if it has been assigned to the former host since', async (t) => {
+  it('a VM forced off a host and then deleted is refused a start if it was reassigned to that host', async (t) => {
     const { admin, hv2, declare } = await start(t);
     await declare({ host: 'hv1' });
     await admin.vms.delete('vm1');

@@ -30,7 +30,7 @@ async function start(t: TestContext) {
 }
 
 describe('the static address of a guest', () => {
-  it('goes to no other owner until it is no longer reported', async (t) => {
+  it("a guest's static address goes to no other owner while its host reports it", async (t) => {
     const { report, boot, allocate } = await start(t);
     await report([container(1, '10.9.0.2')]);
     await report();
@@ -40,7 +40,7 @@ describe('the static address of a guest', () => {
     assert.equal(await allocate('third'), '10.9.0.2');
   });
 
-  it('does not return to its previous owner, but can be recorded under the name of its guest', async (t) => {
+  it("a guest's static address can be recorded for that guest, but not returned to a previous owner", async (t) => {
     const { admin, report, allocate } = await start(t);
     await admin.networks.update('lan', { sticky_seconds: 600 });
     await allocate('former');
@@ -50,7 +50,7 @@ describe('the static address of a guest', () => {
     assert.deepEqual((await admin.hosts.get('pve1')).problems, []);
   });
 
-  it('is examined once, however many guests claim it, and only until the list of problems is full', async (t) => {
+  it('a static address is examined once for all its claimants, and only until the problem list is full', async (t) => {
     const { admin, report } = await start(t);
     await admin.networks.add({ name: 'large', unique_mac: true, cidr: '10.7.0.0/24' });
     const { mock } = t.mock.method(HostInventory.prototype, 'within');
@@ -70,7 +70,7 @@ describe('the static address of a guest', () => {
     assert.deepEqual(await examine(100, pairs), { ...(await examine(40, pairs)), problems: 20 });
   });
 
-  it('counts in the health checks', async (t) => {
+  it("a guest's static address counts in the health checks", async (t) => {
     const { admin, report } = await start(t);
     await admin.networks.add({ name: 'small', unique_mac: true, cidr: '10.7.0.0/24', ranges: ['10.7.0.1-10.7.0.9'] });
     const guests = [1, 2, 3, 4, 5, 6, 7, 8, 9].map((number) => container(number, `10.7.0.${number}`));
@@ -78,7 +78,7 @@ describe('the static address of a guest', () => {
     assert.match(JSON.stringify(await admin.check({})), /10\.7\.0\.0\/24 has 9 of 9 addresses allocated/);
   });
 
-  it('is allocated outside the ranges, unless it is excluded, reserved, or the address of a host', async (t) => {
+  it("a guest's static address is allocated outside the ranges, unless excluded, reserved, or a host's", async (t) => {
     const { admin, report, boot } = await start(t);
     await admin.networks.reserve('lan', { range: '10.9.0.5', reason: 'printer' });
     await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.2'], excluded: ['10.9.0.4'] });
@@ -97,7 +97,7 @@ describe('the static address of a guest', () => {
     assert.equal(await boot(1), '10.9.0.2');
   });
 
-  it('replaces the address that an agent has allocated, but not one that a user has entered', async (t) => {
+  it("a guest's static address replaces one that an agent allocated, but not one that a user entered", async (t) => {
     const { admin, report, boot } = await start(t);
     await admin.import({ allocations: [{ vm_id: 'web', ip: '10.9.0.3', mac: macOf(2) }] });
     await report([container(1, '10.9.0.5'), container(2, '10.9.0.6')]);
@@ -109,14 +109,14 @@ describe('the static address of a guest', () => {
     await assert.rejects(boot(2, '10.9.0.6'), { code: 'address_mismatch' });
   });
 
-  it('is refused to a guest of another cluster that has it too', async (t) => {
+  it('a static address is refused to a guest of another cluster that also uses it', async (t) => {
     const { report, boot } = await start(t);
     await report([container(1, '10.9.0.2')]);
     await report([container(2, '10.9.0.2', 'lab1')], 'lab1');
     await assert.rejects(boot(2, '10.9.0.2', 'lab1'), RESERVED);
   });
 
-  it('is reported with both guests if another one has it', async (t) => {
+  it('a static address that two guests use is reported with both guests', async (t) => {
     const { admin, report, boot } = await start(t);
     await report();
     await boot(1);
@@ -128,7 +128,7 @@ describe('the static address of a guest', () => {
 });
 
 describe('the inventory of a host', () => {
-  it('is stored only when it changes, and stays in snapshots until the host is dead', async (t) => {
+  it("a host's inventory is stored only when it changes, and stays in snapshots until the host is dead", async (t) => {
     const { admin, app, store, report, allocate } = await start(t);
     const commit = t.mock.method(store, 'commit');
     const inventory = [container(1, '10.9.0.2')];
@@ -159,7 +159,7 @@ describe('the inventory of a host', () => {
     assert.equal(await allocate('other'), '10.9.0.2');
   });
 
-  it('causes a warning while a cluster cannot store its static addresses', async (t) => {
+  it("a host's inventory causes a warning while the cluster cannot store static addresses", async (t) => {
     const { store, report } = await start(t);
     Object.assign(store, { sharedFormat: 9 });
     assert.deepEqual((await report([container(1)])).problems, []);
@@ -170,7 +170,7 @@ describe('the inventory of a host', () => {
 });
 
 describe('a VMID', () => {
-  it('finds its guest, unless it is the ID of a VM or several clusters use it', async (t) => {
+  it("a Proxmox VMID finds its guest, unless it is also a VM's ID or several clusters use it", async (t) => {
     const { admin, report, boot, allocate } = await start(t);
     await report([container(1)]);
     await boot(1);
@@ -184,7 +184,7 @@ describe('a VMID', () => {
   });
 });
 
-it('the configuration of a guest has the resolvers of DHCP, unless its network has DNS servers', async (t) => {
+it("a guest's configuration has the resolvers from DHCP, unless its network has DNS servers", async (t) => {
   const { admin, report, boot, allocate } = await start(t);
   await report([], 'pve1', { addresses: ['192.0.2.1', '10.9.0.5'] });
   await report([], 'pve2', { addresses: ['192.0.2.2', '10.9.0.6'] });

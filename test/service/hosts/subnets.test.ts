@@ -5,7 +5,7 @@ import { nicOf, startSite } from './site.ts';
 const MICRO = { cidr: '10.200.0.0/24', name: 'micro', unique_mac: true };
 
 describe('an agent and a network with a subnet for each VM', () => {
-  it('does not serve it, whether a binding names it or takes all networks', async (t) => {
+  it('an agent does not serve a network with per-VM subnets, even if a binding names it', async (t) => {
     const { admin, agentOf } = await startSite(t);
     await admin.networks.add({ ...MICRO, subnet_length: 30 });
     const agent = await agentOf('hv1', { networks: ['lan', 'micro'] });
@@ -20,7 +20,7 @@ describe('an agent and a network with a subnet for each VM', () => {
     await assert.rejects(agent.declare(1, { nics: [nicOf(1, 'micro')] }), { message: /own subnet/ });
   });
 
-  it('keeps a network from getting subnet_length while a guest may still use a released address', async (t) => {
+  it("a network cannot get subnet_length while an agent's guest may still use a released address", async (t) => {
     const { admin, register } = await startSite(t);
     await admin.networks.add({ ...MICRO, gateway: 'none' });
     const agent = await register(1, { networks: ['micro'] });

@@ -62,7 +62,7 @@ const reportOf = (table: HostTable, name: string) => table.all.get(name)?.report
 const valueOf = (ip: string) => parseAddress(ip)?.value ?? assert.fail(ip);
 
 describe('the table of hosts', () => {
-  it('sorts the hosts of a network, and knows whether one keeps another DHCP server', () =>
+  it("the host table sorts a network's hosts, and knows whether one keeps another DHCP server", () =>
     always((table, network) => {
       const names = table.namesServing(network);
       const keeps = (name: string) => reportOf(table, name).settings?.some((each) => each.network === network);
@@ -70,7 +70,7 @@ describe('the table of hosts', () => {
       assert.equal(table.isDhcpKept(network), names.some(keeps));
     }));
 
-  it('finds the hosts that have a static address or a running guest', () =>
+  it('the host table finds the hosts that have a static address or a running guest', () =>
     always((table, network) => {
       for (const ip of IPS) {
         const configures = (name: string) => table.inventories.get(name)?.uses.some((use) => use.ip === ip);
@@ -83,7 +83,7 @@ describe('the table of hosts', () => {
       }
     }));
 
-  it('finds the latest reporter of each Proxmox cluster', () =>
+  it('the host table finds the latest reporter of each Proxmox cluster', () =>
     always((table, network) => {
       const nodes = table
         .namesServing(network)
@@ -98,7 +98,7 @@ describe('the table of hosts', () => {
       );
     }));
 
-  it('finds the hosts that dispute a VM, a MAC, or an address', () =>
+  it('the host table finds the hosts that dispute a VM, a MAC, or an address', () =>
     always((table, network) => {
       const disputing = (field: 'vm_id' | 'mac' | 'ip', value: string) =>
         NAMES.filter(
@@ -111,7 +111,7 @@ describe('the table of hosts', () => {
         assert.deepEqual(table.namesDisputing(network, { addresses: [valueOf(ip)] }), disputing('ip', ip));
     }));
 
-  it('has a new revision of the recovery whenever the awaited hosts or the disputes change', () => {
+  it('the recovery revision changes whenever the awaited hosts or the disputes change', () => {
     const seen = new WeakMap<HostTable, Map<string, string>>();
     always((table, network) => {
       const disputes = table.namesDisputing(network).map((name) => [name, reportOf(table, name).disputed]);

@@ -52,17 +52,17 @@ async function startDuringStall(t: TestContext, stallMs: number, answerMs: numbe
 describe('a living host in a fenced group', () => {
   const skip = missingEtcd();
 
-  it('keeps its VM if the store stalls for as long as a takeover waits', { skip }, async (t) => {
+  it('a living fenced host keeps its VM if the store stalls during a takeover', { skip }, async (t) => {
     const { refusal, host } = await startDuringStall(t, SCALE * TIME_LIMITS.takeoverMs + 300, 500);
     assert.deepEqual([refusal, host], ['store_unavailable', 'hv1']);
   });
 
-  it('has more time to answer if the limits are raised for a slow store', { skip }, async (t) => {
+  it('a fenced host has more time to answer if the limits are raised for a slow store', { skip }, async (t) => {
     const { refusal, host } = await startDuringStall(t, 1000, TIME_LIMITS.takeoverMs + 500);
     assert.deepEqual([refusal, host], ['host_mismatch', 'hv1']);
   });
 
-  it('keeps its VM if the deciding node sees its answer only by catching up', async (t) => {
+  it('a living fenced host keeps its VM if the deciding node sees its answer only by catching up', async (t) => {
     const store = new MemoryStore();
     const { app, admin, register } = await startSite(t, { store });
     const [hv1, hv2] = [await register(1), await register(2)];

@@ -17,14 +17,14 @@ describe('a forced deletion in several commits', () => {
     return { ...service, drain, remove: () => service.networks.remove(SCOPE, 'default', true) };
   }
 
-  it('succeeds if another request has finished it', async () => {
+  it('a forced network deletion succeeds if another request has finished it', async () => {
     const { drain, remove, durable, pool } = await start();
     await drain();
     await durable(Promise.all([remove(), remove()]));
     assert.equal(pool.find('default'), undefined);
   });
 
-  it('is not stopped halfway by a precondition that held when it began, such as an approval', async () => {
+  it('a forced deletion is not stopped halfway by a precondition that held when it began', async () => {
     const { drain, networks, durable, pool } = await start();
     await drain();
     const isUntouched = ({ count }) => (count === 3 ? undefined : new PoolError('precondition_failed', 'changed'));
@@ -32,7 +32,7 @@ describe('a forced deletion in several commits', () => {
     assert.equal(pool.find('default'), undefined);
   });
 
-  it('says how far it got if another request reactivates the network', async () => {
+  it('a forced deletion says how far it got if another request reactivates the network', async () => {
     const { drain, remove, networks, durable, network } = await start();
     await drain();
     const removing = remove().catch((error) => error);
@@ -43,7 +43,7 @@ describe('a forced deletion in several commits', () => {
     assert.match(message, /^The deletion has released 2 allocations/);
   });
 
-  it('releases nothing if an agent serves one of the addresses', async () => {
+  it('a forced network deletion releases nothing if an agent serves one of the addresses', async () => {
     const { drain, remove, durable, hosts, hostVms, network } = await start();
     const report = { bindings: [{ networks: ['default'] }], problems: [], confirmed: [], kept: [], missing: [] };
     await durable(hosts.report(SCOPE, { host: 'hv1' }, report));
@@ -76,13 +76,13 @@ describe('a network that another node has just added', () => {
     return { store, list, ended, stats: (network: string) => networks.stats(SCOPE, network) };
   }
 
-  it('can be listed, and has stats, at once', async () => {
+  it('a network that another node has just added can be listed, with stats, at once', async () => {
     assert.equal(await (await elsewhere()).list('new'), 0);
     assert.equal((await (await elsewhere()).stats('n3')).total, 8n);
     assert.equal((await (await elsewhere()).ended('new')).done, true);
   });
 
-  it('needs no barrier for a request about a known network', async () => {
+  it('a request about a known network does not need to catch up with the store', async () => {
     const { store, list, stats, ended } = await elsewhere();
     await list('default');
     await stats('default');
@@ -94,7 +94,7 @@ describe('a network that another node has just added', () => {
 });
 
 describe('a change of a network', () => {
-  it('returns the network that it added, even if another node removes it at once', async () => {
+  it('adding a network returns that network, even if another node removes it at once', async () => {
     const { networks, commit, store } = await startService();
     const added = networks.add(SCOPE, { cidr: cidr('10.4.0.0/24') }, 'n4');
     await settled();
@@ -104,7 +104,7 @@ describe('a change of a network', () => {
     assert.equal((await added).cidrText, '10.4.0.0/24');
   });
 
-  it('waits for an allocation in flight, and sees its outcome', async () => {
+  it('a network change waits for an allocation in flight, and sees its outcome', async () => {
     const { ask, networks, commit, store } = await startService();
     const allocation = ask('a');
     await settled();
@@ -116,7 +116,7 @@ describe('a change of a network', () => {
     await rejects(removed, 'network_in_use');
   });
 
-  it('continues if the allocation that it waited for fails', async () => {
+  it('a network change continues if the allocation that it waited for fails', async () => {
     const { ask, networks, commit, pool } = await startService();
     const allocation = ask('a');
     await settled();
@@ -140,7 +140,7 @@ describe('a change of a network', () => {
     assert.equal(pool.find('default'), undefined);
   });
 
-  it('makes allocations wait, which then see the changed network', async () => {
+  it('allocations wait for a network change, and then see the changed network', async () => {
     const { ask, networks, commit, store } = await startService();
     const drained = networks.update(SCOPE, 'default', { drain: true });
     await settled();
@@ -152,7 +152,7 @@ describe('a change of a network', () => {
     await rejects(late, 'network_draining');
   });
 
-  it('changes nothing if it fails, and waiting requests continue', async () => {
+  it('a failed network change has no effect, and waiting requests continue', async () => {
     const { ask, networks, commit, network } = await startService();
     const drained = networks.update(SCOPE, 'default', { drain: true });
     await settled();
@@ -166,7 +166,7 @@ describe('a change of a network', () => {
     assert.equal(network.settings.drain, undefined);
   });
 
-  it('releases more allocations than one commit may have in several ones, and the network with the last of them', async () => {
+  it('a forced deletion releases allocations in several commits, and deletes the network in the last', async () => {
     const { hold, networks, durable, commit, pool } = await startService('10.0.0.0/28', { atOnce: 2 });
     for (const vm of ['a', 'b', 'c', 'd', 'e']) await hold(vm);
     await durable(networks.update(SCOPE, 'default', { drain: true }));
@@ -187,7 +187,7 @@ describe('a change of a network', () => {
     assert.equal(pool.find('default'), undefined);
   });
 
-  it('makes a waiting allocation fail if it removes the network', async () => {
+  it('a waiting allocation fails if its network is removed', async () => {
     const { ask, release, networks, commit } = await startService();
     const removed = networks.remove(SCOPE, 'default', false);
     await settled();
@@ -199,7 +199,7 @@ describe('a change of a network', () => {
     await rejects(gone, 'network_not_found');
   });
 
-  it('does not wait for, or delay, changes in other networks', async () => {
+  it('a network change neither waits for nor delays changes in other networks', async () => {
     const { add, askAll, ask, networks, commit, store } = await startService();
     await add('10.1.0.0/29', 'other');
     const allocation = ask('a', { network: 'other' });
@@ -218,7 +218,7 @@ describe('a change of a network', () => {
     await rejects(both, 'network_draining');
   });
 
-  it('waits for other changes of networks: two overlapping networks never coexist', async () => {
+  it('network changes wait for each other, so that two overlapping networks never coexist', async () => {
     const { networks, commit, store, pool } = await startService();
     const first = networks.add(SCOPE, { cidr: cidr('10.9.0.0/24') }, 'one');
     const second = networks.add(SCOPE, { cidr: cidr('10.9.0.128/25') }, 'two');
@@ -260,7 +260,7 @@ describe('a change of a network', () => {
     assert.equal(ipOf(await late), '10.0.0.6');
   });
 
-  it('reports "in use" and "overlaps" only after a barrier, which may change the result', async () => {
+  it('a network change reports "in use" or "overlaps" only after catching up with the store', async () => {
     const { hold, networks, store, commit } = await startService();
     await hold('a');
     store.isShared = true;

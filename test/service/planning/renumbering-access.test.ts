@@ -4,7 +4,7 @@ import { settled } from '../../support/manual-store.ts';
 import { SCOPE, startService } from '../../support/service.ts';
 
 describe('while a step of a renumbering is committed', () => {
-  it('allocations wait for it', async () => {
+  it('allocations wait while a step of a renumbering is committed', async () => {
     const { add, hold, ask, durable, store, renumberings, renumberingJob } = await startService();
     await add('10.1.0.0/24', 'new');
     await add('10.2.0.0/24', 'other');

@@ -20,7 +20,7 @@ function addNetworks(pool: AddressSpace, networks: number, allocations: number):
 }
 
 describe('what a check costs', () => {
-  it('keeps no search of a site of small networks, whose hashes are new each time', async (t) => {
+  it('the check keeps no cached duplicate search for a site of small networks', async (t) => {
     const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
     addNetworks(pool, 300, 1);
     const { mock } = t.mock.method(RepeatedHashes.prototype, 'find');
@@ -29,7 +29,7 @@ describe('what a check costs', () => {
     assert.equal(new Set(mock.calls.map((call) => call.this)).size, 2);
   });
 
-  it('keeps the search of many parts, and drops it when too few are left', async (t) => {
+  it('the check keeps its cached duplicate search for a large site, and drops it when that shrinks', async (t) => {
     const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
     addNetworks(pool, 256, 64);
     const { mock } = t.mock.method(RepeatedHashes.prototype, 'find');
@@ -45,7 +45,7 @@ describe('what a check costs', () => {
     assert.deepEqual([searches[1] === searches[0], searches[3] === searches[0]], [true, false]);
   });
 
-  it('pauses after a few hundred allocations that are far apart', async () => {
+  it('the check pauses after a few hundred allocations that are far apart', async () => {
     const { checks, pool } = await createTestApp({ cidr: '10.0.0.0/8' });
     for (let n = 0; n < 2000; n++)
       pool.apply({ type: 'ip_allocated', ...ELSEWHERE, ip: `10.${n >> 6}.${4 * (n & 63)}.5`, vm_id: `vm-${n}` });

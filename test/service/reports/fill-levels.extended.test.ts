@@ -8,7 +8,7 @@ import { FillLevels } from '../../../src/service/reports/fill-levels.ts';
 import { ownerOf, Setting } from '../../pool/setting.ts';
 
 describe('FillLevels', () => {
-  it('logs each level once, and again only after the network was clearly below it', async () => {
+  it('logs each usage threshold once, and again only after the network was clearly below it', async () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/25'); // 126 addresses
     const lines: [level: number, allocated: number][] = [];
@@ -41,7 +41,7 @@ describe('FillLevels', () => {
     ]);
   });
 
-  it('does not count allocations outside the ranges', () => {
+  it("a network's fill level does not count allocations outside the ranges", () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/24', { ranges: [parseRange('10.0.0.200-10.0.0.203')!] });
     setting.apply(setting.decide(network, 'old', { ip: '10.0.0.10', count: 100, outsideRanges: true }));

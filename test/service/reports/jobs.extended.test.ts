@@ -14,7 +14,7 @@ const MIDNIGHT = Date.parse('2026-01-02T00:00:00Z');
 const SCHEDULES = new Map(JOB_NAMES.map((name) => [name, scheduleOf(DEFAULT_SCHEDULES[name])]));
 
 describe('jobs', () => {
-  it("run at DotMac's times", () => {
+  it('scheduled jobs run at the same times as in DotMac', () => {
     for (const [name, runs, some] of [
       ['expired_allocations', 6, '04:00'],
       ['expired_reservations', 12, '00:15'],
@@ -30,7 +30,7 @@ describe('jobs', () => {
     }
   });
 
-  it('run when they are due, each on one of the nodes', async () => {
+  it('a scheduled job runs when it is due, on only one of the nodes', async () => {
     const app = await createTestApp();
     const reducer = new SystemReducer();
     const clock = { now: MIDNIGHT };
@@ -81,14 +81,14 @@ describe('jobs', () => {
     assert.deepEqual([...restored.system.jobs], [...reducer.system.jobs]);
   });
 
-  it('count all conflicts, including those that are not listed', async () => {
+  it('scheduled jobs count all conflicts, including those that are not listed', async () => {
     const app = await createTestApp({ cidr: '10.0.0.0/23' });
     // Adjacent addresses would count as one conflict.
     for (let offset = 10n; offset < 310n; offset += 2n) app.pool.network('default').free.delete(offset, offset);
     assert.deepEqual((await app.jobs.run(SCOPE, 'ip_conflicts', true)).counts, { high: 0, medium: 150, low: 0 });
   });
 
-  it('stay due if the store refuses to record their start', async (t) => {
+  it('a job stays due if the store refuses to record its start', async (t) => {
     const store = new MemoryStore();
     const { jobs, pass } = await createTestApp({ store, schedules: SCHEDULES });
     await jobs.runDue();
@@ -99,7 +99,7 @@ describe('jobs', () => {
     assert.equal(jobs.list(SCOPE)[0]?.last?.job, 'expired_allocations');
   });
 
-  it('record an unexpected error, and pass it on to be logged', async (t) => {
+  it('a job records an unexpected error, and passes it on to be logged', async (t) => {
     const { jobs, reports, system } = await createTestApp();
     t.mock.method(reports, 'utilization', () => {
       throw new TypeError('a bug');
@@ -108,7 +108,7 @@ describe('jobs', () => {
     assert.equal(system.jobs.get('utilization_report')?.finished?.reason, 'internal error');
   });
 
-  it('change nothing in a dry run, and say what they came to', async () => {
+  it('a job changes nothing in a dry run, and reports its result', async () => {
     const app = await createTestApp({ cidr: '10.0.0.0/24' });
     await app.allocations.allocate(SCOPE, requestOf('vm-1', { ttl: 60 }));
     await app.allocations.allocate(SCOPE, requestOf('vm-2'));

@@ -31,7 +31,7 @@ async function start() {
 }
 
 describe('recommendations', () => {
-  it('are of every kind, the most urgent first, with reasons and a command', async () => {
+  it('recommendations of every kind are listed, most urgent first, with reasons and a command', async () => {
     const { recommendations, list } = await start();
     assert.deepEqual(await list(), [
       'resize:full',
@@ -48,7 +48,7 @@ describe('recommendations', () => {
     assert.equal(further?.command, 'ippool network carve site --length 28');
   });
 
-  it('are silent after a dismissal until their facts change', async () => {
+  it('a dismissed recommendation stays hidden until its facts change', async () => {
     const { recommendations, fill, list, system } = await start();
     await recommendations.dismiss(SCOPE, 'resize:full', 'moves next month');
     assert.ok(!(await list()).includes('resize:full'));
@@ -58,7 +58,7 @@ describe('recommendations', () => {
     assert.ok((await list()).includes('resize:full'));
   });
 
-  it('say nothing about the free space of others to a limited scope', async () => {
+  it('recommendations tell a limited caller nothing about the free space of others', async () => {
     const { recommendations } = await start();
     const found = await all(recommendations.list({ ...SCOPE, networks: new Set(['full']) }));
     assert.deepEqual(

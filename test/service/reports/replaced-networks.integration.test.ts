@@ -85,13 +85,13 @@ async function atEachPause<T>(t: TestContext, read: (app: App) => Promise<T>, ch
 describe('a read of networks that are replaced in one of its pauses', () => {
   for (const [readName, read] of Object.entries(READS)) {
     for (const [changeName, change] of Object.entries(CHANGES)) {
-      it(`${readName} sees each allocation once in spite of ${changeName}`, async (t) => {
+      it(`${readName} sees each allocation once despite ${changeName} during the read`, async (t) => {
         assert.deepEqual(new Set(await atEachPause(t, read, change)), new Set([2 * EACH]));
       });
     }
   }
 
-  it('the usage of one network follows it to another VRF', async (t) => {
+  it("a network's usage follows the network when it moves to another VRF during the read", async (t) => {
     const read = async ({ usage }: App) => (await usage.ofNetwork(SCOPE, 'high', {})).steps.at(-1)?.allocated;
     assert.deepEqual(new Set(await atEachPause(t, read, CHANGES['a move'])), new Set([EACH]));
   });

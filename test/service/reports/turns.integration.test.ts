@@ -35,7 +35,7 @@ function start() {
 }
 
 describe('the networks of a large tenant', () => {
-  it('are sorted by age in small steps, as they were at the first step', () => {
+  it("a large tenant's networks are sorted by age in small steps, as of the first step", () => {
     const { pool, reads, visibility } = start();
     const steps = visibility.listNetworks(TENANT);
     let step = steps.next();
@@ -50,7 +50,7 @@ describe('the networks of a large tenant', () => {
     );
   });
 
-  it('are not all read for the first page of the tree', async () => {
+  it('the first page of the tree does not read all networks of a large tenant', async () => {
     const { pool, reads, visibility } = start();
     const containers = new Containers({ pool, visibility, transactions: { local: () => pool } });
     const { value: entries } = await containers.tree(TENANT, {}).next();
@@ -60,7 +60,7 @@ describe('the networks of a large tenant', () => {
 });
 
 describe('the containers of an export or a snapshot', () => {
-  it('are converted when they are read, as they were at the beginning', () => {
+  it('an export or snapshot converts containers lazily, as they were when it began', () => {
     const pool = new AddressSpace();
     const event = { network: 'c', cidr: '10.0.0.0/8', ...ORIGIN };
     pool.apply({ type: 'container_added', ...event, name: 'before', at: 1 });
@@ -77,7 +77,7 @@ describe('the containers of an export or a snapshot', () => {
 });
 
 describe('the search for repeated hashes', () => {
-  it('looks at few lists in its first step', () => {
+  it('the search for repeated hashes looks at only a few lists in its first step', () => {
     let reads = 0;
     const lists = Array.from({ length: MANY }, (_, n) => Int32Array.of(n, n));
     const counted = new Proxy(lists, { get: (target, name) => (reads++, Reflect.get(target, name)) });
@@ -87,7 +87,7 @@ describe('the search for repeated hashes', () => {
 });
 
 describe('a list of events', () => {
-  it('names its types to the history, and pauses inside a large commit', async () => {
+  it('an event list passes its type filter to the history, and pauses inside a large commit', async () => {
     const delivered = { position: '1', events: Array.from({ length: 5 * MANY }, () => ({ type: 'ip_allocated' })) };
     const asked: unknown[] = [];
     const history = {
@@ -106,7 +106,7 @@ describe('a list of events', () => {
 });
 
 describe('the index of a part of the history', () => {
-  it('finds the blocks of a whole VRF without reading those of each network', () => {
+  it('the history index finds the blocks of a whole VRF without reading those of each network', () => {
     let reads = 0;
     const blocks = new Proxy([1, 5], { get: (target, name) => (reads++, Reflect.get(target, name)) });
     const index = new BlockIndex([['blue', [['n-1', blocks]]]]);

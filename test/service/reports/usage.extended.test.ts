@@ -43,7 +43,7 @@ async function folder(t: TestContext): Promise<string> {
 }
 
 describe('usage', () => {
-  it('counts what a network had at the end of each hour, whatever became of the journal', async (t) => {
+  it("usage history counts a network's allocations at the end of each hour, also across restarts", async (t) => {
     const dir = await folder(t);
     const random = seededRandom(3);
     const expected: object[] = [];
@@ -82,7 +82,7 @@ describe('usage', () => {
     await app.close();
   });
 
-  it('knows what a network had before it was split', async () => {
+  it('usage history includes what a network had before it was split', async () => {
     const app = await createTestApp({ cidr: '10.0.0.0/24' });
     for (const [vm_id, ip] of [
       ['vm-1', '10.0.0.5'],

@@ -7,7 +7,7 @@ import { startSite, V1 } from '../../support/site.ts';
 import { EVERY_TURN, until } from '../../support/until.ts';
 
 describe('the count of VMs', () => {
-  it('has each VM once, in the networks that are selected and visible', async () => {
+  it('the VM count includes each VM once, in the networks that are selected and visible', async () => {
     const { api, add, give, get, pass, vmCounts } = await startSite();
     const { id: blue } = await add('10.1.0.0/24', { vrf: 'blue' });
     await api.put(`${V1}/hosts/idle`).send({ bindings: [] }).expect(200);
@@ -29,7 +29,7 @@ describe('the count of VMs', () => {
     assert.deepEqual([limited?.total, limited?.byHost], [2, new Map([['hv1', 1]])]);
   });
 
-  it('says whether a host without an agent has a VM in a network that a living agent serves', async () => {
+  it('the VM count says whether a host without an agent has a VM in a network that an agent serves', async () => {
     const { api, add, give, get } = await startSite();
     const { id: served } = await add('10.1.0.0/24', { unique_mac: true });
     await api
@@ -46,7 +46,7 @@ describe('the count of VMs', () => {
     });
   });
 
-  it('is taken in the background on a large site, and reused for the same scope', async (t) => {
+  it('on a large site, the VM count is taken in the background and reused for the same scope', async (t) => {
     const { pool, give, remove, pass, vmCounts } = await startSite({ cidr: '10.0.0.0/16' });
     const network = pool.network('default');
     const size = COUNTED_AT_ONCE + 1;

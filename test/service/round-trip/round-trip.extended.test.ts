@@ -14,7 +14,7 @@ import { checkRoundTrip, exportFrom, exportOf, restore, serviceOn, withoutExpire
 const STATES = 60;
 
 describe('export and import of random states in two VRFs', () => {
-  it('are tried with every member that an export can have', () => {
+  it('the random states of the round-trip test cover every field that an export can have', () => {
     const { networks, reservations, allocations, released } = Export.properties;
     const records = Object.entries({ networks, reservations, allocations, released }).flatMap(([list, { items }]) =>
       Object.keys(items.properties).map((name) => `${list} ${name}`),
@@ -33,7 +33,7 @@ describe('export and import of random states in two VRFs', () => {
     ['in one commit', undefined],
     ['in parts, as in a cluster', 5],
   ] as const) {
-    it(`give the same bytes again ${how}`, async (t) => {
+    it(`export and import of a random state give the same bytes again ${how}`, async (t) => {
       for (let seed = SEED; seed < SEED + sized(8, STATES); seed++) {
         await checkRoundTrip(randomState(seed), undefined, atOnce).catch((error: unknown) => {
           t.diagnostic(`seed ${seed}`);
@@ -43,7 +43,7 @@ describe('export and import of random states in two VRFs', () => {
     });
   }
 
-  it('continue after an error in between, which says so', async () => {
+  it('an import that fails midway says so, and continues when it is repeated', async () => {
     const state = randomState(6);
     const expected = withoutExpired(exportOf(state), state.now);
     const store = new MemoryStore();

@@ -27,10 +27,10 @@ async function checkEverySeed(check: (seed: number) => Promise<void>): Promise<v
 }
 
 describe(`export and import of ${ROUNDS} random states, seed ${SEED}`, () => {
-  it('give the same bytes again in memory', () =>
+  it('export and import of random states give the same bytes again in memory', () =>
     checkEverySeed((seed) => checkRoundTrip(randomState(seed), undefined, seed % 2 === 0 ? AT_ONCE : undefined)));
 
-  it('give the same bytes again through a data folder and a cluster', { skip: missingEtcd() }, async (t) => {
+  it('random exports round-trip through a data folder and a cluster', { skip: missingEtcd() }, async (t) => {
     const site = await Site.start();
     t.after(() => site.stop());
     await checkEverySeed((seed) => checkClusterTrip(site, randomState(seed)));

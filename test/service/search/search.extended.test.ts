@@ -41,7 +41,7 @@ async function turnsOf(work: () => Promise<unknown>): Promise<number> {
 }
 
 describe('search', () => {
-  it('takes a tenant no longer because of what others have', async () => {
+  it("a tenant's search is not slowed down by the allocations of others", async () => {
     const [full, bare] = [await start('net_other'), await start('net_other', 0)];
     for (const text of ['nobody', 'vm-', 'hv-robot', '10.1.0.9']) {
       const [among, alone] = [full, bare].map(({ search }) => turnsOf(() => search.search(TENANT, text, 9)));
@@ -50,7 +50,7 @@ describe('search', () => {
     assert.ok((await turnsOf(() => full.search.search(ADMIN, 'hv-robot', 9))) > 20, 'the records take turns');
   });
 
-  it('lets others work between its steps, however many searches there are', async () => {
+  it('searches let other requests run between their steps, however many searches there are', async () => {
     const { search } = await start('default');
     for (const scope of [ADMIN, TENANT]) {
       const one = await turnsOf(() => search.search(scope, 'hv-robot', 9));
@@ -63,7 +63,7 @@ describe('search', () => {
     }
   });
 
-  it('finds nothing by what no response contains', async () => {
+  it('a search does not match internal fields that no response contains', async () => {
     const { search, pool } = await start('default', 9);
     const lost = { vm_id: '', nic: '', key: 'key-secret', allocated_by: 'hv-robot', expires_at: NOW + 1e6 };
     const origin = { at: NOW, actor: 'setup', request_id: 's-2' };
@@ -75,7 +75,7 @@ describe('search', () => {
     }
   });
 
-  it('survives that what it is about to read is released', async () => {
+  it('a search survives the release of an allocation that it is about to read', async () => {
     const { search, pool } = await start('default', 3000);
     for (let n = 0; n < 100; n++) {
       const cidr = `10.2.${n}.0/24`;
@@ -93,7 +93,7 @@ describe('search', () => {
     }
   });
 
-  it('stops when the client disconnects', async () => {
+  it('a search stops when the client disconnects', async () => {
     const { search, handler } = await start('default');
     const original = search.search.bind(search);
     const server = createServer((request, response) => void handler(request, response)).listen(0, '127.0.0.1');

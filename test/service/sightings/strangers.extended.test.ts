@@ -17,7 +17,7 @@ const pushed = (source: 'lease' | 'neighbor', hosts: number[]) => {
 };
 
 describe('the address of a stranger', () => {
-  it('is withheld and is drift, until the host that saw the device misses it', async (t) => {
+  it("an unknown device's address is withheld and is drift, until its host no longer sees it", async (t) => {
     const { hv1, hv2, allocate, fill, drift } = await startObservedSite(t);
     assert.deepEqual(await hv1.see(seen(2, 9)), [device(2, 9)]);
     assert.equal((await hv2.declare(1)).dhcp[0]?.ip, '10.9.0.3');
@@ -29,7 +29,7 @@ describe('the address of a stranger', () => {
     assert.deepEqual([await drift(), await fill()], [[], [2]]);
   });
 
-  it('is in no range, and can be recorded', async (t) => {
+  it("an unknown device's address is never part of an allocated range, but can be recorded", async (t) => {
     const { admin, hv1, allocate, drift } = await startObservedSite(t);
     await hv1.see(seen(3, 9));
     assert.equal((await allocate({ count: 2 })).ip, '10.9.0.4');
@@ -39,7 +39,7 @@ describe('the address of a stranger', () => {
     assert.equal((await admin.networks.address('lan', '10.9.0.3')).allocation?.mac, macOf(9));
   });
 
-  it('can be requested, with a warning unless the MAC is the same', async (t) => {
+  it("an unknown device's address can be requested, with a warning unless the MAC is the same", async (t) => {
     const { url, admin, hv1, drift } = await startObservedSite(t);
     const warnings: string[] = [];
     const { secret: token } = await admin.tokens.create({ name: 'user', role: 'operator' });
@@ -61,7 +61,7 @@ describe('the address of a stranger', () => {
     assert.deepEqual(await drift(), ['critical mac_mismatch 10.9.0.3']);
   });
 
-  it('is given out after a day without a sighting', async (t) => {
+  it("an unknown device's address is given out after a day without a sighting", async (t) => {
     const { app, hv1, hv2, fill, drift } = await startObservedSite(t);
     await hv1.see(seen(2, 9));
     assert.deepEqual(await hv2.tell({}), []);
@@ -74,7 +74,7 @@ describe('the address of a stranger', () => {
     assert.equal(app.observed.hasAddresses, false);
   });
 
-  it("blocks neither a VM's start, nor its reservation, nor its recovery", async (t) => {
+  it("an unknown device at a VM's address blocks neither its start, reservation, nor recovery", async (t) => {
     const { admin, hv1, hv2, restore } = await startObservedSite(t);
     await hv1.declare(1);
     await hv1.see(seen(2, 7), seen(3, 8));
@@ -88,7 +88,7 @@ describe('the address of a stranger', () => {
   });
 
   for (const settings of [{ sticky_seconds: 600 }, { cooldown_seconds: 600, cooldown_policy: 'oldest' }] as const) {
-    it(`goes only to a previous owner that is the device, with ${Object.keys(settings)[0]}`, async (t) => {
+    it(`with ${Object.keys(settings)[0]}, an address in use returns to its previous owner only if the MAC matches`, async (t) => {
       const { admin, hv1, allocate, fill } = await startObservedSite(t);
       await admin.networks.update('lan', settings);
       const get = (vm: number) => allocate({ vm_id: `vm${vm}`, mac: macOf(vm) });
@@ -104,7 +104,7 @@ describe('the address of a stranger', () => {
     ['a router', [8, 8, 8, 8]],
     ['a faulty host', [5, 6, 7, 8]],
   ] as const) {
-    it(`is only given out last if ${who} claims most of the network`, async (t) => {
+    it(`sighted addresses are given out last, not withheld, if ${who} claims most of the network`, async (t) => {
       const { hv1, hv2, fill, drift } = await startObservedSite(t);
       await hv1.see(...macs.map((mac, at) => seen(2 + at, mac)));
       await (who === 'a router' ? hv1 : hv2).see(seen(3, 9));
@@ -116,7 +116,7 @@ describe('the address of a stranger', () => {
     });
   }
 
-  it('is given out last after the release that ends a conflict', async (t) => {
+  it('an address is given out last after the release that ends its conflict', async (t) => {
     const { admin, hv1, allocate, fill } = await startObservedSite(t);
     const { id } = await allocate({ mac: macOf(1) });
     await hv1.see(seen(2, 9));
@@ -124,7 +124,7 @@ describe('the address of a stranger', () => {
     assert.deepEqual(await fill(), [3, 4, 5, 6, 2]);
   });
 
-  it('is withheld if a provider reports it, but only in its own VRF', async (t) => {
+  it('an address that a provider reports in use is withheld, but only in its own VRF', async (t) => {
     const { admin, fill, drift } = await startObservedSite(t);
     await admin.networks.add({
       name: 'twin',
@@ -146,7 +146,7 @@ describe('the address of a stranger', () => {
     assert.deepEqual(await fill(), [3]);
   });
 
-  it('is given out last if a provider has seen a router, or the previous owner', async (t) => {
+  it('an address is given out last if a provider has seen a router or the previous owner there', async (t) => {
     const { app, admin, allocate, fill } = await startObservedSite(t);
     const { id } = await allocate();
     await admin.discovery.push(pushed('lease', [2]));

@@ -11,7 +11,7 @@ interface Line {
 }
 
 describe('a backup of a running service', () => {
-  it('has everything up to its position, and nothing of what changes while it is read', async () => {
+  it('a backup has everything up to its position, and no change made while it is read', async () => {
     const { backups, allocations } = await createTestApp({ cidr: '10.0.0.0/16' });
     const allocate = (vm_id: string) => allocations.allocate(SCOPE, requestOf(vm_id));
     for (let n = 0; n < 1000; n++) await allocate(`before-${n}`);
@@ -35,7 +35,7 @@ describe('a backup of a running service', () => {
     assert.equal(history.at(-1)?.[0], lines[0]?.position);
   });
 
-  it('is refused for a scope that does not see everything', async () => {
+  it('a backup is refused to a caller that cannot see everything', async () => {
     const { backups } = await createTestApp();
     for (const limit of [{ tenant: 'red' }, { networks: new Set(['default']) }, { host: 'h' }])
       await rejects(backups.backup({ ...SCOPE, ...limit }, '1.0', true), 'forbidden');

@@ -38,7 +38,7 @@ describe('the dry run of an import', () => {
     ['with addresses', (index: number) => ipAt(1000 + index)],
     ['without addresses', () => undefined],
   ] as const) {
-    it(`neither delays a VM nor keeps an address from it, for rows ${kind}`, async () => {
+    it(`an import's dry run neither delays a VM nor keeps an address from it, for rows ${kind}`, async () => {
       const service = await startService('10.0.0.0/16', { strategy: 'lowest' });
       const rows = listed(many((index) => requestOf(`vm-${index}`, { ip: ipOfRow(index) })));
       const dryRun = service.imports.import(SCOPE, rows, true);
@@ -47,7 +47,7 @@ describe('the dry run of an import', () => {
     });
   }
 
-  it('leaves the networks open for an export too, and finds an address that it has twice', async () => {
+  it('a dry run of restoring an export blocks no network, and finds an address that appears twice', async () => {
     const service = await startService('10.0.0.0/16', { strategy: 'lowest' });
     await service.durable(service.ask('in-use', { ip: '10.0.200.1' }));
     const times = { created_at: NOW, updated_at: NOW };
@@ -66,7 +66,7 @@ describe('the dry run of an import', () => {
     assert.deepEqual(reasonsOf(await dryRun), ['ip 10.0.3.232 is in an earlier row']);
   });
 
-  it('chooses no address that a later row names', async () => {
+  it("an import's dry run chooses no address that a later row names", async () => {
     const { imports, durable, visible } = await startService();
     const rows = listed([requestOf('new'), requestOf('old', { ip: '10.0.0.2' })]);
     assert.deepEqual(reasonsOf(await imports.import(SCOPE, rows, true)), []);
@@ -74,7 +74,7 @@ describe('the dry run of an import', () => {
     assert.deepEqual(visible(), ['old', 'new']);
   });
 
-  it('names an address or a MAC of an earlier row without waiting for a change in flight', async () => {
+  it("an import's dry run reports a duplicate address or MAC without waiting for a change in flight", async () => {
     const { imports, allocate, commit } = await startService('10.0.0.0/24', { unique_mac: true });
     const allocated = allocate('hook');
     const rows = listed([
@@ -90,7 +90,7 @@ describe('the dry run of an import', () => {
     await allocated;
   });
 
-  it('waits for a request in flight that has the address of a row, and sees its outcome', async () => {
+  it("an import's dry run waits for an in-flight request for a row's address, and sees its outcome", async () => {
     const { imports, allocate, commit } = await startService();
     const allocated = allocate('a');
     const dryRun = imports.import(SCOPE, listed([requestOf('a', { ip: '10.0.0.2' })]), true);
@@ -101,7 +101,7 @@ describe('the dry run of an import', () => {
     assert.deepEqual({ unchanged, refused }, { unchanged: 1, refused: [] });
   });
 
-  it('refuses and counts the same rows as the import', async () => {
+  it("an import's dry run refuses and counts the same rows as the real import", async () => {
     const random = new Random(SEED);
     const sometimes = <T>(odds: number, value: T) => (random.below(odds) === 0 ? value : undefined);
     const request = () =>

@@ -32,7 +32,7 @@ describe('the response that accepts a setting', () => {
     [{ cidr: SIX, boot_file: 'a.efi' }, /leaves out the boot file/],
   ];
 
-  it('of a network warns of what will not reach its guests', async () => {
+  it("a network's response warns about settings that will not reach its guests", async () => {
     const { api } = await startVmSite();
     for (const [index, [settings, warning]] of NETWORKS.entries()) {
       const body = { cidr: '10.7.0.0/24', vrf: `v${index}`, gateway: 'first', unique_mac: true, ...settings };
@@ -42,7 +42,7 @@ describe('the response that accepts a setting', () => {
     }
   });
 
-  it('of a NIC warns of networks that do not work together', async () => {
+  it("a NIC's response warns about networks that do not work together", async () => {
     const { patch, put } = await startVmSite();
     await patch('/networks/lan', { mtu: 1200, unique_mac: true });
     await patch('/networks/wan', { gateway: null, unique_mac: true });
@@ -56,7 +56,7 @@ describe('the response that accepts a setting', () => {
     assert.equal(await warningOf('d', nic('eth0', { primary: true }), nic('eth1', { networks: ['lan6'] })), '');
   });
 
-  it('of a primary NIC warns if DHCP cannot give it the only default route', async () => {
+  it('choosing a primary NIC warns if DHCP cannot give it the only default route', async () => {
     const { api, add, patch, put } = await startVmSite();
     let count = 0;
     const warningOf = async (other: string, primary: object, host?: string) => {
@@ -81,7 +81,7 @@ describe('the response that accepts a setting', () => {
     assert.match(await warningOf('six', { networks: ['lan6'] }), /DHCPv6 cannot give only the primary/);
   });
 
-  it('of a MAC warns of an address that DHCP will not give it', async () => {
+  it('setting a MAC warns about an address that DHCP will not give to that MAC', async () => {
     const { add, patch, post, put } = await startVmSite();
     await add('fd07::/56', { name: 'wide', unique_mac: true });
     const declared = await put('a', { nics: [nic('eth0', { networks: ['wide'], mac: OTHER_MAC })] });
@@ -94,7 +94,7 @@ describe('the response that accepts a setting', () => {
     assert.match(await warningIn('wan'), /only one of its IPv4/);
   });
 
-  it('has the same warnings in a dry run', async () => {
+  it('a dry run has the same warnings about guest settings as the real request', async () => {
     const { patch, post, put } = await startVmSite();
     await patch('/networks/lan', { mtu: 1200 });
     const declare = (networks: string[]) => (dry: boolean) =>
@@ -118,7 +118,7 @@ describe('the response that accepts a setting', () => {
     }
   });
 
-  it('names the hosts whose agents are too old for it, unless the token is limited', async () => {
+  it('a warning names the hosts whose agents are too old for a setting, unless the token is limited', async () => {
     const { api, patch, put, limit } = await startVmSite();
     await patch('/networks/lan', { unique_mac: true });
     const report = { bindings: [{ networks: ['lan'] }] };
@@ -136,7 +136,7 @@ describe('the response that accepts a setting', () => {
 });
 
 describe('a declared NIC', () => {
-  it('keeps its number in a configuration when the address of an earlier one is released', async () => {
+  it("a NIC keeps its number in the guest configuration when an earlier NIC's address is released", async () => {
     const { api, declare } = await startVmSite();
     const { nics } = await declare('a', [nic('front', { mac: MAC }), nic('back', { mac: OTHER_MAC })]);
     await api.post(`${V1}/allocations/${nics[0]!.addresses[0]!.allocation_id}/release`);

@@ -17,7 +17,7 @@ const declarationOf = (name: string, network: string, more: Partial<Declaration>
 });
 
 describe('changes of one VM on one node', () => {
-  it('take effect one after the other, each in one commit', async () => {
+  it('concurrent changes of one VM take effect one after the other, each in one commit', async () => {
     const { vmChanges, add, durable, store, pool } = await startService();
     await add('10.2.0.0/24', 'wan');
     const first = vmChanges.declare(SCOPE, declarationOf('eth0', 'default'));
@@ -34,7 +34,7 @@ describe('changes of one VM on one node', () => {
     assert.deepEqual(pool.ofVm('a'), []);
   });
 
-  it('keep the address of a new instance whose commit is in flight when the old one is removed', async () => {
+  it("removing a VM's old instance keeps the address of a new instance that is being committed", async () => {
     const { vmChanges, durable, pool } = await startService();
     const declare = (instance: string) => vmChanges.declare(SCOPE, declarationOf('eth0', 'default', { instance }));
     await durable(declare('old'));
@@ -44,7 +44,7 @@ describe('changes of one VM on one node', () => {
     assert.equal(pool.ofVm('a').length, 1);
   });
 
-  it('detach a guest whose attachment is still in flight', async () => {
+  it('a guest can be detached while its attachment is still being committed', async () => {
     const { attachments, durable, pool } = await startService();
     const reference = { vmId: 'container', key: 'host.key', description: 'eth0' };
     const guest = { ...reference, vmId: 'guest', host: 'hv1', guest: 'web' };
@@ -56,7 +56,7 @@ describe('changes of one VM on one node', () => {
     assert.deepEqual(pool.ofVm('guest'), []);
   });
 
-  it("wait for a hook's allocation, and keep it", async () => {
+  it("a change of a VM waits for a hook's allocation, and keeps it", async () => {
     const { vmChanges, allocate, durable, pool } = await startService();
     await durable(Promise.all([allocate('a'), vmChanges.declare(SCOPE, declarationOf('eth0', 'default'))]));
     assert.deepEqual(
@@ -65,7 +65,7 @@ describe('changes of one VM on one node', () => {
     );
   });
 
-  it('leave nothing behind if the commit fails', async () => {
+  it('a change of a VM leaves nothing behind if the commit fails', async () => {
     const { vmChanges, commit, network, pool } = await startService();
     const declared = vmChanges.declare(SCOPE, declarationOf('eth0', 'default'));
     await settled();
@@ -90,7 +90,7 @@ async function startTwoNodes(t: TestContext) {
 }
 
 describe('a replacement on one node, and the removal of the old instance on another', () => {
-  it('leave the new instance its address, in either order', async (t) => {
+  it('a new instance keeps its address when another node removes the old one, in either order', async (t) => {
     const [first, second] = await startTwoNodes(t);
     const declare = (instance: string) => first.vmChanges.declare(SCOPE, declarationOf('eth0', 'lan', { instance }));
     const remove = () => second.vmChanges.remove(SCOPE, { vmId: 'a', instance: 'old' });
@@ -119,12 +119,12 @@ describe('two nodes that declare one VM at once, in different networks', () => {
     return { codes, ips: nics.flatMap(({ addresses }) => addresses.map(ipOf)) };
   }
 
-  it('leave one of the declarations, not a mix', async (t) => {
+  it('when two nodes declare one VM at once, one declaration wins, and they are never mixed', async (t) => {
     const { codes, ips } = await race(t, {}, {});
     assert.deepEqual([codes, ips.length], [[], 1]);
   });
 
-  it('give the VM to one host', async (t) => {
+  it('when two nodes declare one VM at once, only one host gets the VM', async (t) => {
     const { codes, ips } = await race(t, { report: { host: 'hv1' } }, { report: { host: 'hv2' } });
     assert.deepEqual([codes, ips.length], [['host_mismatch'], 1]);
   });

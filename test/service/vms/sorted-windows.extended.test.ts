@@ -46,7 +46,7 @@ async function start() {
 }
 
 describe('the pages of a sorted list of VMs', () => {
-  it('read only their own VMs and the changed ones, after the first time', async (t) => {
+  it('after the first sort, a page of the VM list reads only its own VMs and the changed ones', async (t) => {
     const { fill, page, firstIds, allocations, pool } = await start();
     fill('web', 2 * WINDOW_SIZE);
     const first = await page(100);
@@ -59,7 +59,7 @@ describe('the pages of a sorted list of VMs', () => {
     assert.ok(mock.callCount() < 300, `${mock.callCount()} VMs were read`);
   });
 
-  it('continue beyond a window that has grown or become empty', async () => {
+  it('pages of a sorted VM list continue past a cached window that has grown or become empty', async () => {
     const { fill, page, allPages, firstIds, allocations } = await start();
     fill('web', WINDOW_SIZE + 10);
     await page(1);
@@ -69,7 +69,7 @@ describe('the pages of a sorted list of VMs', () => {
     assert.deepEqual(await allPages(700), await page());
   });
 
-  it('stop following the changes if there are very many, and are then found again', async (t) => {
+  it('the cache of a sorted VM list is dropped after very many changes, and then rebuilt', async (t) => {
     const { fill, firstIds, pool } = await start();
     const watchVms = pool.watchVms.bind(pool);
     let watchers = 0;
@@ -85,7 +85,7 @@ describe('the pages of a sorted list of VMs', () => {
     assert.deepEqual(await firstIds(2), ['app-0', 'web-0']);
   });
 
-  it('show a VM that is renamed while the first page is being found', async () => {
+  it('a sorted VM list shows a VM that is renamed while the first page is being computed', async () => {
     const { fill, firstIds, allocations } = await start();
     fill('web', 500);
     const pending = firstIds(1);
@@ -95,7 +95,7 @@ describe('the pages of a sorted list of VMs', () => {
     assert.deepEqual(await firstIds(2), ['web-1', 'web-0']);
   });
 
-  it('equal a list that reads all VMs, for each caller and after any change', async () => {
+  it('the pages of a sorted VM list equal a full scan, for each caller and after any change', async () => {
     const { addStorage, page, allPages, allocations, networks, pool, pass } = await start();
     const random = new Random(SEED);
     const sometimes = <T>(value: T) => (random.below(2) === 0 ? value : undefined);

@@ -32,14 +32,14 @@ async function startVm(t: TestContext, store = new MemoryStore()) {
 }
 
 describe('the chain of a VM', () => {
-  it('has no broken link without DHCP', async (t) => {
+  it('"ippool why" finds nothing broken for a VM without DHCP', async (t) => {
     const { admin, statuses } = await startVm(t);
     await admin.networks.add({ name: 'storage', cidr: '10.8.0.0/24' });
     await admin.vms.set('static', { host: 'hv1', nics: [{ name: 'eth0', networks: ['storage'] }] });
     assert.deepEqual(await statuses('static'), { allocation: 'ok', dnsmasq: 'skipped', seen: 'unknown' });
   });
 
-  it('points out an address that may have leaked, until its VM is reported again', async (t) => {
+  it('"ippool why" points out an address that may have leaked, until its VM is reported again', async (t) => {
     const { admin, app } = await startVm(t);
     await admin.networks.add({ name: 'storage', cidr: '10.8.0.0/24' });
     const { id } = await admin.allocations.create({ network: 'storage', vm_id: 'gone' });
@@ -60,7 +60,7 @@ describe('the chain of a VM', () => {
     assert.equal((await admin.allocations.get(id)).missing_since, undefined);
   });
 
-  it('suspects no leak while the guest runs', async (t) => {
+  it('"ippool why" suspects no leak while the guest runs', async (t) => {
     const { admin, tell, statuses } = await startVm(t);
     await admin.reconcile({ live: ['other'], force: true });
     assert.equal((await statuses()).allocation, 'unknown');
@@ -69,7 +69,7 @@ describe('the chain of a VM', () => {
   });
 
   for (const cidr of ['fd00::/56', '192.0.2.7/32'])
-    it(`expects no lease in ${cidr}, which dnsmasq cannot serve`, async (t) => {
+    it(`"ippool why" expects no lease in ${cidr}, which dnsmasq cannot serve`, async (t) => {
       const { admin, register, statuses } = await startVm(t);
       await admin.networks.add({ name: 'odd', cidr, unique_mac: true });
       await register(2, { networks: ['odd'] });
@@ -77,7 +77,7 @@ describe('the chain of a VM', () => {
       assert.equal((await statuses('vm2')).dnsmasq, 'skipped');
     });
 
-  it('calls a lease broken or fine only with evidence', async (t) => {
+  it('"ippool why" calls a DHCP lease broken or fine only with evidence', async (t) => {
     const { hv1, tell, statuses } = await startVm(t);
     assert.equal((await statuses()).lease, 'unknown');
     for (const [expected, state] of [
@@ -101,7 +101,7 @@ describe('the chain of a VM', () => {
     assert.deepEqual([dnsmasq, lease], ['broken', 'unknown']);
   });
 
-  it('ends at another device that was seen at its address', async (t) => {
+  it('"ippool why" blames another device that was seen at the VM\'s address', async (t) => {
     const { app, admin, hv1, statuses } = await startVm(t);
     const see = (mac: string) =>
       hv1.client.hosts.reportSightings('hv1', { seen: [{ ...ADDRESS, mac, source: 'neighbor', age: 0 }] });
@@ -112,7 +112,7 @@ describe('the chain of a VM', () => {
     assert.equal((await admin.vms.why('vm1')).broken, 'seen');
   });
 
-  it('finds the refused first start of a VM by its ID, name, and MAC', async (t) => {
+  it('"ippool why" finds the refused first start of a VM by its ID, name, and MAC', async (t) => {
     const { admin, hv1 } = await startVm(t);
     for (const number of [2, 3, 4, 5]) await hv1.declare(number);
     await assert.rejects(hv1.declare(6, { hostname: 'late' }), { code: 'pool_exhausted' });
@@ -120,7 +120,7 @@ describe('the chain of a VM', () => {
       assert.match((await admin.vms.why(text)).links[0].text, /VM vm6 was refused on hv1/);
   });
 
-  it('suggests commands that a shell takes literally, and that name the VRF', async (t) => {
+  it('"ippool why" suggests commands that a shell takes literally, and that name the VRF', async (t) => {
     const { admin } = await startVm(t);
     const remedyOf = async (id: string, vrf?: string) =>
       (await admin.vms.why(id, { vrf })).links.map(({ remedy }) => remedy).join();
@@ -132,7 +132,7 @@ describe('the chain of a VM', () => {
     assert.match(await remedyOf('~a', 'blue'), /ippool vm restore '~a' --vrf blue/);
   });
 
-  it('does not blame an old refusal for the missing address of a deleted VM', async (t) => {
+  it('"ippool why" does not blame an old refusal for the missing address of a deleted VM', async (t) => {
     const { admin, tell } = await startVm(t);
     await tell({ refusals: [{ vm_id: 'vm1', macs: [], text: 'No service', age: 2 * 86_400 }] });
     await admin.vms.delete('vm1');
@@ -141,7 +141,7 @@ describe('the chain of a VM', () => {
     assert.equal(refused_start?.text, 'No service');
   });
 
-  it('shows a limited token nothing about other VMs and hosts', async (t) => {
+  it('"ippool why" shows a limited token nothing about other VMs and hosts', async (t) => {
     const { admin, clientWith, register, tell } = await startVm(t);
     const hv2 = await register(2);
     await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24' });
@@ -162,7 +162,7 @@ describe('the chain of a VM', () => {
     assert.doesNotMatch(JSON.stringify(await inside.vms.why('vm3')), /hv1|hv2|registered/);
   });
 
-  it("includes the site's DNS server", () => {
+  it('"ippool why" also checks the site\'s DNS server', () => {
     const network = { settings: { meta: { domain: 'vm.test' } } };
     const attributes = { hostname: 'web', meta: { aliases: ['www'] } };
     const subject = { scope: {}, network, ip: ADDRESS.ip, allocation: { size: 1n, attributes } };
@@ -179,7 +179,7 @@ describe('the chain of a VM', () => {
 });
 
 describe('a report about guests', () => {
-  it("is stored only if it has news about the host's own addresses, and until they are released", async (t) => {
+  it("a guest report is stored only if it has news about the host's addresses, and until their release", async (t) => {
     const { app, hv1, register, tell, stored } = await startVm(t);
     const hv2 = await register(2);
     await tell({ addresses: [LEASED] });
@@ -193,7 +193,7 @@ describe('a report about guests', () => {
     assert.deepEqual(stored().get('hv1')?.addresses, []);
   });
 
-  it('keeps no other change waiting while it is written', { timeout: 30_000 }, async (t) => {
+  it('writing a guest report keeps no other change waiting', { timeout: 30_000 }, async (t) => {
     const store = new MemoryStore();
     const { admin, hv1, tell } = await startVm(t, store);
     const commit = store.commit.bind(store);
@@ -207,7 +207,7 @@ describe('a report about guests', () => {
     assert.equal((await admin.hosts.get('hv1')).status, 'dead');
   });
 
-  it('displaces the oldest of 100 refused starts', async (t) => {
+  it('a newly refused VM start displaces the oldest of the 100 that are stored', async (t) => {
     const { tell, stored } = await startVm(t);
     for (let tens = 0; tens < 11; tens++)
       await tell({
@@ -219,7 +219,7 @@ describe('a report about guests', () => {
 });
 
 describe('the declaration of a VM', () => {
-  it('warns if no agent will serve it', async (t) => {
+  it('declaring a VM warns if no agent will serve it', async (t) => {
     const { admin, url } = await startVm(t);
     const { secret: token } = await admin.tokens.create({ name: 'user', role: 'allocator' });
     const warningsOf = async (host?: string, mac?: string) => {
@@ -235,7 +235,7 @@ describe('the declaration of a VM', () => {
 });
 
 describe('the replacement of an address', () => {
-  it('warns if no agent will serve the new one', async (t) => {
+  it('replacing an address warns if no agent will serve the new address', async (t) => {
     const { admin, url } = await startVm(t);
     await admin.vms.set('new', { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'] }] });
     const { secret: token } = await admin.tokens.create({ name: 'user', role: 'allocator' });

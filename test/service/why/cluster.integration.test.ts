@@ -8,7 +8,7 @@ import { type Server, startServer } from '../../support/server.ts';
 import { eventually } from '../../support/until.ts';
 
 describe('the chain of a VM in a cluster', { skip: missingEtcd() }, () => {
-  it('is known to a node that no agent talks to', async (t) => {
+  it('"ippool why" works on a cluster node that no agent talks to', async (t) => {
     const etcd = await startEtcd({ members: 1 });
     const nodes: Server[] = [];
     t.after(async () => {

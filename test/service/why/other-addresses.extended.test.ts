@@ -50,7 +50,7 @@ async function start(t: TestContext, store = new MemoryStore()) {
 }
 
 describe('a lease of another DHCP server', () => {
-  it('is named by why and status, with --keep-dhcp as the remedy', async (t) => {
+  it('"ippool why" and status name a lease from another DHCP server, and advise --keep-dhcp', async (t) => {
     const { admin, hv1, run, tell, report } = await start(t);
     await tell({ ...leased('10.1.0.97'), answer: null });
     const cause = 'should have 10.1.0.100, but the DHCP server 10.1.0.1 gave it 10.1.0.97';
@@ -71,7 +71,7 @@ describe('a lease of another DHCP server', () => {
     assert.doesNotMatch(await run('status'), /gave it/);
   });
 
-  it('takes the blame for a finding of the filter from the guest', async (t) => {
+  it('"ippool why" blames another DHCP server, not the guest, for a blocked address that it leased', async (t) => {
     const { run, tell, catchAt } = await start(t);
     await tell(leased('10.1.0.150'));
     await catchAt('10.1.0.150');
@@ -81,14 +81,14 @@ describe('a lease of another DHCP server', () => {
     assert.equal(status.match(/10\.1\.0\.150/g)?.length, 1);
   });
 
-  it('breaks nothing if the guest also answers at its own address', async (t) => {
+  it("another DHCP server's lease breaks nothing if the guest also answers at its own address", async (t) => {
     const { run, tell } = await start(t);
     await tell({ ...leased('10.1.0.97'), answer: macOf(1) });
     assert.match(await run('why web1'), /exit 0$/);
     assert.doesNotMatch(await run('status'), /gave it/);
   });
 
-  it('is not stored while a cluster has an older node', async (t) => {
+  it("another DHCP server's lease is not stored while a cluster has an older node", async (t) => {
     const { app, tell, catchAt } = await start(t, Object.assign(new MemoryStore(), { sharedFormat: 10 }));
     await tell({ ...leased('10.1.0.150'), external: true });
     await catchAt('10.1.0.150', { past: true });
@@ -98,7 +98,7 @@ describe('a lease of another DHCP server', () => {
     assert.doesNotMatch(stored, /"(?:other_lease|external|past)"/);
   });
 
-  it('is only a possibility if the host has not seen it', async (t) => {
+  it('"ippool why" only suspects another DHCP server if the host has not seen its lease', async (t) => {
     const { run, tell, see } = await start(t);
     await tell({ answer: null });
     await see('10.1.0.97', macOf(1));
@@ -117,7 +117,7 @@ describe('an address outside the range', () => {
     return site;
   }
 
-  it('is healthy without a lease of ippool', async (t) => {
+  it('an address outside the ranges is healthy without a DHCP lease from ippool', async (t) => {
     const { run, tell } = await startOutside(t);
     for (const state of [leased(OUTSIDE.ip), { answer: macOf(1) }, { answer: null }, {}, { lease: 'earlier' }]) {
       await tell({ ...OUTSIDE, ...state });
@@ -126,7 +126,7 @@ describe('an address outside the range', () => {
     }
   });
 
-  it('may go to a laptop while its VM is stopped, and why then records the new one', async (t) => {
+  it('if a laptop takes a stopped VM\'s out-of-range address, "ippool why" helps record the new one', async (t) => {
     const { admin, run, tell, see, follow } = await startOutside(t);
     await tell({ ...OUTSIDE, guest: 'stopped', lease: undefined });
     await see(OUTSIDE.ip, macOf(9));
@@ -139,7 +139,7 @@ describe('an address outside the range', () => {
 
 describe('the use of a wrong address', () => {
   for (const witness of ['the filter', 'a sighting'])
-    it(`leads back to a free address that the VM had before, if ${witness} shows it`, async (t) => {
+    it(`"ippool why" leads a guest back to the free address that it had before, if ${witness} shows it`, async (t) => {
       const { admin, hv1, run, tell, catchAt, see, follow } = await start(t);
       await hv1.client.hosts.releaseVm('hv1', UUID);
       await admin.vms.set(UUID, {
@@ -153,7 +153,7 @@ describe('the use of a wrong address', () => {
       assert.equal((await admin.vms.get(UUID)).nics[0].addresses[0].ip, GUEST.ip);
     });
 
-  it('leads to a floating address, or to a range for a pool', async (t) => {
+  it('"ippool why" suggests a floating address or a range for a guest that uses a wrong address', async (t) => {
     const { run, catchAt, follow } = await start(t);
     await catchAt('10.1.0.150');
     const text = await run('why web1');
@@ -162,7 +162,7 @@ describe('the use of a wrong address', () => {
     await follow(text.replace('FIRST', '10.1.0.160').replace('SIZE', '8'), /MetalLB.*?ippool (allocate .*? --count 8)/);
   });
 
-  it("tells the guest from a VM that has the guest's name as its ID", async (t) => {
+  it('"ippool why" distinguishes a guest from another VM that has the guest\'s name as its ID', async (t) => {
     const { admin, run, catchAt, follow } = await start(t);
     await run('allocate --vm web1 --network office --ip 10.1.0.150');
     await catchAt('10.1.0.150');
@@ -175,7 +175,7 @@ describe('the use of a wrong address', () => {
     assert.equal((await admin.vms.get(UUID)).nics[0].addresses.length, 2);
   });
 
-  it('is shown as past when the packets have stopped', async (t) => {
+  it("a guest's use of a wrong address is shown as past when the packets have stopped", async (t) => {
     const { run, catchAt } = await start(t);
     await catchAt('10.1.0.150');
     assert.match(await run('why web1'), /exit 1$/);
@@ -183,7 +183,7 @@ describe('the use of a wrong address', () => {
     assert.match(await run('why web1'), /unknown +Last seen +Past: .*exit 0$/s);
   });
 
-  it("is ignored if it is about a VM or an address outside the host's networks", async (t) => {
+  it("a report of a wrong address is ignored if the VM or address is outside the host's networks", async (t) => {
     const { admin, register, run } = await start(t);
     const hv2 = await register(2);
     const finding = { vm_id: UUID, kind: 'address', vrf: 'default', mac: macOf(1), ip: '10.9.0.5', blocked: false };
@@ -197,7 +197,7 @@ describe('the use of a wrong address', () => {
 });
 
 describe('a conflict that an agent has seen', () => {
-  it('is current while the other device answers, and past two minutes later', async (t) => {
+  it('an address conflict is current while the other device answers, and past two minutes later', async (t) => {
     const { app, run, see, report } = await start(t);
     for (let round = 0; round < 6; round++) await see(GUEST.ip, macOf(9));
     await report();
@@ -209,7 +209,7 @@ describe('a conflict that an agent has seen', () => {
     assert.doesNotMatch(await run('why web1'), /Past/);
   });
 
-  it('stays current while the host that saw it is silent', async (t) => {
+  it('an address conflict stays current while the host that saw it is silent', async (t) => {
     const { app, run, register, report } = await start(t);
     const hv2 = await register(2, { networks: ['office'] });
     await hv2.client.hosts.reportSightings('hv2', {});
@@ -224,7 +224,7 @@ describe('a conflict that an agent has seen', () => {
     assert.match(await run('why web1'), /Past \(10 min ago\).*exit 0$/s);
   });
 
-  it('is stored less often the longer it lasts, and still counts as current', async (t) => {
+  it('an address conflict is stored less often the longer it lasts, and still counts as current', async (t) => {
     const { app, run, see, report } = await start(t);
     const storedAt = new Set<number>();
     for (let round = 0; round < 240; round++) {
@@ -241,7 +241,7 @@ describe('a conflict that an agent has seen', () => {
     assert.match(await whyAfter(420_000), /Past \(7 min ago\)/);
   });
 
-  it('is past for both VMs as soon as the wrong guest stops', async (t) => {
+  it('an address conflict is past for both VMs as soon as the wrong guest stops', async (t) => {
     const { hv1, run, see, tell } = await start(t);
     await hv1.declare(2, { nics: [nicOf(2, 'office')] });
     await see(GUEST.ip, macOf(2));

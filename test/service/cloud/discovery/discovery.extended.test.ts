@@ -13,7 +13,7 @@ async function start() {
   return { ...lab, push, pushTags };
 }
 
-it('forgets a neighbor that no sample has had for 30 days, and nothing else of a partial listing', async () => {
+it('forgets a neighbor that was not seen for 30 days, but nothing else of a partial listing', async () => {
   const { push, pass, ids } = await start();
   const sample = (...found: readonly (readonly [id: string, source: string])[]) => {
     const resources = found.map(([id, source]) => ({ kind: 'address', id, ip: '10.0.0.1', source }));
@@ -28,7 +28,7 @@ it('forgets a neighbor that no sample has had for 30 days, and nothing else of a
   assert.equal(ids(), 'here leased');
 });
 
-it('serves others while it sorts a long listing for a page', async () => {
+it('serves other requests while it sorts a long list of discovered resources', async () => {
   const { push, discovery } = await start();
   const ids = Array.from({ length: 5000 }, (_, at) => `vm-${(at * 7919) % 5000}`);
   await push([{ kind: 'vm', complete: true, resources: ids.map((id) => ({ kind: 'vm', id })) }]);
@@ -43,7 +43,7 @@ it('serves others while it sorts a long listing for a page', async () => {
   assert.ok(turns >= 5, `${turns} turns`);
 });
 
-it('lists the resources that were added, changed, or forgotten since an earlier page', async () => {
+it('lists the discovered resources that were added, changed, or forgotten since an earlier page', async () => {
   const { push, pass, discovery } = await start();
   const sample = (name: string, ...ids: string[]) => {
     const resources = ids.map((id) => ({ kind: 'address', id, name, ip: '10.0.0.1', source: 'neighbor' }));
@@ -65,7 +65,7 @@ it('lists the resources that were added, changed, or forgotten since an earlier 
 });
 
 describe('a hostile push', () => {
-  it('hides nothing from validation behind the name of a tag', async () => {
+  it('a push of observations cannot hide data from validation behind a tag name', async () => {
     const { pushTags, ids } = await start();
     for (const name of ['a\nb', 'a\u2028b', 'a\u0000b', 'a\u001b[2J']) {
       for (const value of [{ nested: [1] }, 'x'.repeat(2000)])
@@ -75,7 +75,7 @@ describe('a hostile push', () => {
     assert.equal(ids(), '');
   });
 
-  it('cannot reach a prototype through the names of tags', async () => {
+  it('a push of observations cannot reach a prototype through tag names', async () => {
     const { pushTags, observed, typesSince, store } = await start();
     const text = '{"constructor":"b","toString":"c"}';
     assert.equal((await pushTags(JSON.parse('{"__proto__":"a"}'))).status, 400);
@@ -86,7 +86,7 @@ describe('a hostile push', () => {
     assert.ok(!typesSince(commits).includes('resources_observed'));
   });
 
-  it('cannot add listings, and their accounts, without end', async () => {
+  it('pushes of observations cannot add unlimited listings and accounts', async () => {
     const { push, observed } = await start();
     const emptyIn = (batch: number) =>
       Array.from({ length: 1000 }, (_, at) => ({

@@ -10,7 +10,7 @@ import { AMS, fakeSite, FRA, RecordingStore, startLab, subnet } from './lab.ts';
 const ALL = 'n s1 s2 s3 s4 s5';
 
 describe('a sync', () => {
-  it('records what is new, different, and gone, and counts it', async () => {
+  it('a sync records and counts new, changed, and removed resources', async () => {
     const { sync, ids, fake } = await startLab();
     const { status, counts } = await sync();
     assert.deepEqual([status, ids()], ['succeeded', ALL]);
@@ -21,7 +21,7 @@ describe('a sync', () => {
     assert.equal(ids(), 'n s1 (s2) s3 s4 s5 s6');
   });
 
-  it('writes next to nothing for 1,000 unchanged locations, and yet has seen them', async () => {
+  it('a sync of 1,000 unchanged locations writes almost nothing, but marks them as seen', async () => {
     const fake = new FakeSite(
       () => NOW,
       () => [subnet(1)],
@@ -39,7 +39,7 @@ describe('a sync', () => {
     assert.deepEqual(times, Array(1000).fill(NOW + 60_000));
   });
 
-  it('divides a large listing into commits of bounded size', async () => {
+  it('a sync divides a large listing into commits of bounded size', async () => {
     const { sync, store, fake } = await startLab();
     fake.pageSize = 1000;
     fake.put(AMS, ...Array.from({ length: 1000 }, (_, n) => subnet(n, { name: 'x'.repeat(1000) })));
@@ -58,7 +58,7 @@ describe('a sync', () => {
     'refused for its clock': { skewMs: 3_600_000 },
   };
   for (const [name, faults] of Object.entries(harmless)) {
-    it(`ends in the same state when it is ${name}`, async () => {
+    it(`a sync ends in the same state when it is ${name}`, async () => {
       const { sync, ids, fake } = await startLab();
       fake.faults = faults;
       assert.deepEqual([(await sync()).status, ids()], ['succeeded', ALL]);
@@ -78,7 +78,7 @@ describe('a sync', () => {
     ['the accounts are denied', { intercept: () => 'denied' }, 'failed', 'denied'],
   ];
   for (const [name, faults, status, failure] of harmful) {
-    it(`drops nothing if ${name}`, async () => {
+    it(`a sync drops nothing if ${name}`, async () => {
       const { sync, ids, fake, observed, pass } = await startLab();
       await sync();
       pass(1000);
@@ -90,7 +90,7 @@ describe('a sync', () => {
     });
   }
 
-  it('succeeds with samples, and drops nothing that they lack', async () => {
+  it('a sync of partial samples succeeds, and drops no resource that they lack', async () => {
     const { sync, ids, fake } = await startLab();
     await sync();
     fake.remove(AMS, 'subnet', 's3');
@@ -99,7 +99,7 @@ describe('a sync', () => {
   });
 
   for (const away of ['aws:0', 'region-0']) {
-    it(`soon gives up on ${away} if that is away, and reads the rest`, async () => {
+    it(`a sync soon gives up on ${away} if it is unreachable, and reads the rest`, async () => {
       const { sync, fake } = await startLab({ capabilities: ['subnets'] });
       const names = (prefix: string, length: number) => Array.from({ length }, (_, at) => `${prefix}${at}`);
       const [accounts, regions] = away === 'aws:0' ? [2, 100] : [100, 2];
@@ -113,7 +113,7 @@ describe('a sync', () => {
     });
   }
 
-  it('takes scattered failures for no outage', async () => {
+  it('a sync does not treat scattered failures as an outage', async () => {
     const { sync, fake } = await startLab({ capabilities: ['subnets'] });
     fake.accounts = Array.from({ length: 800 }, (_, at) => ({ key: `aws:${at}`, regions: [''] }));
     fake.faults.intercept = ({ account }) => (account?.endsWith('7') ? 'transient' : undefined);
@@ -121,7 +121,7 @@ describe('a sync', () => {
     assert.deepEqual([counts.listed, problems?.length], [720, 20]);
   });
 
-  it('shows no message that nobody has classified', async () => {
+  it('a sync does not show the message of an unclassified error', async () => {
     const { sync, fake, log } = await startLab();
     fake.faults.intercept = ({ account }) => (account ? Promise.reject(new Error('password')) : undefined);
     const ended = await sync();
@@ -129,7 +129,7 @@ describe('a sync', () => {
     assert.doesNotMatch(JSON.stringify(ended), /password/);
   });
 
-  it('catches up with a site that is eventually consistent, and waits for a half-created subnet', async () => {
+  it('a sync catches up with an eventually consistent cloud, and waits for a half-created subnet', async () => {
     const { sync, ids, fake } = await startLab();
     fake.put(AMS, subnet(6, { cidrs: [] }));
     fake.faults.lag = 1;
@@ -138,7 +138,7 @@ describe('a sync', () => {
     assert.deepEqual([(await sync()).status, ids()], ['succeeded', `${ALL} s6`]);
   });
 
-  it('lets the resources of an account that is gone become stale, and forgets them after a month', async () => {
+  it('the resources of a vanished account become stale, and are forgotten after a month', async () => {
     const { sync, ids, fake, pass, observed } = await startLab();
     await sync();
     fake.accounts = fake.accounts.filter(({ key }) => key !== FRA.account);
@@ -149,7 +149,7 @@ describe('a sync', () => {
     assert.deepEqual([ids(), observed.sources.get('lab')?.listings.size], ['n s1 s2 s3 s4', 4]);
   });
 
-  it('adds the accounts that it finds, and keeps what is known of others', async () => {
+  it('a sync adds the accounts that it finds, and keeps the details of known accounts', async () => {
     const { sync, accounts } = await startLab();
     await accounts.set(SCOPE, { key: AMS.account, name: 'Amsterdam' });
     await sync();
@@ -182,7 +182,7 @@ describe('a sync whose process is killed', () => {
     return { ...lab, before, counts, requests };
   }
 
-  it('ends in the same state, with the same counts, after whichever commit', async () => {
+  it('a sync that is killed after any commit resumes to the same state and counts', async () => {
     const { store, fake, before, ids, counts, requests } = await slowSync();
     let continued = 0;
     for (let cut = before + 1; cut < store.commits.length; cut++) {
@@ -197,7 +197,7 @@ describe('a sync whose process is killed', () => {
     assert.equal(requests.length, 1, 'at the end, only the accounts are read again');
   });
 
-  it('begins a listing again whose checkpoint has expired', async () => {
+  it('a resumed sync restarts a listing whose checkpoint has expired', async () => {
     const { store, fake, ids } = await slowSync();
     const cut = store.commits.findIndex((events) => events.some(({ type }) => type === 'listing_advanced'));
     fake.faults = { skewMs: 2 * 3_600_000 };
@@ -205,7 +205,7 @@ describe('a sync whose process is killed', () => {
     assert.deepEqual([(await next.settled()).status, next.ids()], ['succeeded', ids()]);
   });
 
-  it('records its checkpoint if it is stopped in time', async () => {
+  it('a sync records its checkpoint if it is stopped in time', async () => {
     const fake = fakeSite();
     const { sync, syncs, observed } = await startLab({ fake });
     fake.faults.intercept = ({ after }) => void (after && syncs.close());

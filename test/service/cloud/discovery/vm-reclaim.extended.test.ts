@@ -32,7 +32,7 @@ async function start(request: object = { reclaim: { hosts: ['hv-1'] } }, store =
 const ALL = 'a b c gone other unknown';
 
 describe('reclaim by the VMs of a provider', () => {
-  it('releases what its own hosts have lost, after two syncs and the grace period', async () => {
+  it("reclaim releases VMs that a provider's hosts have lost, after two syncs and the grace period", async () => {
     const { sync, pass, owners } = await start();
     pass(GRACE_MS);
     await sync();
@@ -43,13 +43,13 @@ describe('reclaim by the VMs of a provider', () => {
     assert.deepEqual([(await sync()).counts.reclaimed, owners()], [1, 'a b c other unknown']);
   });
 
-  it('leaves the addresses that vm-run.sh has allocated on the same host', async () => {
+  it('reclaim leaves the addresses that vm-run.sh has allocated on the same host', async () => {
     const { post, twice } = await start();
     for (const lifetime of ['run', 'kept']) await post('/ip/allocate', { vm_id: lifetime, host: 'hv-1', lifetime });
     assert.equal(await twice(), 'a b c other unknown run kept');
   });
 
-  it('waits for approval where a policy asks for it, and says so', async () => {
+  it('reclaim waits for approval if a policy requires it, and says so', async () => {
     const { twice, sync, owners, post, reviews } = await start();
     await post('/policies', { name: 'all', kind: 'release_addresses', approvals: 'one' });
     assert.equal(await twice(), ALL);
@@ -59,7 +59,7 @@ describe('reclaim by the VMs of a provider', () => {
     assert.equal(owners(), 'a b c other unknown');
   });
 
-  it('counts the grace period up to the beginning of the sync, whose list may be that old', async () => {
+  it('reclaim counts the grace period only up to the start of the sync, as the list may be that old', async () => {
     const { sync, pass, owners, fake } = await start();
     pass(GRACE_MS);
     await sync();
@@ -73,7 +73,7 @@ describe('reclaim by the VMs of a provider', () => {
     assert.equal(owners(), 'a b c other unknown');
   });
 
-  it('releases nothing by one list that is applied again after a crash', async () => {
+  it('reclaim releases nothing when one VM list is applied again after a crash', async () => {
     const store = new RecordingStore();
     const { sync, pass, owners, settled, last } = await start(undefined, store);
     pass(GRACE_MS);
@@ -90,42 +90,42 @@ describe('reclaim by the VMs of a provider', () => {
     assert.deepEqual([last().sync, last().status, owners()], [1, 'succeeded', ALL]);
   });
 
-  it('is off by default', async () => {
+  it("reclaim by a provider's VM list is off by default", async () => {
     assert.equal(await (await start({})).twice(), ALL);
   });
 
-  it('uses no partial list, even after a complete one', async () => {
+  it('reclaim ignores a partial VM list, even after a complete one', async () => {
     const { twice, fake, sync } = await start();
     await sync();
     fake.faults.unreadable = ['b'];
     assert.equal(await twice(), ALL);
   });
 
-  it('uses no list while that of another location fails', async () => {
+  it('reclaim uses no VM list while the listing of another location fails', async () => {
     const { twice, fake } = await start();
     fake.faults.intercept = ({ account }) => (account === FRA.account ? 'denied' : undefined);
     assert.equal(await twice(), ALL);
   });
 
-  it('leaves a VM that is migrating', async () => {
+  it('reclaim spares a VM that is migrating', async () => {
     const { twice, post } = await start();
     await post('/allocations', { network: 'default', vm_id: 'gone', host: 'hv-2', migrating: true });
     assert.equal(await twice(), ALL);
   });
 
-  it('leaves a VM that another provider has', async () => {
+  it('reclaim spares a VM that another provider reports', async () => {
     const { twice, push } = await start();
     await push('hv-2', false, ['gone']);
     assert.equal(await twice(), ALL);
   });
 
-  it('refuses a list that lacks most VMs, and says so', async () => {
+  it('reclaim refuses a list that lacks most VMs, and says so', async () => {
     const { twice, fake, last } = await start();
     for (const id of ['a', 'b']) fake.remove(AMS, 'vm', id);
     assert.deepEqual([await twice(), last().status, last().problems?.[0]?.failure], [ALL, 'partial', 'reclaim']);
   });
 
-  it('uses a push only if it has all locations completely', async () => {
+  it('reclaim uses a pushed VM list only if it covers all locations completely', async () => {
     const { twice, push, post } = await start({});
     await post('/providers', { name: 'hv-1', type: 'push', reclaim: { hosts: ['hv-1'] } });
     assert.equal(await twice(() => push('hv-1', false, ['a', 'b', 'c'])), ALL);

@@ -18,7 +18,7 @@ async function start() {
 }
 
 describe('the announcement of drift', () => {
-  it('is made once, when a sync has ended, and withdrawn once', async () => {
+  it('drift is announced once when a sync has ended, and withdrawn once', async () => {
     const site = await start();
     await site.see([subnet('a', '10.0.1.0/24'), subnet('note', '172.16.0.0/24')]);
     await site.poll();
@@ -38,7 +38,7 @@ describe('the announcement of drift', () => {
     );
   });
 
-  it('is not made of what is ignored, nor by a node whose turn it is not, which only counts', async () => {
+  it('ignored drift is not announced, and a node that is not the leader only counts drift', async () => {
     const site = await start();
     await site.see([subnet('a', '10.0.1.0/24')]);
     assert.equal(await site.drifts.countLast(), undefined);
@@ -50,14 +50,14 @@ describe('the announcement of drift', () => {
     assert.deepEqual(await site.announced(), []);
   });
 
-  it('is made up for by a node whose turn comes after the sync', async () => {
+  it('a node that becomes the leader after a sync announces the drift', async () => {
     const site = await start();
     await site.see([subnet('a', '10.0.1.0/24')]);
     for (const isLeader of [false, false, true]) await site.poll(isLeader);
     assert.deepEqual(await site.announced(), ['drift_found 10.0.1.0/24']);
   });
 
-  it('does not wait for ever while syncs follow each other', async () => {
+  it('the announcement of drift does not wait forever while syncs follow each other', async () => {
     const site = await start();
     for (let minutes = 0; minutes <= 5; minutes++) {
       await site.see([subnet('a', '10.0.1.0/24')], NORTH);

@@ -22,7 +22,7 @@ const ALL = [
 ];
 
 describe('the list of drift', () => {
-  it('has the most severe first, then the order of addresses, and filters', async () => {
+  it('the drift list is sorted by severity and then by address, and can be filtered', async () => {
     const site = await start();
     assert.deepEqual(await site.lines(), ALL);
     await site.patch('/networks/default', { labels: { team: 'web' } });
@@ -44,7 +44,7 @@ describe('the list of drift', () => {
     assertError(await site.get('/drift?kind=odd'), 400, 'invalid_request', 'kind');
   });
 
-  it('continues behind a page, also when that drift has ended', async () => {
+  it('the drift list continues after a page, even if the drift at the cursor has ended', async () => {
     const site = await start();
     const first = await site.get<Drift[]>('/drift?limit=2');
     await site.remedy({ remedy: 'import', ids: [first.body[1]?.id], dry_run: false });
@@ -53,7 +53,7 @@ describe('the list of drift', () => {
     assert.deepEqual(await site.lines(next), ALL.slice(2, 4));
   });
 
-  it('is computed once for callers that come together, and again only after a change', async () => {
+  it('the drift list is computed once for concurrent callers, and again only after a change', async () => {
     const site = await start();
     const all = site.observed.all.bind(site.observed);
     let passes = 0;
@@ -68,7 +68,7 @@ describe('the list of drift', () => {
     assert.equal(passes, 2 * once);
   });
 
-  it('lacks what is ignored, until that ends, and so do counts and remedies', async () => {
+  it('ignored drift is left out of lists, counts, and remedies until the ignore expires', async () => {
     const site = await start();
     const [{ id } = assert.fail()] = await site.list();
     const ignore = (until: string) => site.post<Drift>(`/drift/items/${id}/ignore`, { reason: 'a printer', until });
@@ -91,7 +91,7 @@ describe('the list of drift', () => {
 });
 
 describe('the summary of the site', () => {
-  it('counts the open critical drift of the last comparison, and starts none', async () => {
+  it('the summary counts the critical drift of the last comparison, without starting a new one', async () => {
     const site = await start();
     const count = async (query = '') => (await site.get<Summary>(`/summary${query}`)).body.critical_drift;
     assert.equal(await count(), 0);
@@ -103,7 +103,7 @@ describe('the summary of the site', () => {
 });
 
 describe('mappings and rules', () => {
-  it('choose the VRF of a network until it is linked', async () => {
+  it('mappings and rules choose the VRF of a discovered network until it is linked', async () => {
     const site = await startDriftSite();
     await site.see([vpc('10.0.0.0/16')]);
     const map = (vrf: string | null) => site.post<Mapping>('/drift/vrfs', { observation: keyOf(vpc('')), vrf });
@@ -117,7 +117,7 @@ describe('mappings and rules', () => {
     assertError(await map('blue'), 400, 'invalid_request', 'vrf');
   });
 
-  it('refuse a rule that could have no effect', async () => {
+  it('refuses a drift rule that could have no effect', async () => {
     const site = await startDriftSite();
     const rules = [
       ['severity', { provider: NORTH.provider }],

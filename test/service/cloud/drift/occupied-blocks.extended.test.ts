@@ -36,7 +36,7 @@ async function steps(site: Site): Promise<string[]> {
 }
 
 describe('a block that a provider reports in use', () => {
-  it('is skipped by carving until it is gone, unless it is requested by its CIDR', async () => {
+  it('carving skips a block that a provider reports in use, unless it is requested by CIDR', async () => {
     const site = await startImported();
     await site.see([FOREIGN, subnet('small', '10.0.2.64/28')]);
     assert.deepEqual(await carve(site, { prefix_length: 24, count: 2 }), ['10.0.1.0/24', '10.0.3.0/24']);
@@ -45,7 +45,7 @@ describe('a block that a provider reports in use', () => {
     assert.deepEqual(await carve(site, { prefix_length: 24 }), ['10.0.0.0/24']);
   });
 
-  it('is named as the reason when nothing else is free', async () => {
+  it('the error names a block in use at a provider as the reason when nothing else is free', async () => {
     const site = await startImported();
     await site.see([FOREIGN]);
     const { body } = await site.post<{ code: string; error: string }>('/networks/main/children', { prefix_length: 16 });
@@ -53,7 +53,7 @@ describe('a block that a provider reports in use', () => {
     assert.match(body.error, /that a provider reports in use/);
   });
 
-  it('counts only in its own VRF, and may be a whole VPC or a lone address', async () => {
+  it('a block in use at a provider counts only in its VRF, and may be a whole VPC or one address', async () => {
     const site = await startDriftSite();
     await site.see([vpc('10.0.0.0/16'), address('10.1.0.9', { network: 'bridge' })]);
     for (const vrf of ['default', 'red']) await site.add('10.0.0.0/8', { kind: 'container', name: `in-${vrf}`, vrf });
@@ -61,7 +61,7 @@ describe('a block that a provider reports in use', () => {
     assert.deepEqual(await carve(site, { prefix_length: 24 }, 'in-red'), ['10.0.0.0/24']);
   });
 
-  it('is skipped by plans, also inside a container that the plan adds', async () => {
+  it('plans skip a block that a provider reports in use, also inside a new container', async () => {
     const site = await startDriftSite();
     await site.see([vpc('10.0.0.0/16'), FOREIGN]);
     const web = { name: 'web', prefix_length: 24 };
@@ -71,7 +71,7 @@ describe('a block that a provider reports in use', () => {
     assert.deepEqual(await plan(site, 'main', { name: 'same', cidr: '10.0.0.0/24' }), ['10.0.0.0/24']);
   });
 
-  it('outdates a saved plan that has chosen it, but not one that requests it', async () => {
+  it('a block in use at a provider outdates a saved plan that chose it, unless it was requested', async () => {
     const site = await startImported();
     const save = async (requirement: object) =>
       (await site.post<SavedPlan>('/plans?save=true', { container: 'main', requirements: [requirement] })).body.id;
@@ -84,7 +84,7 @@ describe('a block that a provider reports in use', () => {
     assert.equal((await site.post(`/plans/${requested}/apply`, {})).status, 200);
   });
 
-  it('is not listed as free', async () => {
+  it('a block that a provider reports in use is not listed as free', async () => {
     const site = await startImported();
     await site.add('10.0.128.0/17');
     await site.see([subnet('a', '10.0.0.0/18'), subnet('b', '10.0.96.0/20')]);
@@ -98,7 +98,7 @@ describe('a block that a provider reports in use', () => {
     assert.equal(await blocks('prefix_length=18'), '0.0/18 used, 64.0/18 partial, 128.0/18 used, 192.0/18 used');
   });
 
-  it('is not recommended for a full network', async () => {
+  it('a block that a provider reports in use is not recommended for a full network', async () => {
     const site = await startImported();
     await site.give({ network: (await site.add('10.0.0.0/28')).id, count: 13 });
     await site.see([subnet('own', '10.0.0.0/28')]);
@@ -108,7 +108,7 @@ describe('a block that a provider reports in use', () => {
     assert.doesNotMatch((await site.get('/check')).text, /network resize/);
   });
 
-  it('gets no network from a defragmentation', async () => {
+  it('defragmentation moves no network into a block that a provider reports in use', async () => {
     const site = await startImported();
     for (let third = 16; third < 256; third += 32) await site.add(`10.0.${third}.0/24`);
     const [before = ''] = await steps(site);
@@ -121,7 +121,7 @@ describe('a block that a provider reports in use', () => {
 });
 
 describe('a subnet that a provider keeps for itself', () => {
-  it('gives no addresses, whether it is imported or linked', async () => {
+  it("a provider's internal subnet gives out no addresses, whether it is imported or linked", async () => {
     const site = await startImported();
     await site.add('10.0.2.0/24', { name: 'nat' });
     await site.see([
@@ -135,7 +135,7 @@ describe('a subnet that a provider keeps for itself', () => {
     }
   });
 
-  it('is drift if its network was linked before, and still allocates', async () => {
+  it("a provider's internal subnet is drift if its network was linked earlier, and still allocates", async () => {
     const site = await startImported();
     await site.see([subnet('proxy', '10.0.1.0/24')]);
     await site.apply('import');
@@ -147,7 +147,7 @@ describe('a subnet that a provider keeps for itself', () => {
 });
 
 describe('a second VPC with the CIDR of a linked one', () => {
-  it('leaves new subnets of the linked VPC visible, and is named in the remedy', async () => {
+  it("a second VPC with a linked VPC's CIDR hides no new subnets, and is named in the remedy", async () => {
     const site = await startImported();
     const twin = vpc('10.0.0.0/16', { id: 'twin' });
     await site.see([twin, subnet('new', '10.0.1.0/24'), subnet('other', '10.0.2.0/24', { network: 'twin' })]);

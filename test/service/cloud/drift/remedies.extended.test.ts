@@ -15,7 +15,7 @@ async function imported(...more: Parameters<Awaited<ReturnType<typeof startDrift
 }
 
 describe('the remedies of networks', () => {
-  it('link excludes what the provider reserves, and keeps everything else', async () => {
+  it('the link remedy excludes the addresses that the provider reserves, and keeps the rest', async () => {
     const site = await startDriftSite();
     const { id } = await site.add('10.0.1.0/24', { name: 'web', gateway: '10.0.1.254', excluded: ['10.0.1.100'] });
     await site.see([subnet('web', '10.0.1.0/24', { gateway: '10.0.1.1', reserved: ['10.0.1.2'] })]);
@@ -25,7 +25,7 @@ describe('the remedies of networks', () => {
     assert.deepEqual(site.pool.network(id).settings.excluded, ['10.0.1.1-10.0.1.2', '10.0.1.100']);
   });
 
-  it('link excludes a gateway that has moved to a free address', async () => {
+  it('the link remedy excludes a gateway that has moved to a free address', async () => {
     const site = await imported();
     await site.see([{ ...WEB, gateway: '10.0.1.2' }, address('10.0.1.2')]);
     assert.deepEqual(await site.lines(), ['in_use_but_free 10.0.1.2']);
@@ -34,7 +34,7 @@ describe('the remedies of networks', () => {
     assert.deepEqual([await site.lines(), (await site.give({ network: 'web', vm_id: 'a' })).ip], [[], '10.0.1.3']);
   });
 
-  it('correct takes over CIDR, name, and tags, and keeps labels that only the plan has', async () => {
+  it('the correct remedy copies CIDR, name, and tags, and keeps labels that only ippool has', async () => {
     const site = await imported();
     await site.patch('/networks/web', { labels: { env: 'prod', old: '1', own: 'x' } });
     await site.see([
@@ -60,7 +60,7 @@ describe('the remedies of networks', () => {
     );
   });
 
-  it('a preview fails as the remedy itself does when an agent depends on the network', async () => {
+  it("a remedy's dry run fails like the real run when an agent depends on the network", async () => {
     const site = await imported();
     await site.patch('/networks/web', { unique_mac: true });
     const reported = await site.api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: ['10.0.1.0/24'] }] });
@@ -75,7 +75,7 @@ describe('the remedies of networks', () => {
     }
   });
 
-  it('correct reserves what it adds to a served network', async () => {
+  it('the correct remedy reserves the range that it adds to a network served by an agent', async () => {
     const site = await imported();
     await site.patch('/networks/web', { unique_mac: true });
     await site.api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: ['10.0.1.0/24'] }] });
@@ -85,7 +85,7 @@ describe('the remedies of networks', () => {
     assert.deepEqual(body.map(({ range }) => range).sort(), ['10.0.0.1-10.0.0.255', '10.0.1.0']);
   });
 
-  it('correct follows a subnet into another account', async () => {
+  it('the correct remedy follows a subnet into another account', async () => {
     const site = await imported();
     await site.miss(WEB);
     await site.miss(vpc(''));
@@ -100,7 +100,7 @@ describe('the remedies of networks', () => {
     );
   });
 
-  it('correct leaves no allocation without its network', async () => {
+  it('the correct remedy leaves no allocation without its network', async () => {
     const site = await imported(address('10.0.1.200'));
     await site.see([{ ...WEB, cidrs: ['10.0.1.0/25'] }]);
     assert.equal((await site.apply('correct')).results[0]?.code, 'network_in_use');
@@ -117,7 +117,7 @@ describe('the remedies of networks', () => {
     assert.equal((await site.post(`/networks/${id}/restore`)).status, 200);
   });
 
-  it('correct deletes nothing that has come back since the diff', async () => {
+  it('the correct remedy deletes nothing that has reappeared since the comparison', async () => {
     const site = await imported();
     await site.miss(WEB);
     const list = site.drifts.list.bind(site.drifts);
@@ -129,7 +129,7 @@ describe('the remedies of networks', () => {
     assert.deepEqual([applied, unchanged], [0, 1]);
   });
 
-  it('unlink keeps a network whose subnet has another CIDR', async () => {
+  it('the unlink remedy keeps a network whose subnet has another CIDR', async () => {
     const site = await imported();
     await site.see([{ ...WEB, cidrs: ['10.0.0.0/23'] }]);
     await site.apply('unlink');
@@ -140,7 +140,7 @@ describe('the remedies of networks', () => {
     assertError(await link('default'), 400, 'invalid_request', 'observation'); // its only CIDR has a link
   });
 
-  it('say for each id why nothing is done', async () => {
+  it('a remedy reports for each drift ID why nothing was done', async () => {
     const site = await startDriftSite();
     await site.see([WEB]);
     const [{ id } = assert.fail()] = await site.list();
@@ -155,7 +155,7 @@ describe('the remedies of networks', () => {
 describe('the remedies of addresses', () => {
   const OWN = address('10.0.1.9', { vm: 'i-1', mac: MAC });
 
-  it('adopt gives the address to the VM that uses it', async () => {
+  it('the adopt remedy gives the address to the VM that uses it', async () => {
     const site = await imported(OWN);
     await site.see([{ ...OWN, vm: 'i-2', mac: OTHER_MAC }]);
     assert.deepEqual(await site.lines(), ['mac_mismatch 10.0.1.9']);
@@ -164,7 +164,7 @@ describe('the remedies of addresses', () => {
     assert.equal(site.networkAt('10.0.1.9').byOffset(9n)?.vm_id, 'i-2');
   });
 
-  it('adopt keeps the name under which hooks know the VM', async () => {
+  it('the adopt remedy keeps the name under which hooks know the VM', async () => {
     const site = await imported();
     await site.give({ network: 'web', vm_id: 'web-1', ip: '10.0.1.9', mac: MAC });
     site.pass(1000);
@@ -174,7 +174,7 @@ describe('the remedies of addresses', () => {
     assert.deepEqual([allocation?.vm_id, allocation?.attributes.mac], ['web-1', OTHER_MAC]);
   });
 
-  it('decline holds an address back, also after its release, until nothing uses it', async () => {
+  it('the decline remedy holds an address back, even after its release, until nothing uses it', async () => {
     const site = await imported(OWN);
     const intruders = [address('10.0.1.9', { id: 'arp', mac: OTHER_MAC }), address('10.0.1.10')];
     await site.see(intruders);
@@ -190,7 +190,7 @@ describe('the remedies of addresses', () => {
     assert.deepEqual([(await take('10.0.1.9')).ok, (await take('10.0.1.10')).ok], [false, true]);
   });
 
-  it('release waits for approval of the same drifts where a policy asks for it', async () => {
+  it('the release remedy waits for approval of the same drifts if a policy requires it', async () => {
     const site = await imported();
     for (const ip of ['10.0.1.8', '10.0.1.9']) await site.give({ network: 'web', ip });
     site.pass(8 * DAY);
@@ -205,7 +205,7 @@ describe('the remedies of addresses', () => {
     assert.equal((await site.apply('release')).applied, 2);
   });
 
-  it('release spares an address that a VM has adopted since the diff', async () => {
+  it('the release remedy spares an address that a VM has adopted since the comparison', async () => {
     const site = await imported();
     const { id } = await site.give({ network: 'web', ip: '10.0.1.9' });
     site.pass(8 * DAY);
@@ -220,7 +220,7 @@ describe('the remedies of addresses', () => {
     assert.deepEqual([applied, unchanged], [0, 1]);
   });
 
-  it('release spares an address that another VM has got since the diff', async () => {
+  it('the release remedy spares an address that another VM has got since the comparison', async () => {
     const site = await imported();
     await site.give({ network: 'web', vm_id: 'old', ip: '10.0.1.9' });
     site.pass(8 * DAY);

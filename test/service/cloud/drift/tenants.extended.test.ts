@@ -5,7 +5,7 @@ import type { Scope } from '../../../../src/service/core/scope.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { address, keyOf, NORTH, startDriftSite, subnet } from './site.ts';
 
-it('shows a limited scope only the drift between its networks and what is linked to them', async () => {
+it('a limited caller sees only the drift between its networks and their linked resources', async () => {
   let limit: Partial<Scope> = {};
   const site = await startDriftSite({ identify: () => ({ actor: 'anna', requestId: 'r', ...limit }) });
   const [own, foreign] = [subnet('own', '10.0.1.0/24'), subnet('foreign', '10.0.2.0/24')];
@@ -48,7 +48,7 @@ it('shows a limited scope only the drift between its networks and what is linked
   for (const path of ['/drift/vrfs', '/drift/rules']) assertError(await site.get(path), 403, 'forbidden');
 });
 
-it('lets a limited scope release an address that it has declined', async () => {
+it('a limited caller can release an address that it has declined', async () => {
   let limit: Partial<Scope> = {};
   const site = await startDriftSite({ identify: () => ({ actor: 'anna', requestId: 'r', ...limit }) });
   await site.see([subnet('own', '10.0.1.0/24')]);

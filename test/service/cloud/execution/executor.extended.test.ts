@@ -8,7 +8,7 @@ import { gate, MINUTE, startLab } from './lab.ts';
 const SPEC = { provider: 'test', provider_type: 'test', settings: {} };
 
 describe('the executor', () => {
-  it('does nothing on a node whose turn it is not', async () => {
+  it('the proposal executor does nothing on a node that is not the leader', async () => {
     const { life, creation, propose, workFor, fake } = await startLab();
     life.isLeader = false;
     await propose(creation());
@@ -16,7 +16,7 @@ describe('the executor', () => {
     assert.equal(fake.requests, 0);
   });
 
-  it('is not held up by a slow provider', async () => {
+  it('a slow provider does not delay the proposals of other providers', async () => {
     const { fake, creation, propose, executor, life, status } = await startLab();
     const [slow, ended] = [gate(), gate()];
     fake.control.faults.fate = ({ cidr }) => (cidr === '10.0.1.0/24' ? slow.pass() : undefined);
@@ -29,7 +29,7 @@ describe('the executor', () => {
     await executor.idle();
   });
 
-  it('changes one subnet in order, and others meanwhile', async () => {
+  it('the executor applies changes to one subnet in order, and to other subnets concurrently', async () => {
     const { doom, created, creation, propose, work, workFor, status, waiting, log } = await startLab();
     const target = await created();
     doom({ AddTags: ['lost_request', undefined] });
@@ -49,13 +49,13 @@ describe('the executor', () => {
     assert.equal(log(), 'CreateSubnet (AddTags) CreateSubnet AddTags AddRange');
   });
 
-  it('withdraws a proposal whose network is gone, without a call', async () => {
+  it('the executor withdraws a proposal whose network is gone, without calling the provider', async () => {
     const { creation, execute, log } = await startLab();
     const { status, reason } = await execute(creation(1, { block: 'net-gone' }));
     assert.deepEqual([status, reason, log()], ['withdrawn', 'The network net-gone is deleted', '']);
   });
 
-  it('lets a proposal expire that has only been throttled', async () => {
+  it('a proposal whose calls were all throttled can expire', async () => {
     const { doom, world, creation, propose, work, status, log } = await startLab();
     doom({ CreateSubnet: ['throttled', undefined] });
     const id = await propose(creation());
@@ -65,7 +65,7 @@ describe('the executor', () => {
     assert.deepEqual([status(id), log()], ['expired', '(CreateSubnet)']);
   });
 
-  it('ends the proposals of a provider that is removed or changed', async () => {
+  it('the executor ends the proposals of a provider that is removed or changed', async () => {
     const { doom, providers, creation, propose, work, workFor, get, log } = await startLab();
     doom({ CreateSubnet: ['lost_request', undefined] });
     const running = await propose(creation(1));
@@ -84,14 +84,14 @@ describe('the executor', () => {
     assert.equal(log(), '(CreateSubnet)');
   });
 
-  it('sends nothing if the provider is changed while it is being read', async () => {
+  it('the executor sends no call if the provider is changed while it is being read', async () => {
     const { fake, providers, creation, execute, log } = await startLab();
     fake.faults.intercept = () =>
       providers.set(SCOPE, { ...SPEC, settings: { url: 'elsewhere' } }).then(() => undefined);
     assert.deepEqual([(await execute(creation())).status, log()], ['failed', '']);
   });
 
-  it('waits while a provider cannot be read, and says so', async () => {
+  it('the executor waits while a provider cannot be read, and says so', async () => {
     const { fake, creation, propose, workFor, finish, waiting } = await startLab();
     fake.faults.intercept = () => 'transient';
     const id = await propose(creation());
@@ -101,7 +101,7 @@ describe('the executor', () => {
     assert.equal((await finish(id))?.status, 'done');
   });
 
-  it('fails if it may not read, and is half done if it may not read back', async () => {
+  it('a proposal fails if reads are denied, and is half done if only the read-back is denied', async () => {
     const { fake, creation, execute } = await startLab();
     fake.faults.intercept = () => (fake.control.calls.length > 0 ? 'denied' : undefined);
     assert.deepEqual(
@@ -110,7 +110,7 @@ describe('the executor', () => {
     );
   });
 
-  it('has the account synced after a change', async (t) => {
+  it('the executor triggers a sync of the account after a change', async (t) => {
     const { providers, syncs, observed, world, created } = await startLab();
     t.after(() => syncs.close());
     const sync = async () => {
@@ -126,7 +126,7 @@ describe('the executor', () => {
     assert.deepEqual([accounts, counts?.created], [[LAB.account], 1]);
   });
 
-  it('records the outcome of a call that is under way when it is closed, and begins no other', async () => {
+  it('on shutdown, the executor records the outcome of the running call and starts no other', async () => {
     const { fake, creation, propose, executor, outcomes } = await startLab();
     const slow = gate();
     fake.control.faults.fate = slow.pass;

@@ -30,7 +30,7 @@ describe('a node that comes late', () => {
     'after call_ended',
     'before proposal_ended',
   ]) {
-    it(`changes nothing that its successor has done, if it was paused ${point} and still thinks it is its turn`, async () => {
+    it(`a stale leader that was paused ${point} changes nothing that its successor has done`, async () => {
       const { id, start, resume, workFor, get, log, world } = await pausedAt(point);
       const end = await (await start()).finish(id);
       await resume();
@@ -42,7 +42,7 @@ describe('a node that comes late', () => {
     });
   }
 
-  it('does not act on what it read before the call of its successor', async () => {
+  it("a stale leader does not act on what it read before its successor's call", async () => {
     const { id, start, resume, log, fake, status } = await pausedAt('before call_begun');
     fake.control.faults.staleMs = () => MINUTE;
     await (await start()).work();
@@ -50,7 +50,7 @@ describe('a node that comes late', () => {
     assert.deepEqual([status(id), log()], ['running', 'CreateSubnet']);
   });
 
-  it('reads again if it was paused for long while it read', async () => {
+  it('the executor reads the provider again after a long pause during a read', async () => {
     const { fake, world, propose, creation, work, finish, log } = await startLab();
     const id = await propose(creation());
     fake.control.faults.staleMs = () => ((world.now += LAG_MS), 0);
@@ -60,14 +60,14 @@ describe('a node that comes late', () => {
     assert.equal((await finish(id))?.status, 'done');
   });
 
-  it('still records the request id of its call', async () => {
+  it('a stale leader still records the request ID of its provider call', async () => {
     const { id, start, resume, outcomes } = await pausedAt('after CreateSubnet');
     await (await start()).finish(id);
     await resume();
     assert.deepEqual(outcomes(id), ['ok']);
   });
 
-  it('is waited for, because it may have been paused after its last check', async () => {
+  it("a new leader waits for its predecessor's call, which may be sent late after a pause", async () => {
     const { id, start, resume, log, fake } = await pausedAt('before CreateSubnet');
     const successor = await start();
     await successor.workFor(6 * MINUTE);
@@ -82,7 +82,7 @@ describe('a node that comes late', () => {
     'it has lost its turn': ({ life }) => (life.isLeader = false),
   };
   for (const [reason, fence] of Object.entries(fences)) {
-    it(`does not send if ${reason}, and says so, so that nobody has to wait`, async () => {
+    it(`the executor records a call as unsent if ${reason}, so that no other node has to wait`, async () => {
       const lab = await pausedAt('after call_begun');
       fence(lab);
       await lab.resume();
@@ -92,7 +92,7 @@ describe('a node that comes late', () => {
     });
   }
 
-  it('sends each call once if both nodes think it is their turn', async () => {
+  it('each provider call is sent once, even if two nodes both think that they lead', async () => {
     const { start, site, propose, workFor, log, subnets } = await startLab();
     for (const n of [1, 2, 3]) await propose({ ...creationIn({ ...site, place: LAB }, n), tags: { a: 'b' } });
     await Promise.all([workFor(MINUTE, 1000), (await start()).workFor(MINUTE, 1000)]);

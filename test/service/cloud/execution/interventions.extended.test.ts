@@ -7,7 +7,7 @@ import { gate, MINUTE, startLab } from './lab.ts';
 const TAGGED = { tags: { a: 'b' } };
 
 describe('a freeze', () => {
-  it('stops one provider, also after a restart, until it is lifted', async () => {
+  it('a freeze stops changes to one provider until it is lifted, also after a restart', async () => {
     const { interventions, creation, propose, start, workFor, status, waiting } = await startLab();
     await interventions.freeze(SCOPE, { provider: 'test', reason: 'incident' });
     const ids = [await propose(creation(1)), await propose(creation(2, { provider: 'other' }))];
@@ -20,7 +20,7 @@ describe('a freeze', () => {
     assert.deepEqual(ids.map(status), ['done', 'done']);
   });
 
-  it('of all is lifted only for all, and is not evaded by adding a provider again', async () => {
+  it('a global freeze is lifted only globally, and adding a provider again does not evade a freeze', async () => {
     const { interventions, providers, creation, propose, workFor, log } = await startLab();
     await interventions.freeze(SCOPE, { provider: 'test' });
     await providers.remove(SCOPE, 'test');
@@ -41,7 +41,7 @@ describe('a freeze', () => {
     ['after CreateSubnet', 'CreateSubnet'],
     ['after call_ended', 'CreateSubnet'],
   ]) {
-    it(`that another node acknowledges ${point} lets no further call begin, however long it lasts`, async () => {
+    it(`a freeze that another node acknowledges ${point} stops all further calls, however long it lasts`, async () => {
       const { life, creation, propose, start, work, workFor, finish, log, outcomes } = await startLab();
       const pause = gate();
       life.at = (reached) => reached === point && pause.pass();
@@ -60,7 +60,7 @@ describe('a freeze', () => {
     });
   }
 
-  it('stops a call whose intent is recorded, if its node learns of it in time', async () => {
+  it('a freeze stops a call whose intent is already recorded, if the node learns of it in time', async () => {
     const { life, creation, propose, start, work, catchUp, outcomes, log } = await startLab();
     life.at = async (point) => {
       if (point !== 'after call_begun') return;
@@ -74,7 +74,7 @@ describe('a freeze', () => {
 });
 
 describe('the limits of a provider', () => {
-  it('let so many proposals begin within any hour, on whichever node', async () => {
+  it("a provider's limit caps how many proposals begin in any hour, across all nodes", async () => {
     const { interventions, creation, propose, start, workFor, subnets, waiting } = await startLab();
     await interventions.setLimits(SCOPE, 'test', { changes_per_hour: 2 });
     const ids = [];
@@ -99,7 +99,7 @@ describe('the limits of a provider', () => {
     assert.equal(subnets().length, 5);
   });
 
-  it('let none begin in quiet hours, and let those end that have begun', async () => {
+  it("no proposal begins in a provider's quiet hours, but running ones may finish", async () => {
     const { interventions, doom, creation, propose, work, workFor, status, waiting } = await startLab();
     doom({ AddTags: ['throttled', undefined] });
     const begun = await propose(creation(1, TAGGED));
@@ -117,7 +117,7 @@ describe('the limits of a provider', () => {
     assert.equal(status(later), 'done');
   });
 
-  it('are refused with an unknown time zone, and recorded only if they differ', async () => {
+  it("a provider's limits are refused with an unknown time zone, and stored only if they change", async () => {
     const { interventions, world } = await startLab();
     const { length } = world.commits;
     await assert.rejects(
@@ -142,7 +142,7 @@ describe('a retry', () => {
     return { ...lab, id: (await lab.execute(lab.creation(1, TAGGED))).proposal };
   }
 
-  it('continues with the subnet that was left, although reads do not show it yet, and ends the alert', async () => {
+  it('a retry continues with the leftover subnet, even before reads show it, and ends the alert', async () => {
     const { interventions, proposalTable, fake, id, finish, log } = await halfDone();
     await interventions.retry(SCOPE, id, true);
     assert.deepEqual([proposalTable.all.size, countUnattended(proposalTable)], [1, 1]);
@@ -153,7 +153,7 @@ describe('a retry', () => {
     await assert.rejects(interventions.retry(SCOPE, made.proposal, false), { code: 'proposal_conflict' });
   });
 
-  it('needs the approvals of the policies as they are now', async () => {
+  it('retrying a proposal needs the approvals that the current policies require', async () => {
     const { interventions, policies, id, workFor, status } = await halfDone();
     await policies.remove(SCOPE, 'all');
     const { made } = (await interventions.retry(SCOPE, id, false)).proposal;
@@ -161,7 +161,7 @@ describe('a retry', () => {
     assert.equal(status(made.proposal), 'pending');
   });
 
-  it('is not needed to end the alert: a comment says that somebody has looked', async () => {
+  it('a comment on a half-done proposal ends its alert without a retry', async () => {
     const { reviews, proposalTable, id } = await halfDone();
     await reviews.comment(SCOPE, id, 'deleted by hand');
     assert.equal(countUnattended(proposalTable), 0);

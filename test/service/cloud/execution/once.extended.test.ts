@@ -10,7 +10,7 @@ import { MINUTE, startLab } from './lab.ts';
 import { World } from './nodes.ts';
 
 describe('a call of the executor', () => {
-  it('lies between its intent and its outcome, with the request id, and is measured', async () => {
+  it('a provider call is measured, and recorded before and after with its request ID', async () => {
     const { world, creation, execute, calls, subnets } = await startLab();
     const before = world.commits.length;
     const end = await execute(creation());
@@ -29,7 +29,7 @@ describe('a call of the executor', () => {
     assert.deepEqual(calls, ['test CreateSubnet ok']);
   });
 
-  it('is not sent without the approval that the policy needs', async () => {
+  it('a provider call is not sent without the approval that the policy needs', async () => {
     const { changes, creation, propose, workFor, status, log, fake } = await startLab();
     await changes.run(SCOPE, (origin) => [{ type: 'policy_removed', name: 'all', ...origin }]);
     const proposal = await propose(creation());
@@ -40,14 +40,14 @@ describe('a call of the executor', () => {
     assert.deepEqual([status(proposal), log()], ['done', 'CreateSubnet']);
   });
 
-  it('is never repeated after it has succeeded, even if no read ever shows it', async () => {
+  it('a provider call is never repeated after success, even if no read ever shows its effect', async () => {
     const { fake, creation, execute, log } = await startLab();
     fake.control.faults.staleMs = () => 59 * MINUTE;
     assert.equal((await execute(creation())).status, 'half_done');
     assert.equal(log(), 'CreateSubnet');
   });
 
-  it('is repeated 12 minutes after an unknown outcome, with the same token', async () => {
+  it('a provider call is repeated 12 minutes after an unknown outcome, with the same token', async () => {
     const { fake, doom, creation, propose, workFor, log, waiting } = await startLab();
     doom({ CreateSubnet: ['lost_request', undefined] });
     const id = await propose(creation(1, { tags: { a: 'b' } }));
@@ -60,7 +60,7 @@ describe('a call of the executor', () => {
     assert.ok(first === second && second !== third);
   });
 
-  it('is not repeated sooner because the wall clock jumps', async () => {
+  it('a provider call is not repeated sooner because the wall clock jumps', async () => {
     const { doom, creation, propose, workFor, log, life } = await startLab();
     doom({ CreateSubnet: ['lost_request', undefined] });
     await propose(creation());
@@ -70,7 +70,7 @@ describe('a call of the executor', () => {
     assert.equal(log(), '(CreateSubnet)');
   });
 
-  it('is done if the second attempt is refused because the first has landed', async () => {
+  it('a provider call counts as done if its retry is refused because the first attempt worked', async () => {
     const { fake, doom, creation, execute, log } = await startLab();
     doom({ CreateSubnet: ['lost_response', undefined] });
     fake.control.faults.staleMs = () => 15 * MINUTE;
@@ -78,7 +78,7 @@ describe('a call of the executor', () => {
     assert.equal(log(), 'CreateSubnet (CreateSubnet)');
   });
 
-  it('is not repeated after a read has shown its effect, even if somebody undoes that', async () => {
+  it('a provider call is not repeated once a read has shown its effect, even if that is undone', async () => {
     const { fake, site, doom, creation, propose, work, finish, log, subnets } = await startLab();
     doom({ CreateSubnet: ['lost_response', undefined], AddTags: ['throttled'] });
     const id = await propose(creation(1, { tags: { a: 'b' } }));
@@ -88,14 +88,14 @@ describe('a call of the executor', () => {
     assert.equal(log(), 'CreateSubnet (AddTags)');
   });
 
-  it('is half done after three unknown outcomes', async () => {
+  it('a proposal is half done after three calls with an unknown outcome', async () => {
     const { doom, creation, execute, log } = await startLab();
     doom({ CreateSubnet: ['lost_request'] });
     assert.equal((await execute(creation())).status, 'half_done');
     assert.equal(log(), '(CreateSubnet) (CreateSubnet) (CreateSubnet)');
   });
 
-  it('backs off while it is throttled, and then fails with a bounded record', async () => {
+  it('a throttled provider call backs off, and then fails with a record of bounded size', async () => {
     const { doom, creation, propose, finish, get } = await startLab();
     doom({ CreateSubnet: ['throttled'] });
     const id = await propose(creation());
@@ -110,7 +110,7 @@ describe('a call of the executor', () => {
     assert.ok(new Set(waits.slice(10)).size > 1, 'there is no jitter');
   });
 
-  it('has its outcome recorded when the store is back', async () => {
+  it('the outcome of a provider call is recorded when the store is available again', async () => {
     const { life, creation, propose, work, finish, get, log } = await startLab();
     life.at = (point) =>
       point === 'before call_ended' && Promise.reject(new PoolError('store_unavailable', 'It is away'));
@@ -124,7 +124,7 @@ describe('a call of the executor', () => {
     );
   });
 
-  it('is not left out because a stale read lacks the new subnet that it is to delete', async () => {
+  it('a delete call is still sent when a stale read lacks the newly created subnet', async () => {
     const { fake, created, execute, log } = await startLab();
     const target = await created();
     fake.control.faults.staleMs = () => 4 * MINUTE;
@@ -133,7 +133,7 @@ describe('a call of the executor', () => {
   });
 
   // All kinds, with throttling and faults, are in test/provider/fake/kill-points.faults.test.ts.
-  it('has its effect once, wherever its node is killed', async () => {
+  it('a provider call takes effect once, at whatever point its node is killed', async () => {
     const world = new World();
     const site = writableFake(() => world.now);
     const { cidrs } = await runKillPoints(site, { world, kinds: [], isThrottled: () => false });

@@ -5,7 +5,7 @@ import { MINUTE, startLab } from './lab.ts';
 import { startNode, World } from './nodes.ts';
 
 describe('the state of a backup', () => {
-  it('has the freezes and the limits', async () => {
+  it('a backup contains the freezes and the limits of providers', async () => {
     const { interventions, reducers } = await startLab();
     const freezes = await interventions.freeze(SCOPE, { provider: 'test' });
     const limits = await interventions.setLimits(SCOPE, 'other', { changes_per_hour: 3 });
@@ -15,7 +15,7 @@ describe('the state of a backup', () => {
     assert.deepEqual([await loaded.freezes(SCOPE), await loaded.limits(SCOPE, 'other')], [freezes, limits]);
   });
 
-  it('is restored without its approvals, and frozen', async () => {
+  it('restoring a backup drops its approvals, and freezes changes to providers', async () => {
     const { policies, reducers, world, creation, propose, interventions, workFor, status, log } = await startLab();
     const approved = await propose(creation(1));
     await policies.set(SCOPE, { name: 'careful', provider: 'other', approvals: 'one' });
@@ -29,7 +29,7 @@ describe('the state of a backup', () => {
     assert.deepEqual([status(later), log()], ['done', 'CreateSubnet']);
   });
 
-  it('is restored as it is if ippool changes no provider', async () => {
+  it('a backup is restored without a freeze if ippool changes no provider', async () => {
     const { policies, reducers, world } = await startLab();
     await policies.remove(SCOPE, 'all');
     assert.deepEqual(reducers.afterRestore(world.now), []);

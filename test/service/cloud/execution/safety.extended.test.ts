@@ -51,17 +51,17 @@ describe('the safety of the executor', () => {
     'a tag for a subnet that is gone': [{ kind: 'tag_subnet', ...ON, subnet: 't', tags: { a: 'b' } }, OURS],
   };
   for (const [name, row] of Object.entries(refused)) {
-    it(`sends nothing for ${name}`, async () => assert.deepEqual(await attempt(...row), ['failed', '']));
+    it(`the executor sends no call for ${name}`, async () => assert.deepEqual(await attempt(...row), ['failed', '']));
   }
 
-  it('deletes what is ours and empty, and what a policy names', async () => {
+  it('the executor deletes empty subnets that ippool created, and subnets that a policy names', async () => {
     assert.deepEqual(await attempt(DELETE, OURS), ['done', 'DeleteSubnet']);
     assert.deepEqual(await attempt(REMOVE, OURS, '10.0.1.9'), ['done', 'RemoveRange']);
     assert.deepEqual(await attempt(DELETE, PLAIN, undefined, ['s']), ['done', 'DeleteSubnet']);
     assert.deepEqual(await attempt(DELETE, OURS, '10.0.1.9', ['s']), ['failed', '(DeleteSubnet)']);
   });
 
-  it('does not take a subnet for its own that gets a copy of the mark during a creation', async () => {
+  it('the executor does not adopt a subnet that gets a copy of its ownership tag during a creation', async () => {
     const { fake, doom, propose, work, finish } = await startLab();
     doom({ CreateSubnet: ['lost_request'] });
     const id = await propose(CREATE);
@@ -71,7 +71,7 @@ describe('the safety of the executor', () => {
     assert.deepEqual([end?.status, end?.subnet], ['half_done', undefined]);
   });
 
-  it('lets a proposal be withdrawn while none of its calls can have had an effect', async () => {
+  it('a proposal can be withdrawn while none of its calls can have had an effect', async () => {
     const { doom, propose, work, reviews, status, log } = await startLab();
     doom({ CreateSubnet: ['throttled', 'lost_request'] });
     const throttled = await propose(CREATE);
@@ -83,7 +83,7 @@ describe('the safety of the executor', () => {
     assert.deepEqual([status(throttled), log()], ['withdrawn', '(CreateSubnet) (CreateSubnet)']);
   });
 
-  it('repeats no throttled call once a policy asks for more approvals', async () => {
+  it('the executor does not repeat a throttled call once a policy asks for more approvals', async () => {
     const { doom, propose, work, policies, finish, log } = await startLab();
     doom({ CreateSubnet: ['throttled', undefined] });
     const id = await propose(CREATE);
@@ -92,7 +92,7 @@ describe('the safety of the executor', () => {
     assert.deepEqual([(await finish(id))?.status, log()], ['withdrawn', '(CreateSubnet)']);
   });
 
-  it('checks again before each attempt', async () => {
+  it('the executor repeats its safety checks before each attempt', async () => {
     const { fake, doom, propose, work, finish, log } = await startLab();
     fake.put(LAB, OURS);
     doom({ DeleteSubnet: ['throttled', undefined] });
@@ -102,7 +102,7 @@ describe('the safety of the executor', () => {
     assert.deepEqual([(await finish(id))?.status, log()], ['failed', '(DeleteSubnet)']);
   });
 
-  it('never sets the mark, even if such a proposal has been recorded', async () => {
+  it("a tagging proposal never sets ippool's ownership tag, even if it was recorded with it", async () => {
     const { fake, changes, proposals, finish, log } = await startLab();
     fake.put(LAB, PLAIN);
     const action = { kind: 'tag_subnet', ...UNMARKED, tags: { a: 'b' } } as const;
@@ -115,7 +115,7 @@ describe('the safety of the executor', () => {
 describe('an action that fails half way', () => {
   const tagged = { ...CREATE, tags: { a: 'b' } };
 
-  it('is undone if it is a creation, wherever its node is killed', async () => {
+  it('a subnet creation that fails halfway is undone, at whatever point its node is killed', async () => {
     for (let killAt = 0, isKilled = true; isKilled; killAt++) {
       const { doom, life, propose, finish, start, fake, subnets } = await startLab();
       doom({ AddTags: ['denied'] });
@@ -130,14 +130,14 @@ describe('an action that fails half way', () => {
     }
   });
 
-  it('is half done, and names its subnet, if that cannot be deleted', async () => {
+  it('a failed creation is half done, and names its subnet, if the subnet cannot be deleted', async () => {
     const { doom, execute, subnets } = await startLab();
     doom({ AddTags: ['denied'], DeleteSubnet: ['denied'] });
     const { status, subnet } = await execute(tagged);
     assert.deepEqual([status, subnet], ['half_done', subnets()[0]?.id ?? 'missing']);
   });
 
-  it('is not undone if its subnet is in use by then, whatever a policy says', async () => {
+  it('a failed creation is not undone if its subnet is in use by then, whatever a policy says', async () => {
     const { fake, site, changes, execute, subnets, log } = await startLab();
     const may_delete = ['subnet-request-1'];
     await changes.run(SCOPE, (origin) => [{ type: 'policy_set', name: 'old', may_delete, ...origin }]);
@@ -148,7 +148,7 @@ describe('an action that fails half way', () => {
     assert.deepEqual([(await execute(tagged)).status, log()], ['half_done', 'CreateSubnet (AddTags)']);
   });
 
-  it('is half done if it is no creation', async () => {
+  it('an action other than a creation is marked half done if it fails halfway', async () => {
     const { fake, doom, execute, log } = await startLab();
     fake.put(LAB, { ...PLAIN, tags: { old: '' } });
     doom({ RemoveTags: ['denied'] });

@@ -45,7 +45,7 @@ function proposalOf(response: Pick<Response, 'status' | 'text'>): string {
 const FORCE = '/networks/lab?force=true';
 
 describe('deleting a network with its allocations', () => {
-  it('needs no approval by a policy that does not name its kind, or is for another size', async () => {
+  it('deleting a network needs no approval under a policy for another kind or size', async () => {
     const { remove } = await start(
       { approvals: 'two' },
       { kind: 'delete_network', min_size: 4 },
@@ -54,7 +54,7 @@ describe('deleting a network with its allocations', () => {
     await remove(FORCE).expect(204);
   });
 
-  it('is proposed once, and happens when it is repeated after two other people have approved', async () => {
+  it('a forced network deletion is proposed once, and runs when repeated after two approvals', async () => {
     const { remove, approve, show, count } = await start({ kind: 'delete_network', approvals: 'two' });
     await remove('/networks/default').expect(204); // it is empty
     assertError(await remove('/networks/lab'), 409, 'network_in_use');
@@ -70,7 +70,7 @@ describe('deleting a network with its allocations', () => {
     assert.equal((await show(id)).status, 'done');
   });
 
-  it('is in the events that webhooks get, and in the audit log, without a provider and calls', async () => {
+  it('a proposed network deletion appears in events and the audit log, without provider or calls', async () => {
     const { remove, approve, get, lab } = await start({ kind: 'delete_network' });
     const id = proposalOf(await remove(FORCE));
     await approve(id);
@@ -88,7 +88,7 @@ describe('deleting a network with its allocations', () => {
     );
   });
 
-  it('uses an approval once, for no more than was approved, and only in time', async () => {
+  it('an approval to delete a network works once, in time, and only for what was approved', async () => {
     const { remove, approve, show, fill, post, pass } = await start({ kind: 'delete_network', expires_seconds: 60 });
     const approved = async () => (await approve(proposalOf(await remove(FORCE)))).made.proposal;
     const first = await approved();
@@ -102,14 +102,14 @@ describe('deleting a network with its allocations', () => {
     proposalOf(await remove(FORCE));
   });
 
-  it('loses its approval when a backup is restored', async () => {
+  it('a network deletion loses its approval when a backup is restored', async () => {
     const { remove, approve, reducers, proposalTable } = await start({ kind: 'delete_network' });
     const { made } = await approve(proposalOf(await remove(FORCE)));
     for (const event of decideAfterRestore(proposalTable, made.at)) reducers.apply(event);
     assert.equal(proposalStatusOf(proposalTable.all.get(made.proposal) ?? assert.fail()), 'withdrawn');
   });
 
-  it('needs another approval when the network has moved to another account', async () => {
+  it('a network deletion needs a new approval when the network has moved to another account', async () => {
     const policies = [{ kind: 'delete_network' }, { kind: 'delete_network', account: 'aws:1', approvals: 'two' }];
     const { remove, approve, patch, show } = await start(...policies);
     await approve(proposalOf(await remove(FORCE)));
@@ -117,7 +117,7 @@ describe('deleting a network with its allocations', () => {
     assert.equal((await show(proposalOf(await remove(FORCE)))).required, 2);
   });
 
-  it('cannot be done as a purge instead, nor by a limited caller, even with approval', async () => {
+  it('an approved network deletion permits neither a purge nor a deletion by a limited caller', async () => {
     const { remove, approve, caller, lab, count } = await start({ kind: 'delete_network' });
     await approve(proposalOf(await remove(FORCE)));
     proposalOf(await remove(`${FORCE}&purge=true`));
@@ -128,7 +128,7 @@ describe('deleting a network with its allocations', () => {
 });
 
 describe('a purge', () => {
-  it('of a deleted network needs approval whatever the size in the policy', async () => {
+  it('purging a deleted network needs approval, whatever the size in the policy', async () => {
     const { remove, approve, post } = await start({ kind: 'purge_network', min_size: 100 });
     await remove(FORCE).expect(204);
     await approve(proposalOf(await remove('/networks/lab?purge=true')));
@@ -136,7 +136,7 @@ describe('a purge', () => {
     assert.equal((await post('/networks/lab/restore')).status, 404);
   });
 
-  it('of a deleted network is matched by the account that it had', async () => {
+  it('policies match the purge of a deleted network by the account that it had', async () => {
     const { remove, patch, post } = await start({ kind: 'purge_network', account: 'aws:1' });
     assert.ok((await patch('/networks/lab', { account: 'aws:1' })).ok);
     await remove(FORCE).expect(204);
@@ -144,7 +144,7 @@ describe('a purge', () => {
     assert.ok((await post('/networks/lab/restore')).ok);
   });
 
-  it('that was approved for a deleted network does not take it once it is in use again', async () => {
+  it('an approved purge of a deleted network does not apply once the network is in use again', async () => {
     const policies = [{ kind: 'purge_network' }, { kind: 'delete_network', min_size: 4, approvals: 'two' }];
     const { remove, approve, post, fill, show } = await start(...policies);
     await remove(FORCE).expect(204);
@@ -154,7 +154,7 @@ describe('a purge', () => {
     assert.equal((await show(proposalOf(await remove(`${FORCE}&purge=true`)))).required, 2);
   });
 
-  it('cannot be done by importing something else with the id of a deleted network', async () => {
+  it("importing another network under a deleted network's ID cannot bypass the purge approval", async () => {
     const { remove, get, post, lab, count } = await start({ kind: 'purge_network' });
     const exported = (await get<{ networks: { id: string }[] }>('/export')).body;
     const row = exported.networks.find(({ id }) => id === lab.id);
@@ -166,7 +166,7 @@ describe('a purge', () => {
     assert.equal(count(), 3);
   });
 
-  it('that an import advises waits for approval, and then lets the import pass', async () => {
+  it('a purge that an import advises waits for approval, and then lets the import succeed', async () => {
     const { remove, get, post, give, ips, approve, lab, url } = await start({ kind: 'purge_network' });
     const { ip } = await give({ network: 'default', vm_id: 'a' });
     const exported = (await get<{ networks: { id: string }[] }>('/export')).body;
@@ -181,7 +181,7 @@ describe('a purge', () => {
     assert.deepEqual([(await get('/networks/other')).status, await ips('')], [200, [ip]]);
   });
 
-  it('of a container needs it, too', async () => {
+  it('purging a container needs approval too', async () => {
     const { remove, add } = await start({ kind: 'purge_network' });
     const { id } = await add('10.8.0.0/16', { kind: 'container' });
     proposalOf(await remove(`/networks/${id}?purge=true`));
@@ -200,7 +200,7 @@ describe('a mass release', () => {
     return { ...site, reconcile };
   };
 
-  it('takes what was due when it was proposed, and leaves later ones to the next run', async () => {
+  it('a mass release frees what was due when it was proposed, and leaves the rest to the next run', async () => {
     const { reconcile, approve, show, count } = await reconciling({ kind: 'release_addresses', min_size: 2 });
     assert.equal((await reconcile('cde')).status, 200, 'nothing is due yet');
     const id = proposalOf(await reconcile('cde'));
@@ -214,7 +214,7 @@ describe('a mass release', () => {
     assert.notEqual(proposalOf(await reconcile('e')), id);
   });
 
-  it('needs a new approval if the due addresses differ from the approved ones', async () => {
+  it('a mass release needs a new approval if the due addresses differ from the approved ones', async () => {
     const { reconcile, approve, show, count } = await reconciling({ kind: 'release_addresses' });
     await reconcile('e', { dry_run: true });
     const id = proposalOf(await reconcile('cde'));
@@ -224,7 +224,7 @@ describe('a mass release', () => {
     assert.match(description, /: 10.9.0.2$/);
   });
 
-  it('goes ahead once it is below the size of the policy', async () => {
+  it("a mass release needs no approval once it is smaller than the policy's threshold", async () => {
     const { reconcile, show, count } = await reconciling({ kind: 'release_addresses', min_size: 2 });
     await reconcile('cde');
     const id = proposalOf(await reconcile('cde'));
@@ -232,7 +232,7 @@ describe('a mass release', () => {
     assert.deepEqual([count(), (await show(id)).status], [4, 'withdrawn']);
   });
 
-  it('has no policy that could never match', async () => {
+  it('rejects a mass-release policy that could never match', async () => {
     const { post } = await start();
     for (const more of [{ provider: 'aws' }, { severity: 'info' }, { account: 'aws:1' }]) {
       const { status } = await post('/policies', { name: 'p', kind: 'release_addresses', approvals: 'one', ...more });

@@ -5,7 +5,7 @@ import { assertError } from '../../../support/error-response.ts';
 import { startReviewSite } from './site.ts';
 
 describe('the approval of a proposal', () => {
-  it('takes one person unless a policy says otherwise, and nothing happens before', async () => {
+  it('a proposal needs one approver unless a policy says otherwise, and does nothing until then', async () => {
     const { propose, approve, person, work } = await startReviewSite();
     const id = await propose();
     assert.deepEqual(await work(), []);
@@ -13,7 +13,7 @@ describe('the approval of a proposal', () => {
     assert.deepEqual(await work(), ['s1']);
   });
 
-  it('takes two people where the policy says two: one person with several tokens counts once', async () => {
+  it('one person with several tokens counts once when a policy requires two approvers', async () => {
     const { setPolicy, propose, approve, person, session, show, work } = await startReviewSite();
     await setPolicy({ name: 'careful', approvals: 'two' });
     const id = await propose();
@@ -37,7 +37,7 @@ describe('the approval of a proposal', () => {
     assert.equal((await approve(await person('bea', 'approver'), id)).status, 200, 'a repetition is harmless');
   });
 
-  it('counts two people with one name as two, also if the proposer has that name', async () => {
+  it('two approvers with the same name count as two, even if the proposer has that name too', async () => {
     const { setPolicy, propose, approve, person, show } = await startReviewSite();
     await setPolicy({ name: 'careful', approvals: 'two' });
     const kim = (sub: string, role: string) => person(sub, role, { preferred_username: 'kim' });
@@ -47,7 +47,7 @@ describe('the approval of a proposal', () => {
     assert.deepEqual([status, ...approvals.map(({ by }) => by)], ['approved', 'oidc:kim', 'oidc:kim']);
   });
 
-  it('is refused to the proposer, under any name and in any session', async () => {
+  it('approval is refused to the proposer, under any name and in any session', async () => {
     const { propose, approve, person, session, show } = await startReviewSite();
     const id = await propose('s1', await person('bea', 'operator approver'));
     for (const caller of [
@@ -60,7 +60,7 @@ describe('the approval of a proposal', () => {
     assert.equal((await show(id)).cannot_approve, null);
   });
 
-  it('is refused to everybody who has had the secret of the token that has proposed it', async () => {
+  it('approval is refused to everybody who has had the secret of the proposing token', async () => {
     const { admin: ada, token, propose, approve, person } = await startReviewSite();
     const [bea, carl] = [await person('bea', 'admin'), await person('carl', 'admin')];
     const statuses = (id: string) =>
@@ -75,7 +75,7 @@ describe('the approval of a proposal', () => {
     assert.deepEqual(await statuses(await propose('s4', ci)), [403, 403, 200], 'with the secret before that');
   });
 
-  it('is refused to a token, and to a client of the provider that acts for itself', async () => {
+  it('approval is refused to an API token, and to an OIDC client that acts for itself', async () => {
     const { admin, token, propose, approve, person, send, show } = await startReviewSite();
     const id = await propose();
     const callers = [
@@ -87,7 +87,7 @@ describe('the approval of a proposal', () => {
     assert.deepEqual((await show(id)).approvals, []);
   });
 
-  it('says how to go on where nobody can sign in, and that works', async () => {
+  it('if nobody can sign in to approve, the error gives advice that works', async () => {
     const { propose, approve, setPolicy, ok, work } = await startReviewSite({ identify: anonymous });
     const id = await propose();
     const response = await approve({ 'X-Actor': 'oidc:bea' }, id);

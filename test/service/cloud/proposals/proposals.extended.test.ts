@@ -14,7 +14,7 @@ const tagging = { kind: 'tag_subnet', observation: keyOf('s1'), tags: { team: 'w
 const deletion = { kind: 'delete_subnet', observation: keyOf('s1'), dry_run: false };
 
 describe('proposing', () => {
-  it('is a dry run by default, which says in words what would happen, with the calls', async () => {
+  it('proposing is a dry run by default, which describes the change and lists the calls', async () => {
     const { operator, ok, proposalTable } = await startReviewSite();
     const { dry_run, proposal } = await ok<Proposed>(operator, 'post /proposals', { ...tagging, untags: ['old'] });
     assert.deepEqual([dry_run, proposal.id, proposal.required, proposalTable.all.size], [true, '', 1, 0]);
@@ -28,7 +28,7 @@ describe('proposing', () => {
     );
   });
 
-  it('returns an equal open proposal, and refuses one that contradicts it', async () => {
+  it('proposing returns an equal open proposal, and refuses one that contradicts it', async () => {
     const { operator, send, ok, setPolicy } = await startReviewSite();
     await setPolicy({ name: 'old', provider: 'lab', may_delete: ['s1'] });
     const post = (tags: object) => send<Proposed>(operator, 'post /proposals', { ...tagging, tags, dry_run: false });
@@ -40,7 +40,7 @@ describe('proposing', () => {
     assert.equal((await send(operator, 'post /proposals', deletion)).status, 201);
   });
 
-  it('takes no mark from a client, and nothing that could mislead an approver', async () => {
+  it('a proposal accepts neither an ownership tag nor text that could mislead an approver', async () => {
     const { operator, send, proposalTable } = await startReviewSite();
     const mistakes = [
       { mark: 'ours' },
@@ -63,7 +63,7 @@ describe('proposing', () => {
     assert.equal(proposalTable.all.size, 0);
   });
 
-  it('deletes a subnet that is ours, or that a policy names, and none that a network stands on', async () => {
+  it('a proposal may delete only subnets that ippool created or a policy names, and no network uses', async () => {
     const { operator, send, ok, setPolicy, proposalTable } = await startReviewSite();
     const remove = (id: string) => send<Proposed>(operator, 'post /proposals', { ...deletion, observation: keyOf(id) });
     assertError(await remove('s1'), 409, 'proposal_conflict');
@@ -79,7 +79,7 @@ describe('proposing', () => {
     assert.match((await remove('s2')).text, /proposal_conflict/);
   });
 
-  it('measures a subnet by its largest prefix of IPv4', async () => {
+  it('policies measure a subnet by its largest IPv4 prefix', async () => {
     const { operator, admin, ok, fake, syncs, setPolicy } = await startReviewSite();
     fake.put(AMS, subnet(1, { cidrs: ['10.0.1.0/28', '10.8.0.0/20', 'fd00::/64'] }));
     await ok(admin, 'post /providers/lab/sync');
@@ -91,7 +91,7 @@ describe('proposing', () => {
 });
 
 describe('a proposal', () => {
-  it('waits again when a policy gets stricter before it has begun, and not less when one gets laxer', async () => {
+  it('a stricter policy makes an unstarted proposal wait again; a laxer one does not relax it', async () => {
     const { admin, propose, approve, setPolicy, ok, show, work } = await startReviewSite();
     const id = await propose();
     await approve(admin, id);
@@ -103,7 +103,7 @@ describe('a proposal', () => {
     assert.deepEqual(await work(), []);
   });
 
-  it('ends once by a rejection, and takes comments also then', async () => {
+  it('a proposal is rejected only once, and still accepts comments afterwards', async () => {
     const { admin, operator, propose, approve, ok, send, work } = await startReviewSite();
     const id = await propose();
     await approve(admin, id);
@@ -121,7 +121,7 @@ describe('a proposal', () => {
     );
   });
 
-  it('cannot be approved after its time, also before that is recorded, and is forgotten later', async () => {
+  it('an expired proposal cannot be approved, even before that is recorded, and is forgotten later', async () => {
     const { admin, propose, approve, show, send, pass, proposalCleanup } = await startReviewSite();
     const id = await propose();
     pass(7 * DAY_MS - 1);
@@ -145,7 +145,7 @@ describe('a proposal', () => {
     assertError(await send(admin, `get /proposals/${id}`), 404, 'proposal_not_found');
   });
 
-  it('cannot be approved for another cloud under the same name, and is not in the way there', async () => {
+  it('after a provider is pointed at another cloud, its old proposal is unapprovable but blocks nothing', async () => {
     const { admin, propose, approve, ok } = await startReviewSite();
     const id = await propose();
     await ok(admin, 'post /providers', { name: 'lab', type: 'fake', interval_seconds: 0, settings: { url: 'other' } });
@@ -153,7 +153,7 @@ describe('a proposal', () => {
     assert.notEqual(await propose(), id);
   });
 
-  it('is listed with the newest first, by filters and in pages', async () => {
+  it('proposals are listed newest first, with filters and in pages', async () => {
     const { admin, propose, send, ok, pass } = await startReviewSite();
     const ids: string[] = [];
     for (const id of ['s1', 's2', 's3']) {
@@ -172,7 +172,7 @@ describe('a proposal', () => {
     assert.deepEqual(await list(next), ids.slice(2));
   });
 
-  it("is in the events and the audit log, with the provider's id of each request, and hidden from tenants", async () => {
+  it('a proposal is in the events and audit log with provider request IDs, and hidden from tenants', async () => {
     const { admin, propose, approve, setPolicy, ok, token, work, show } = await startReviewSite();
     await ok(admin, 'post /tenants', { name: 'acme', vrfs: ['blue'] });
     await token(admin, { name: 'root', role: 'admin' });

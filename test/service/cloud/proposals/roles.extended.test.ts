@@ -26,7 +26,7 @@ const EXPECTED: Readonly<Record<string, readonly [roles: string, body?: object]>
 };
 
 describe('the roles, over the operations of proposals and policies', () => {
-  it('are tested for all of them', () => {
+  it('the role tests cover every operation on proposals and policies', () => {
     assert.deepEqual(
       listEndpoints(PROPOSAL_OPERATIONS).map(({ id }) => id),
       Object.keys(EXPECTED),
@@ -34,7 +34,7 @@ describe('the roles, over the operations of proposals and policies', () => {
   });
 
   for (const [operation, [roles, body]] of Object.entries(EXPECTED)) {
-    it(`let ${roles} call ${operation}, and no other role, tenant, or token for some networks`, async () => {
+    it(`only ${roles} may call ${operation}, and no tenant or network-limited token`, async () => {
       const { admin, person, token, send, ok, propose, setPolicy, proposalTable } = await startReviewSite();
       const permitted = roles.split(' ');
       const check = async (name: string, caller: Caller, isPermitted: boolean) => {
@@ -65,14 +65,14 @@ describe('the roles, over the operations of proposals and policies', () => {
     });
   }
 
-  it('keep an approver of a tenant out', async () => {
+  it('the proposal routes refuse an approver that belongs to a tenant', async () => {
     const { reviews, propose } = await startReviewSite();
     const [id, scope] = [await propose(), { ...SCOPE, role: 'approver', person: 'bea', tenant: 'acme' } as const];
     await assert.rejects(reviews.approve(scope, id), { code: 'forbidden' });
     await assert.rejects(reviews.reject(scope, id), { code: 'forbidden' });
   });
 
-  it('let an approver read what a viewer reads, and change nothing but proposals', () => {
+  it('an approver can read what a viewer reads, and change nothing but proposals', () => {
     for (const [operation, { permission }] of Object.entries(OPERATIONS_BY_ID)) {
       const rule: readonly string[] = ROLES_BY_PERMISSION[permission];
       if (!(operation in EXPECTED)) assert.equal(rule.includes('approver'), rule.includes('viewer'), operation);

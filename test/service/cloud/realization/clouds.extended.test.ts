@@ -19,7 +19,7 @@ const CLOUDS = [
 ];
 
 for (const { provider, account, region, vpc, settings, reserved } of CLOUDS) {
-  it(`a network that is realized in ${provider} lacks ${reserved} addresses`, async () => {
+  it(`a network that is created as a subnet in ${provider} has ${reserved} fewer addresses`, async () => {
     const store = new MemoryStore();
     const site = await startSite({ store });
     const subject = { provider, at: NOW };

@@ -45,7 +45,7 @@ async function run(lifetime: number): Promise<boolean> {
   return lab !== first;
 }
 
-it('a network and its range are realized and deleted once, with a crash between any two commits', async () => {
+it('a cloud subnet and its range are created and deleted once, despite a crash at any commit', async () => {
   let lifetime = 0;
   while (
     await run(lifetime).catch((cause: unknown) => Promise.reject(new Error(`after ${lifetime} commits`, { cause })))

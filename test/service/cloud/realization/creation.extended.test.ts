@@ -12,12 +12,12 @@ const WEB = { cidr: '10.0.1.0/24', name: 'web', labels: { team: 'shop' } };
 const reservedIn = () => ({ gateway: '10.0.1.1', reserved: [0, 1, 2, 3, 255].map((last) => `10.0.1.${last}`) });
 
 describe('a network that is realized', () => {
-  it('cannot give each VM its own subnet', async () => {
+  it('a network with a cloud subnet cannot give each VM its own subnet', async () => {
     const lab = await startLab();
     await refused(lab.post('/networks', { ...WEB, ...REALIZE, subnet_length: 30 }), 'invalid_request', /subnet_length/);
   });
 
-  it('is a dry run with the confirmation, unless the request says otherwise', async () => {
+  it('creating a network with a cloud subnet is a dry run with a confirmation by default', async () => {
     const lab = await startLab();
     await lab.require('one');
     const before = lab.store.commits.length;
@@ -29,7 +29,7 @@ describe('a network that is realized', () => {
     assert.equal(lab.store.commits.length, before);
   });
 
-  it('is reserved, without the addresses of the provider, in the commit that proposes it for its caller', async () => {
+  it("a new cloud network is reserved, minus the provider's addresses, in its proposal's commit", async () => {
     const identify: typeof anonymous = (request, id) => ({ ...anonymous(request, id), person: 'ada' });
     const lab = await startLab({ writer: () => ({ reservedIn }), identify });
     const { status, gateway, excluded, account, region } = await lab.add(WEB.cidr, { ...WEB, ...REALIZE });
@@ -47,7 +47,7 @@ describe('a network that is realized', () => {
     assert.equal((await lab.stats('web')).available_ips, 256 - 5);
   });
 
-  it('becomes active and linked, and is no drift at any time', async () => {
+  it('a network becomes active and linked when its cloud subnet exists, and is never drift', async () => {
     const lab = await startLab();
     await lab.add(WEB.cidr, { ...WEB, ...REALIZE });
     assert.deepEqual(await lab.lines(), []);
@@ -67,7 +67,7 @@ describe('a network that is realized', () => {
     assert.equal((await lab.give({ network_id: 'web', vm_id: 'vm' })).ip, '10.0.1.2');
   });
 
-  it('is no drift when a sync sees its subnet first, even in another VRF', async () => {
+  it('a new cloud subnet is not drift when a sync sees it first, even in another VRF', async () => {
     const lab = await startLab({ writer: () => ({ isParentless: true }) });
     await lab.add('10.9.0.0/24', { name: 'web', vrf: 'blue', ...REALIZE });
     await lab.execute();
@@ -75,7 +75,7 @@ describe('a network that is realized', () => {
     assert.deepEqual([lab.subnets().length, (await lab.show('web')).status, await lab.lines()], [1, 'reserved', []]);
   });
 
-  it('is missing if no listing ever has its subnet', async () => {
+  it('a created cloud subnet is reported as missing if no listing ever shows it', async () => {
     const lab = await startLab();
     lab.fake.faults.lag = 1;
     const { realization } = await lab.realized(WEB.cidr, 'web');
@@ -86,7 +86,7 @@ describe('a network that is realized', () => {
   });
 
   for (const status of ['rejected', 'expired'] as const) {
-    it(`keeps its prefix and says why if its proposal is ${status}, and can be tried again`, async () => {
+    it(`a cloud network keeps its prefix, says why, and can be retried if its proposal is ${status}`, async () => {
       const lab = await startLab();
       await lab.require('one');
       const added = await lab.add(WEB.cidr, { name: 'web', ...REALIZE });
@@ -105,7 +105,7 @@ describe('a network that is realized', () => {
     });
   }
 
-  it('continues what is half done, instead of creating it again', async () => {
+  it('retrying a half-done cloud network continues with the subnet instead of creating it again', async () => {
     const lab = await startLab();
     lab.fake.control.faults.fate = ({ operation }) => (operation === 'CreateSubnet' ? undefined : 'denied');
     const { realization } = await lab.realized(WEB.cidr, 'web', WEB);
@@ -122,7 +122,7 @@ describe('a network that is realized', () => {
     );
   });
 
-  it('may exist already, but must not have allocated an address of the provider', async () => {
+  it('an existing network can get a cloud subnet, unless it uses an address the provider reserves', async () => {
     const lab = await startLab({ writer: () => ({ reservedIn }) });
     await lab.add(WEB.cidr, { name: 'web' });
     const { id } = await lab.give({ network_id: 'web', vm_id: 'vm', ip: '10.0.1.3' });
@@ -135,7 +135,7 @@ describe('a network that is realized', () => {
     assert.deepEqual([lab.subnets().map(({ name }) => name), (await lab.show('shop')).status], [['shop'], 'active']);
   });
 
-  it('keeps a status that an operator chooses meanwhile', async () => {
+  it('a network keeps a status that an operator sets while its cloud subnet is being created', async () => {
     const lab = await startLab();
     await lab.add(WEB.cidr, { name: 'web', ...REALIZE });
     await lab.update('web', { status: 'blocked' });
@@ -144,7 +144,7 @@ describe('a network that is realized', () => {
     assert.deepEqual([status, realization?.state], ['blocked', 'realized']);
   });
 
-  it('can be carved, several in one commit, and only once', async () => {
+  it('several networks with cloud subnets can be carved in one commit, and only once', async () => {
     const lab = await startLab();
     const carve = (more: object) =>
       lab.post<Network[]>('/networks/10.0.0.0%2F16/children', {
@@ -167,7 +167,7 @@ describe('a network that is realized', () => {
     assert.deepEqual(lab.calls(), ['CreateSubnet 10.0.0.0/24', 'CreateSubnet 10.0.1.0/24']);
   });
 
-  it('can come from a plan, by its requirement or by the application, all in one commit', async () => {
+  it('a plan can create cloud subnets, by its requirements or when applied, all in one commit', async () => {
     const lab = await startLab();
     const save = (...requirements: object[]) =>
       lab.ok(lab.post<SavedPlan>('/plans?save=true', { container: '10.0.0.0/16', requirements }));
@@ -206,7 +206,7 @@ describe('a network that is realized', () => {
     );
   });
 
-  it('shows nothing of that to a tenant, who can neither cause nor end it', async () => {
+  it('a limited caller cannot see, create, or delete the cloud subnet of a network', async () => {
     let limit: Partial<Scope> = {};
     const lab = await startLab({ identify: (request, id) => ({ ...anonymous(request, id), ...limit }) });
     const { id } = await lab.realized(WEB.cidr, 'web');
@@ -220,7 +220,7 @@ describe('a network that is realized', () => {
     await refused(lab.remove('/networks/web'), 'network_realized', /^(?!.*(lab|subnet|prop-))/);
   });
 
-  it('refuses what would have no effect', async () => {
+  it('refuses options for a cloud subnet that would have no effect', async () => {
     const lab = await startLab();
     for (const more of [
       { realise: true },
@@ -233,7 +233,7 @@ describe('a network that is realized', () => {
     await refused(lab.patch('/networks/default', { provider: 'lab' }), 'invalid_request', /only with "realize"/);
   });
 
-  it('ignores the members of a subnet without realize, where clients of other products may send them', async () => {
+  it('without realize, ignores the subnet fields that clients of other products may send', async () => {
     const lab = await startLab();
     const response = await lab.post('/networks', { ...WEB, provider: 'Amazon Web Services', zone: 3, zones: ['a'] });
     assert.equal(response.status, 201, response.text);

@@ -19,7 +19,7 @@ async function start() {
 }
 
 describe('the deletion of a realized network', () => {
-  it('stops its addresses, deletes the subnet, and only then frees the prefix', async () => {
+  it('decommissioning stops allocating addresses, deletes the subnet, and then frees the prefix', async () => {
     const lab = await start();
     await lab.require('one');
     const dry = await lab.ok(lab.post<Network>('/networks/web/decommission'));
@@ -45,7 +45,7 @@ describe('the deletion of a realized network', () => {
   });
 
   for (const part of ['network', 'subnet']) {
-    it(`is advised for deleting only the ${part}, shows its effect first, and spares other networks`, async () => {
+    it(`deleting only the ${part} advises a decommission, which has a preview and spares other networks`, async () => {
       const lab = await start();
       const other = await lab.realized('10.0.2.0/24', 'db');
       const { text } = await (part === 'network'
@@ -65,7 +65,7 @@ describe('the deletion of a realized network', () => {
     });
   }
 
-  it('releases nothing if force would take several commits', async () => {
+  it('decommissioning releases nothing if force would take several commits', async () => {
     const lab = await startLab({ atOnce: 2 });
     const { id } = await lab.realized(CIDR, 'web');
     for (const vm_id of 'abc') await lab.ok(lab.post('/allocations', { network: 'web', vm_id }));
@@ -74,7 +74,7 @@ describe('the deletion of a realized network', () => {
     assert.equal(lab.pool.network(id).count, 3);
   });
 
-  it('ends when the network is restored, and is refused for allocations', async () => {
+  it('decommissioning ends when the network is restored, and is refused while it has allocations', async () => {
     const lab = await start();
     await lab.decommission('web');
     const { status, realization } = await lab.ok(lab.post<Network>('/networks/web/restore'));
@@ -83,7 +83,7 @@ describe('the deletion of a realized network', () => {
     await refused(lab.post('/networks/web/decommission'), 'network_in_use');
   });
 
-  it('cannot be ended once its call is on its way', async () => {
+  it('decommissioning cannot be cancelled once its provider call has been sent', async () => {
     const lab = await start();
     await lab.decommission('web');
     const refusals: Promise<void>[] = [];
@@ -97,7 +97,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([(await Promise.all(refusals)).length, await isGone(lab)], [2, true]);
   });
 
-  it('keeps the prefix and says why if the subnet is in use', async () => {
+  it('decommissioning keeps the prefix and says why if the subnet is in use', async () => {
     const lab = await start();
     lab.fake.put(LAB, { kind: 'address', id: 'a', ip: '10.0.1.9', source: 'interface', subnet: lab.subnet });
     await lab.decommission('web');
@@ -111,7 +111,7 @@ describe('the deletion of a realized network', () => {
     assert.ok(await isGone(lab));
   });
 
-  it('needs no proposal if there is no subnet yet, and withdraws the one for that', async () => {
+  it('decommissioning before the subnet exists needs no proposal, and withdraws the creation', async () => {
     const lab = await startLab();
     await lab.add(CIDR, { name: 'web', ...REALIZE });
     await refused(lab.remove('/networks/web'), 'network_realized', /decommission/);
@@ -120,7 +120,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([await isGone(lab), lab.calls(), lab.proposalTable.realizations.all.size], [true, [], 0]);
   });
 
-  it('is an ordinary one if somebody else has deleted the subnet, whose mark is forgotten in the end', async () => {
+  it('a network whose subnet somebody else deleted is deleted normally, and its tag later forgotten', async () => {
     const lab = await start();
     lab.fake.remove(LAB, 'subnet', lab.subnet);
     await lab.sync();
@@ -137,7 +137,7 @@ describe('the deletion of a realized network', () => {
     assert.equal(marks.size, 0);
   });
 
-  it('keeps the prefix while a listing may still lack the new subnet', async () => {
+  it('decommissioning keeps the prefix while a listing may still lack the new subnet', async () => {
     const lab = await startLab();
     await lab.realized(CIDR, 'web');
     const [subnet = assert.fail()] = lab.subnets();
@@ -150,7 +150,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([lab.subnets(), await isGone(lab)], [[], true]);
   });
 
-  it('does not repeat a lost call once the network has allocations again', async () => {
+  it('decommissioning does not repeat a lost call once the network has allocations again', async () => {
     const lab = await start();
     await lab.decommission('web');
     lab.fake.control.faults.fate = () => 'lost_request';
@@ -163,7 +163,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([lab.subnets().length, (await lab.show('web')).realization?.state], [1, 'deletion_failed']);
   });
 
-  it('takes the ranges of a subnet first', async () => {
+  it('decommissioning deletes the ranges of a subnet first', async () => {
     const lab = await start();
     const pods = await lab.realized('10.0.8.0/22', 'pods', {
       range_of: 'web',
@@ -188,7 +188,7 @@ describe('the deletion of a realized network', () => {
 });
 
 describe('a realized network', () => {
-  it('refuses what its subnet cannot follow, also in a dry run', async () => {
+  it('a network refuses changes that its cloud subnet cannot follow, also in a dry run', async () => {
     const lab = await start();
     await lab.add('10.0.0.0/24', { name: 'neighbor', gateway: 'first', ...LAB });
     const before = lab.store.commits.length;
@@ -210,7 +210,7 @@ describe('a realized network', () => {
     assert.equal(lab.store.commits.length, before);
   });
 
-  it('stays when its container is deleted, and when an import has another network with its CIDR', async () => {
+  it("a network with a cloud subnet survives its container's deletion and an import of its CIDR", async () => {
     const [lab, other] = [await start(), await startLab()];
     await other.add(CIDR, { name: 'other' });
     await lab.ok(lab.post('/import', await other.ok(other.get<object>('/export'))));
@@ -218,7 +218,7 @@ describe('a realized network', () => {
     assert.equal((await lab.show('web')).realization?.state, 'realized');
   });
 
-  it('follows a subnet that somebody has enlarged', async () => {
+  it('a network follows its cloud subnet when somebody enlarges the subnet', async () => {
     const lab = await start();
     lab.fake.put(LAB, { ...(lab.subnets()[0] ?? assert.fail()), cidrs: ['10.0.0.0/23'] });
     await lab.sync();
@@ -226,7 +226,7 @@ describe('a realized network', () => {
     assert.deepEqual([(await lab.show('web')).cidr, await lab.lines()], ['10.0.0.0/23', []]);
   });
 
-  it('keeps its subnet through a renumbering, and is decommissioned after that', async () => {
+  it('a network keeps its cloud subnet through a renumbering, and is decommissioned afterwards', async () => {
     const lab = await start();
     await lab.realized('10.0.2.0/24', 'new');
     await lab.give({ network_id: 'web', vm_id: 'vm' });
@@ -235,7 +235,7 @@ describe('a realized network', () => {
     assert.equal((await lab.show('web')).realization?.state, 'realized');
   });
 
-  it('lets go of its subnet without deleting it, and can take it again', async () => {
+  it('a network can detach from its cloud subnet without deleting it, and attach again', async () => {
     const lab = await start();
     assert.equal((await lab.update('web', { realize: false })).realization, undefined);
     assert.equal((await lab.update('web', REALIZE)).realization?.state, 'realized');
@@ -245,14 +245,14 @@ describe('a realized network', () => {
     assert.deepEqual([lab.calls(), await lab.lines()], [[`CreateSubnet ${CIDR}`], [`unmanaged ${CIDR}`]]);
   });
 
-  it('does not take its subnet again with addresses that the subnet cannot give', async () => {
+  it('a network cannot reattach to its cloud subnet with addresses that the subnet cannot give', async () => {
     const lab = await start();
     await lab.update('web', { realize: false });
     await refused(lab.patch('/networks/web', { ...REALIZE, cidr: '10.0.0.0/23' }), 'network_realized', /CIDR/);
     await refused(lab.patch('/networks/web', { ...REALIZE, gateway: 'last' }), 'network_realized', /10.0.1.1/);
   });
 
-  it('does not take a subnet that somebody else has created', async () => {
+  it('a network does not take over a cloud subnet that somebody else has created', async () => {
     const lab = await startLab();
     lab.fake.put(LAB, { kind: 'subnet', id: 'theirs', name: 'web', network: 'vpc', cidrs: [CIDR] });
     await lab.sync();

@@ -42,7 +42,7 @@ describe('the destination of a subnet', async () => {
       { cidr: '10.0.9.0/24' },
       ['north', 'vpc', null],
     ],
-    'is the only VPC of the VRF that has room, in the only zone of that': [
+    'is the only VPC of the VRF that has room, in its only zone': [
       { cidr: '10.1.9.0/24' },
       ['north', 'twin', 'north-a'],
     ],
@@ -53,7 +53,7 @@ describe('the destination of a subnet', async () => {
     'has the zone that is named': [{ cidr: '10.1.9.0/24', zone: 'north-b' }, ['north', 'twin', 'north-b']],
   } as const;
   for (const [name, [body, expected]] of Object.entries(found)) {
-    it(name, async () => {
+    it(`the destination of a cloud subnet ${name}`, async () => {
       const { body: network, text } = await preview(body);
       const { region, provider_network, zone } = network.realization ?? assert.fail(text);
       assert.deepEqual([region, provider_network, zone], expected);
@@ -74,5 +74,6 @@ describe('the destination of a subnet', async () => {
     [{ cidr: '10.0.9.0/24', provider: undefined }, /^provider is missing/],
   ] as const;
   for (const [body, message] of unknown)
-    it(`says what to set for ${JSON.stringify(body)}`, () => refused(preview(body), 'invalid_request', message));
+    it(`says how to place the cloud subnet ${JSON.stringify(body)}`, () =>
+      refused(preview(body), 'invalid_request', message));
 });

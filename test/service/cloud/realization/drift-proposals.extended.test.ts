@@ -21,7 +21,7 @@ async function startUnmanaged() {
 }
 
 describe('a proposal from drift', () => {
-  it('creates what is missing where it was, with the id and the severity of the drift', async () => {
+  it("a proposal from drift recreates a missing subnet in place, with the drift's ID and severity", async () => {
     const lab = await startLab();
     lab.fake.put(LAB, THEIRS);
     await lab.sync();
@@ -48,7 +48,7 @@ describe('a proposal from drift', () => {
     assert.deepEqual([(await lab.show('db')).status, await lab.lines()], ['active', []]);
   });
 
-  it('creates a realized subnet again, and one that only the plan has had', async () => {
+  it('a proposal from drift creates a lost cloud subnet, or one that existed only in ippool', async () => {
     const lab = await startLab();
     const { realization } = await lab.realized(CIDR, 'web');
     await lab.add('10.0.3.0/24', LAB);
@@ -62,7 +62,7 @@ describe('a proposal from drift', () => {
     assert.deepEqual([lab.subnets().length, await lab.lines()], [2, []]);
   });
 
-  it('compares the plan with the providers once for all its proposals', async (t) => {
+  it('proposing from drift compares ippool with the providers once for all proposals', async (t) => {
     const lab = await startLab();
     for (const cidr of ['10.0.3.0/24', '10.0.4.0/24', '10.0.5.0/24']) await lab.add(cidr, LAB);
     await lab.sync();
@@ -71,7 +71,7 @@ describe('a proposal from drift', () => {
     assert.equal(latest.mock.callCount(), 1);
   });
 
-  it('deletes only what ippool has created, or a policy names', async () => {
+  it('a proposal from drift deletes only subnets that ippool created or a policy names', async () => {
     const lab = await startUnmanaged();
     assert.deepEqual(
       (await lab.drifts()).map(({ action }) => action),
@@ -95,7 +95,7 @@ describe('a proposal from drift', () => {
     assert.deepEqual(lab.subnets(), []);
   });
 
-  it('keeps a network from being restored onto a subnet that it is about to delete', async () => {
+  it('a proposal to delete a subnet keeps a network from being restored onto that subnet', async () => {
     const lab = await startUnmanaged();
     await lab.propose({ action: 'delete_subnet', dry_run: false });
     await refused(lab.post('/networks/web/restore'), 'network_realized', /withdraw the proposal/);
@@ -105,7 +105,7 @@ describe('a proposal from drift', () => {
     ['imported', '/drift/remedies', IMPORT],
     ['added', '/networks', { cidr: CIDR }],
   ] as const) {
-    it(`deletes nothing that has been ${how} to the plan meanwhile`, async () => {
+    it(`a proposal from drift deletes no subnet that has been ${how} to the plan meanwhile`, async () => {
       const lab = await startUnmanaged();
       await lab.propose({ action: 'delete_subnet', dry_run: false });
       await lab.ok(lab.post(path, body));
@@ -117,7 +117,7 @@ describe('a proposal from drift', () => {
     });
   }
 
-  it('makes the tags follow the labels, and leaves the mark', async () => {
+  it("a proposal from drift makes a subnet's tags match the labels, and leaves the ownership tag", async () => {
     const lab = await startLab();
     await lab.realized(CIDR, 'web', { labels: { team: 'shop', tier: 'a' } });
     const [subnet = assert.fail()] = lab.subnets();

@@ -77,7 +77,7 @@ function check(lab: Lab): void {
 }
 
 for (let run = 0; run < RUNS; run++) {
-  it(`the plan and the fake site agree after random operations, run ${run} of IPPOOL_SEED=${SEED}`, async () => {
+  it(`ippool and the fake cloud agree after random operations, run ${run} of IPPOOL_SEED=${SEED}`, async () => {
     const random = new Random(SEED + run);
     const lab = await startLab();
     const done: string[] = [];
