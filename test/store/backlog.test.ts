@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { Backlog } from '../../src/store/backlog.ts';
 
 describe('Backlog', () => {
-  it('does short work at once while it is empty', () => {
+  it('an empty backlog runs short work at once', () => {
     const backlog = new Backlog();
     const done: string[] = [];
     backlog.after(() => done.push('short'));
     assert.deepEqual([done, backlog.pending], [['short'], undefined]);
   });
 
-  it('keeps the order of all work, including what is added while it pauses', async () => {
+  it('the backlog keeps the order of all work, including work added while it pauses', async () => {
     const backlog = new Backlog();
     const done: string[] = [];
     function* long(name: string) {
@@ -28,7 +28,7 @@ describe('Backlog', () => {
     assert.equal(backlog.pending, undefined);
   });
 
-  it('ends although more work arrives in each turn than one slice takes', async () => {
+  it('the backlog drains even if more work arrives in each turn than one slice handles', async () => {
     const backlog = new Backlog();
     backlog.add([Infinity][Symbol.iterator]());
     let [added, done] = [0, 0];

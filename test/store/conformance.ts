@@ -17,26 +17,26 @@ export interface Subject {
 /** The rules of the Store port for every implementation. */
 export function conformance({ name, place, forgets }: Subject): void {
   describe(`Store: ${name}`, () => {
-    it('delivers nothing from an empty place', async (t) => {
+    it('an empty store delivers no events', async (t) => {
       const { delivered } = await opened(await place(t));
       assert.deepEqual(delivered, []);
     });
 
-    it('resolves a commit after its own delivery', async (t) => {
+    it("a store resolves a commit only after it has delivered the commit's events", async (t) => {
       const { store, delivered } = await opened(await place(t));
       const event = allocated(1);
       await store.commit([event]);
       assert.deepEqual(delivered, [event]);
     });
 
-    it('delivers nothing before commit returns, because the caller first records what is in flight', async (t) => {
+    it('a store delivers nothing before commit() returns, so the caller can record what is in flight', async (t) => {
       const { store, delivered } = await opened(await place(t));
       const commit = store.commit([allocated(1)]);
       assert.deepEqual(delivered, []);
       await commit;
     });
 
-    it('delivers the events of a commit together and in their order', async (t) => {
+    it('a store delivers the events of a commit together and in their order', async (t) => {
       const { store, batches } = await opened(await place(t));
       const commits = [[allocated(1), allocated(2), allocated(3)], [allocated(4)], [allocated(5), allocated(6)]];
       await Promise.all(commits.map((events) => store.commit(events)));
@@ -48,7 +48,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       }
     });
 
-    it('delivers each commit once, in the order of the calls', async (t) => {
+    it('a store delivers each commit once, in the order of the calls', async (t) => {
       const { store, delivered } = await opened(await place(t));
       const resolved: number[] = [];
       const all = Array.from({ length: 100 }, async (_, n) => {
@@ -67,7 +67,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       );
     });
 
-    it('accepts commits while others are in flight', async (t) => {
+    it('a store accepts commits while other commits are in flight', async (t) => {
       const { store, delivered } = await opened(await place(t));
       const chains = Array.from({ length: 5 }, async (_, chain) => {
         for (let n = 0; n < 10; n++) await store.commit([allocated(chain * 100 + n)]);
@@ -83,7 +83,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       }
     });
 
-    it('gives live deliveries positions that strictly increase as plain text', async (t) => {
+    it("the positions of a store's live deliveries strictly increase when compared as text", async (t) => {
       const { store, batches } = await opened(await place(t));
       const commits = Array.from({ length: 12 }, (_, n) => [allocated(3 * n), allocated(3 * n + 1)]);
       for (const events of commits.slice(0, 6)) await store.commit(events);
@@ -93,14 +93,14 @@ export function conformance({ name, place, forgets }: Subject): void {
       for (const position of positions) assert.notEqual(parsePosition(position), undefined, position);
     });
 
-    it('names its own commits as the source', async (t) => {
+    it('a store marks the deliveries of its own commits with that source', async (t) => {
       const { store, batches } = await opened(await place(t));
       await Promise.all([store.commit([allocated(1)]), store.commit([allocated(2), allocated(3)])]);
       await store.commit([allocated(4)]);
       assert.deepEqual(new Set(batches.map(({ source }) => source)), new Set(['own']));
     });
 
-    it('has every delivered event in its history, newest first', async (t) => {
+    it("a store's history has every delivered event, newest first", async (t) => {
       const { store, delivered } = await opened(await place(t));
       await store.commit([allocated(1), allocated(2)]);
       await store.commit([allocated(3)]);
@@ -109,7 +109,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       assert.deepEqual(found, [...delivered].reverse());
     });
 
-    it('has delivered all earlier commits when a barrier resolves', async (t) => {
+    it('a store has delivered all earlier commits when a barrier resolves', async (t) => {
       const { store, delivered } = await opened(await place(t));
       await store.barrier();
       for (let n = 1; n <= 3; n++) {
@@ -119,12 +119,12 @@ export function conformance({ name, place, forgets }: Subject): void {
       }
     });
 
-    it('rejects a commit before it is open', async (t) => {
+    it('a store rejects a commit before it is open', async (t) => {
       const store = (await place(t))();
       await assert.rejects(store.commit([allocated(1)]), { code: 'store_unavailable' });
     });
 
-    it('rejects a commit after close, and never delivers it', async (t) => {
+    it('a store rejects a commit after close, and never delivers it', async (t) => {
       const { store, delivered } = await opened(await place(t));
       await store.commit([allocated(1)]);
       await store.close();
@@ -132,7 +132,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       assert.deepEqual(delivered, [allocated(1)]);
     });
 
-    it('completes earlier commits at close', async (t) => {
+    it('closing a store completes the commits that were started earlier', async (t) => {
       const { store, delivered } = await opened(await place(t));
       const commits = [store.commit([allocated(1)]), store.commit([allocated(2)]), store.commit([allocated(3)])];
       await store.close();
@@ -140,13 +140,13 @@ export function conformance({ name, place, forgets }: Subject): void {
       await Promise.all(commits);
     });
 
-    it('can be closed repeatedly', async (t) => {
+    it('a store can be closed repeatedly', async (t) => {
       const { store } = await opened(await place(t));
       await Promise.all([store.close(), store.close()]);
       await store.close();
     });
 
-    it('is writable while it is open', async (t) => {
+    it('a store is writable while it is open', async (t) => {
       const store = (await place(t))();
       assert.equal(store.health().writable, false);
       await store.open(() => undefined);
@@ -156,7 +156,7 @@ export function conformance({ name, place, forgets }: Subject): void {
     });
 
     if (forgets !== undefined) {
-      it(`gap: ${forgets}`, async (t) => {
+      it(`a reopened store delivers no events, a known gap: ${forgets}`, async (t) => {
         const start = await place(t);
         const { store } = await opened(start);
         await store.commit([allocated(1)]);
@@ -166,7 +166,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       return;
     }
 
-    it('first delivers the whole history, once and in order, and then new events', async (t) => {
+    it('a reopened store first delivers the whole history, once and in order, and then new events', async (t) => {
       const start = await place(t);
       const expected: PoolEvent[] = [];
       for (let life = 0; life < 4; life++) {
@@ -181,7 +181,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       }
     });
 
-    it('replays with source `replay` and positions that never go back, and continues after them', async (t) => {
+    it('a store replays with source "replay" and non-decreasing positions, and continues after them', async (t) => {
       const start = await place(t);
       const { store, batches: before } = await opened(start);
       for (let n = 0; n < 4; n++) await store.commit([allocated(2 * n), allocated(2 * n + 1)]);
@@ -198,7 +198,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       assert.ok(next.position > last, `${next.position} after ${last}`);
     });
 
-    it('preserves any text', async (t) => {
+    it('a store preserves any text in its events', async (t) => {
       const start = await place(t);
       const texts = [
         '"',

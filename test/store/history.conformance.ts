@@ -104,13 +104,13 @@ export function conformance({ name, place }: Subject): void {
 
   describe(`History: ${name}`, () => {
     for (const [what, query, ids] of searches) {
-      it(`finds ${what}`, async (t) => {
+      it(`a history search finds ${what}`, async (t) => {
         const { history } = await written(t);
         assert.deepEqual(await found(history, query), ids);
       });
     }
 
-    it('finds nothing in an empty store, or before it is open', async (t) => {
+    it('a history search finds nothing in an empty store, or before the store is open', async (t) => {
       const store = await place(t);
       assert.deepEqual(await found(store.history, {}), []);
       await store.open(() => undefined);
@@ -118,7 +118,7 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(await found(store.history, { ip: '10.0.0.1' }), []);
     });
 
-    it('finds a UUID in either case', async (t) => {
+    it('a history search finds a UUID in either case', async (t) => {
       const uuid = '550e8400-e29b-41d4-a716-446655440000';
       const store = await place(t);
       await store.open(() => undefined);
@@ -129,7 +129,7 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(await found(store.history, { vm_id: 'vm-1' }), [3]);
     });
 
-    it('finds a host name in any spelling, and a MAC', async (t) => {
+    it('a history search finds a host name in any spelling, and a MAC', async (t) => {
       const store = await place(t);
       await store.open(() => undefined);
       const spellings = [
@@ -157,7 +157,7 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(await found(store.history, { mac, hostname: 'web-1' }), []);
     });
 
-    it('leaves out some types of events, with or without a network', async (t) => {
+    it('a history search can exclude event types, with or without a network', async (t) => {
       const store = await place(t);
       await store.open(() => undefined);
       const plain = (type: string) => event({ type, network: undefined, hostname: 'x'.repeat(20_000) });
@@ -179,13 +179,13 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(await except([]), [9, 8, 7, 6, 5, 4, 3, 2, 1]);
     });
 
-    it('recognizes text that cannot be one of its ids', async (t) => {
+    it('the history recognizes text that cannot be one of its event IDs', async (t) => {
       const { history } = await written(t);
       for (const text of ['', 'x', '#', '0', '-1', '1e3', ' 1', '1.2.3', '10.0.0.1', '%00', '9'.repeat(600)])
         assert.equal(history.isId(text), false, text);
     });
 
-    it('returns events exactly as committed, with any text in them', async (t) => {
+    it('the history returns events exactly as committed, with any text in them', async (t) => {
       const store = await place(t);
       await store.open(() => undefined);
       const texts = ['"', '\\', '\n', 'ä€😀', '"ip":"10.0.0.7"', '"end_ip":', '","vm_id":"vm7","x":"'];
@@ -198,7 +198,7 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(await found(store.history, { vm_id: 'vm7' }), []);
     });
 
-    it('finds events about an address, a network, or a range or CIDR as written', async (t) => {
+    it('a history search finds events about an address, a network, or a range or CIDR as written', async (t) => {
       const store = await written(t);
       await store.commit([event({ type: 'reservation_added', network: 'net-c', range: '10.0.0.2-10.0.0.5' })]);
       await store.commit([event({ type: 'network_removed', network: 'net-d', cidr: '10.8.0.0/16' })]);
@@ -213,7 +213,7 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(await found(store.history, both), [5]);
     });
 
-    it('finds a VM with any text as its id', async (t) => {
+    it('a history search finds a VM with any text as its id', async (t) => {
       const store = await place(t);
       await store.open(() => undefined);
       const ids = ['a"b', 'a\\b', 'ä€😀', '__proto__', ' ', 'x'.repeat(2000)];
@@ -221,7 +221,7 @@ export function conformance({ name, place }: Subject): void {
       for (const [n, vm_id] of ids.entries()) assert.deepEqual(await found(store.history, { vm_id }), [n + 1], vm_id);
     });
 
-    it('can be read in pages of any size without gaps, while commits continue', async (t) => {
+    it('the history can be read in pages of any size without gaps, while commits continue', async (t) => {
       const store = await written(t);
       for (const size of [1, 2, 4, 100]) {
         const ids: number[] = [];
@@ -236,7 +236,7 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it('reads after any position, commit by commit, as delivered', async (t) => {
+    it('the history can be read after any position, commit by commit, as it was delivered', async (t) => {
       const store = await place(t);
       const delivered: Delivered[] = [];
       await store.open((each) => delivered.push(each));
@@ -254,14 +254,14 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it('reads everything that is kept, oldest first, without a position', async (t) => {
+    it('without a position, reading the history returns all retained events, oldest first', async (t) => {
       const { history } = await written(t);
       const sizes: number[] = [];
       for await (const { events } of history.after()) sizes.push(events.length);
       assert.deepEqual(sizes, [2, 1, 2, 1, 1, 1, 1]);
     });
 
-    it('continues behind any record, also within a commit, and with the ids that a search finds', async (t) => {
+    it('the history resumes after any record, even within a commit, with the IDs that a search finds', async (t) => {
       const store = await place(t);
       const delivered: Delivered[] = [];
       await store.open((each) => delivered.push(each));
@@ -293,7 +293,7 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it('leaves out nothing of some networks after any position, and keeps the ids', async (t) => {
+    it('reading the history of some networks omits none of their events, and keeps the IDs', async (t) => {
       const store = await place(t);
       const delivered: Delivered[] = [];
       await store.open((each) => delivered.push(each));
@@ -313,7 +313,7 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it('refuses a position that is too old', async (t) => {
+    it('the history refuses a position that is too old', async (t) => {
       const { history } = await written(t);
       for (const position of ['', 'x', '1'])
         await assert.rejects(
@@ -324,7 +324,7 @@ export function conformance({ name, place }: Subject): void {
         );
     });
 
-    it('shows only delivered events', async (t) => {
+    it('the history shows only events that have been delivered', async (t) => {
       const store = await place(t);
       let delivered = 0;
       await store.open(({ events }) => (delivered += events.length));
@@ -338,7 +338,7 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it('shows only what was committed when the search began', async (t) => {
+    it('a history search shows only what was committed when the search began', async (t) => {
       const store = await written(t);
       const ids: string[] = [];
       for await (const { id } of store.history.search({})) {

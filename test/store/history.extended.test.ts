@@ -14,7 +14,7 @@ conformance({
 });
 
 describe('History: memory', () => {
-  it('keeps the last 10,000 events', async () => {
+  it('the in-memory history keeps the last 10,000 events', async () => {
     const store = new MemoryStore();
     await store.open(() => undefined);
     for (let n = 1; n <= 10_050; n++) await store.commit([event({ at: n, vm_id: `vm${n}`, ip: '10.0.0.1' })]);
@@ -34,7 +34,7 @@ describe('History: memory', () => {
 });
 
 describe('History: includesAddress', () => {
-  it('is true for an address in a range, including both ends', () => {
+  it('includesAddress is true for an address in a range, including both ends', () => {
     const range = event({ ip: '172.16.0.9', end_ip: '172.16.0.12' });
     const addresses = ['172.16.0.8', '172.16.0.9', '172.16.0.12', '172.16.0.13', '::ac10:9', 'x'];
     assert.deepEqual(
@@ -43,7 +43,7 @@ describe('History: includesAddress', () => {
     );
   });
 
-  it('is false for an event of one address', () => {
+  it('includesAddress is false for an event about a single address', () => {
     assert.equal(includesAddress(event({ ip: '172.16.0.9' }), '172.16.0.9'), false);
   });
 });

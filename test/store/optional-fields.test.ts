@@ -32,20 +32,20 @@ async function run(storeOf: (reducers: Reducers) => Store, events: readonly Doma
 }
 
 describe('the end of a network, the owner of a reservation, and the labels of an account', () => {
-  it('survive the replay of a journal', async (t) => {
+  it("a network's expiry, a reservation's owner, and an account's labels survive a journal replay", async (t) => {
     const place = await Place.make(t);
     const journal = (reducers: Reducers) => place.journal({ reducers });
     await run(journal, OPTIONAL_FIELDS);
     assertOptionalFields(await run(journal));
   });
 
-  it('survive a snapshot', async (t) => {
+  it("a network's expiry, a reservation's owner, and an account's labels survive a snapshot", async (t) => {
     const place = await Place.make(t);
     await createDataFolder(place.dir, stateOf(OPTIONAL_FIELDS).snapshot(), CREATED);
     assertOptionalFields(await run((reducers) => place.journal({ reducers })));
   });
 
-  it('survive a backup', async (t) => {
+  it("a network's expiry, a reservation's owner, and an account's labels survive a backup", async (t) => {
     const { dir: file } = await Place.make(t);
     const head = { position: '0000000000000005', created: CREATED, application: 'test' };
     await writeFile(file, backupLines({ ...head, snapshot: stateOf(OPTIONAL_FIELDS).snapshot(), history: undefined }));
@@ -54,7 +54,7 @@ describe('the end of a network, the owner of a reservation, and the labels of an
     assertOptionalFields(stateOf(read));
   });
 
-  it('reach another node through the log of a cluster', async (t) => {
+  it("a network's expiry, a reservation's owner, and an account's labels reach other cluster nodes", async (t) => {
     const shelf = new Shelf();
     const nodeOf = (node: string) => (reducers: Reducers) => logStore(t, new MemoryEngine(shelf), { node, reducers });
     await run(nodeOf('n1'), OPTIONAL_FIELDS);

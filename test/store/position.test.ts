@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { formatPosition, parsePosition } from '../../src/store/position.ts';
 
 describe('store.position', () => {
-  it('sorts as text in the order of the numbers', () => {
+  it('store positions sort as text in numeric order', () => {
     const numbers = [0, 1, 9, 10, 99, 100, 12_345, 2 ** 32, 10 ** 15 - 1, 10 ** 15, Number.MAX_SAFE_INTEGER];
     const positions = numbers.map(formatPosition);
     assert.deepEqual(positions, [...positions].sort());
     assert.deepEqual(positions.map(parsePosition), numbers);
   });
 
-  it('refuses any other text', () => {
+  it('refuses text that is not a store position', () => {
     for (const text of ['', '1', '-000000000000001', '00000000000000001', '000000000000000x', '9'.repeat(16)])
       assert.equal(parsePosition(text), undefined, text);
   });

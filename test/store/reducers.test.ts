@@ -7,7 +7,7 @@ import { added, allocated } from './journal/history.ts';
 import { NoteReducer, noted } from './note-reducer.ts';
 
 describe('Families', () => {
-  it('refuses two families with the same type', () => {
+  it('refuses two event families with the same event type', () => {
     const thief = new NoteReducer('thief', ['note_added', 'ip_allocated']);
     assert.throws(
       () => new Reducers([new PoolReducer(), thief]),
@@ -15,11 +15,11 @@ describe('Families', () => {
     );
   });
 
-  it('refuses two families with the same name', () => {
+  it('refuses two event families with the same name', () => {
     assert.throws(() => new Reducers([new PoolReducer(), new NoteReducer('pool')]), /name pool/);
   });
 
-  it('passes an event to the family of its type', () => {
+  it('passes an event to the reducer of the family that owns its type', () => {
     const pool = new PoolReducer();
     const notes = new NoteReducer();
     const reducers = new Reducers([pool, notes]);
@@ -31,7 +31,7 @@ describe('Families', () => {
     assert.match(reducers.violation(allocated(2)) ?? '', /10\.0\.0\.2/);
   });
 
-  it('applies an event only if it breaks no rule', () => {
+  it('the reducers apply an event only if it breaks no rule', () => {
     const notes = new NoteReducer();
     const reducers = new Reducers([notes]);
     assert.equal(reducers.admit(noted('a', 'first')), undefined);
@@ -48,13 +48,13 @@ describe('Families', () => {
     });
   }
 
-  it('refuses the name of an unknown family', () => {
+  it('refuses the name of an unknown event family', () => {
     const reducers = new Reducers([new PoolReducer()]);
     reducers.requireKnown(['pool']);
     assert.throws(() => reducers.requireKnown(['pool', 'notes']), { code: 'data_mismatch' });
   });
 
-  it('has a snapshot of the moment of the call, which names the families with events', () => {
+  it('a snapshot captures the moment of the call, and names the families that have events', () => {
     const pool = new AddressSpace();
     const reducers = new Reducers([new PoolReducer(pool), new NoteReducer()]);
     assert.deepEqual(reducers.snapshot().families, []);
@@ -68,7 +68,7 @@ describe('Families', () => {
     assert.deepEqual(types, ['network_added', 'ip_allocated', 'cursor_moved', 'time_told', 'note_added']);
   });
 
-  it('restores the same state from a snapshot', () => {
+  it('the reducers restore the same state from a snapshot', () => {
     const reducers = new Reducers([new PoolReducer(), new NoteReducer()]);
     for (const event of [added, allocated(2), noted('a', 'first'), allocated(3)]) reducers.apply(event);
     const again = reducers.empty();
@@ -78,7 +78,7 @@ describe('Families', () => {
     assert.deepEqual([...again.snapshot().events], [...reducers.snapshot().events]);
   });
 
-  it('exports the sections of all families', () => {
+  it('an export has the sections of all event families', () => {
     const reducers = new Reducers([new PoolReducer(), new NoteReducer()]);
     for (const event of [added, allocated(2), noted('a', 'first')]) reducers.apply(event);
     const sections = reducers
@@ -95,7 +95,7 @@ describe('Families', () => {
 });
 
 describe('isPoolEvent', () => {
-  it('recognizes the events of the pool by their type', () => {
+  it("isPoolEvent recognizes the pool's events by their type", () => {
     for (const event of [added, allocated(2)]) assert.ok(isPoolEvent(event));
     for (const type of ['note_added', 'toString', '__proto__']) assert.ok(!isPoolEvent({ type }));
   });

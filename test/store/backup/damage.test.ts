@@ -53,7 +53,7 @@ function resealed(change: (lines: string[]) => string[]): Buffer {
 }
 
 describe('a damaged backup', () => {
-  it('is refused wherever it was cut off, compressed or not', async () => {
+  it('a truncated backup is refused wherever it was cut off, compressed or not', async () => {
     assert.equal(await read(text), await read(compressed));
     for (const whole of [compressed, text]) {
       for (let length = 0; length < whole.length; length += sized(5, 1) * (whole === text ? 97 : 7)) {
@@ -63,7 +63,7 @@ describe('a damaged backup', () => {
     }
   });
 
-  it('is refused whichever byte has changed, unless the byte means nothing', async () => {
+  it('a backup with any changed byte is refused, unless that byte has no meaning', async () => {
     const sound = await read(compressed);
     for (const whole of [compressed, text]) {
       for (let at = 0; at < whole.length; at += sized(5, 1) * (whole === text ? 89 : 5)) {
@@ -76,7 +76,7 @@ describe('a damaged backup', () => {
     }
   });
 
-  it('is refused with its name, the place, and what to do', async () => {
+  it('a damaged backup is refused with its name, the place of the damage, and the remedy', async () => {
     const lines = text.toString().split('\n');
     const without = (n: number) => Buffer.from(lines.filter((_, index) => index !== n).join('\n'));
     assert.match(messageOf(await read(without(1))), /backup\.gz is damaged at line 2: .* checksum\. .*earlier backup$/);
@@ -90,7 +90,7 @@ describe('a damaged backup', () => {
     assert.match(messageOf(await read(failed)), /incomplete, because the backup failed: the disk failed\./);
   });
 
-  it('is not taken for one that it is not, nor read by a version that does not know it', async () => {
+  it("an empty file, a foreign file, or a later version's backup is rejected with the reason", async () => {
     assert.match(messageOf(await read(Buffer.from(''))), /it is empty/);
     assert.match(messageOf(await read(Buffer.from('{"format":"ippool","version":1,"networks":[\n'))), /ippool import/);
     assert.match(messageOf(await read(gzipSync('PGDMP'))), /it was not written by ippool backup/);

@@ -6,7 +6,7 @@ import { reducersOf } from '../../support/reducers.ts';
 import { FIXTURE, FIXTURE_SUMMARY } from './fixture.ts';
 
 describe('a backup of version 1', () => {
-  it('has the same state and the same history forever', async () => {
+  it('a version 1 backup still yields its original state and history', async () => {
     const reducers = reducersOf();
     const types = new Set<string>();
     const { head, counts } = await readBackup(FIXTURE, {

@@ -49,19 +49,19 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     return { proxy, store, other, settled, delivered };
   }
 
-  it('has the time to give up a call and then a watch within one commit', () => {
+  it('the commit timeout is long enough for an etcd call and then a watch to time out', () => {
     const reconnectMs = 500;
     assert.ok(TIME_LIMITS.etcdCallMs + TIME_LIMITS.watchSilenceMs + reconnectMs < TIME_LIMITS.commitMs);
   });
 
-  it('finds out that a commit counts whose answer was lost', async (t) => {
+  it('the etcd store finds out that a commit succeeded although its response was lost', async (t) => {
     const { proxy, store, settled } = await behindProxy(t, { timeLimits: LONG_COMMIT });
     proxy.deafen();
     await store.commit([VM1]);
     assert.deepEqual(await settled(), [VM1]);
   });
 
-  it('lets a commit be decided anew that was held up, and never counts it afterwards', async (t) => {
+  it('a delayed etcd commit fails with a conflict, and never takes effect when it arrives later', async (t) => {
     const { proxy, store, settled } = await behindProxy(t, { timeLimits: LONG_COMMIT });
     proxy.hold();
     const commit = store.commit([VM1]);
@@ -81,7 +81,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     await store.commit([allocated('vm9', '10.0.0.1')]);
   });
 
-  it('catches up when etcd was compacted behind its back', async (t) => {
+  it('the etcd store catches up after etcd was compacted without its knowledge', async (t) => {
     const { proxy, store, other, settled } = await behindProxy(t, { direct: false });
     await store.commit([VM1]);
     proxy.cut();
@@ -95,7 +95,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     assert.equal((await settled()).length, 9);
   });
 
-  it('moves to another member when its own falls silent', async (t) => {
+  it('the etcd store switches to another member when its own member falls silent', async (t) => {
     const { proxy, other, settled } = await behindProxy(t);
     proxy.deafen();
     await other.commit([VM1]);
@@ -106,7 +106,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     ['has stopped', 'SIGSTOP', 'SIGCONT'],
     ['is gone', undefined, undefined],
   ] as const) {
-    it(`says that etcd ${what}, and goes on when it is back`, async (t) => {
+    it(`the store reports that etcd ${what}, and continues when etcd is back`, async (t) => {
       const { store, settled } = await behindProxy(t);
       const [member] = site.etcd.members;
       await store.commit([VM1]);
@@ -127,7 +127,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     });
   }
 
-  it('ends when another process takes its node', async (t) => {
+  it('the etcd store stops when another process takes its node ID', async (t) => {
     const prefix = site.prefix();
     const fatal: string[] = [];
     const first = site.store(t, { prefix, fatal: ({ code }) => fatal.push(code) });
@@ -142,7 +142,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
 
 // About 5 s.
 describe('a store on an etcd that is full', { skip: missingEtcd() }, () => {
-  it('refuses changes with storage_full, and goes on when there is room again', async (t) => {
+  it('a full etcd refuses changes with storage_full, and accepts them when there is room again', async (t) => {
     const site = await Site.start({ flags: ['--quota-backend-bytes=2000000'] });
     t.after(() => site.stop());
     const prefix = site.prefix();

@@ -13,7 +13,7 @@ describe('a history on etcd', { skip: missingEtcd() }, () => {
   });
   after(() => site.stop());
 
-  it('is paged over HTTP, from what is held to what has ended', async (t) => {
+  it('the history on etcd is paged over HTTP, from current allocations to ended ones', async (t) => {
     const store = site.store(t, { node: 'node-1.example' });
     const app = await startHistorySite({ store });
     for (let n = 2; n < 8; n++) {

@@ -89,7 +89,7 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
     return { late, again, agree, heldThere, give: (vm_id: string) => ask(there, vm_id) };
   }
 
-  it('counts when it arrives: whoever asks again gets the same address, and nobody else does', async (t) => {
+  it('a timed-out commit that arrives late takes effect: a retry gets the same address', async (t) => {
     const { late, again, agree, heldThere, give } = await nodes(t);
     const { arrive, reconnect } = await late('a');
     await rejects(heldThere('a'), 'allocation_not_found');
@@ -102,7 +102,7 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
     await agree();
   });
 
-  it('does not count when somebody else was first: whoever asks again gets another address', async (t) => {
+  it('a late commit has no effect if another was first: a retry gets a different address', async (t) => {
     const { late, again, agree, heldThere, give } = await nodes(t);
     const { arrive, reconnect } = await late('a');
     const ip = await give('b');
@@ -113,7 +113,7 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
     await agree();
   });
 
-  it('counts with all of a range, of which its own node gives no part to others', async (t) => {
+  it('a late commit of a range takes effect whole, and its node gives no part of it to others', async (t) => {
     const { late, again, agree, heldThere } = await nodes(t);
     const { arrive, reconnect } = await late('a', 4);
     await arrive();

@@ -23,7 +23,7 @@ function place(t: TestContext, site: Site) {
 
 // About 1 s.
 describe('EtcdMembership', { skip: missingEtcd() }, () => {
-  it('passes over what no node has told of itself', async (t) => {
+  it('the list of etcd nodes skips malformed registrations', async (t) => {
     const site = await Site.start();
     t.after(() => site.stop());
     const { write, membership } = place(t, site);
@@ -35,7 +35,7 @@ describe('EtcdMembership', { skip: missingEtcd() }, () => {
     assert.deepEqual(await membership.nodes(), [{ node: 'n5', ...told, process: '' }]);
   });
 
-  it('calls a member that has not started what it was called last, not what etcd refused before', async (t) => {
+  it('an unstarted etcd member keeps the name of its accepted join, not that of a refused one', async (t) => {
     const site = await Site.start();
     t.after(() => site.stop());
     const { membership } = place(t, site);
@@ -59,7 +59,7 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
   });
   after(() => site.stop());
 
-  it('stay as they are, and may write, when etcd does not let one go', async (t) => {
+  it('etcd members are unchanged and may still write when etcd rejects a removal', async (t) => {
     const { membership, valueOf, write } = place(t, site);
     await write(escapedName(FENCE, 'm1'));
     const { members } = await membership.cluster();
@@ -68,7 +68,7 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
     assert.equal((await membership.cluster()).members.length, 1);
   });
 
-  it('are rid of one whose removal is repeated, or got no answer', async (t) => {
+  it('removing an etcd member succeeds when it is repeated, or its response was lost', async (t) => {
     const { membership, valueOf, client } = place(t, site);
     await membership.add('n2', '127.0.0.1:1');
     const { members } = await membership.cluster();
@@ -81,7 +81,7 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
     assert.equal(await membership.fenceOff('n2'), false);
   });
 
-  it('change even if that takes longer than another call may', async (t) => {
+  it('a change of etcd members may take longer than the timeout of other calls', async (t) => {
     const { membership, client } = place(t, site);
     await membership.add('n4', '127.0.0.1:2');
     const { members } = await membership.cluster();
@@ -100,7 +100,7 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
     assert.equal((await new MemberCalls(client).list()).members.length, 1);
   });
 
-  it('let a node that is fenced off write no more, and forget where it is', async (t) => {
+  it('a fenced-off node can no longer write to etcd, and its registration is removed', async (t) => {
     const { membership, valueOf, write } = place(t, site);
     const [fence, node, join] = [escapedName(FENCE, 'n3'), escapedName(NODE, 'n3'), escapedName(JOIN, 'n3')];
     for (const name of [fence, node, join]) {

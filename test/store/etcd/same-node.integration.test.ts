@@ -35,14 +35,14 @@ describe('two processes of one node id', { skip: missingEtcd(), concurrency: tru
     return { first, lost, logged, open };
   }
 
-  it('are one too many while the first lives, on whichever machine', async (t) => {
+  it('a second process with the same node ID is rejected while the first lives, on any machine', async (t) => {
     const { first, lost, logged, open } = await registered(t, `another-machine/${ENDED}`);
     await assert.rejects(open(), { code: 'data_locked', message: /n1 is in use.*http:\/\/first.*--node-id/ });
     assert.match(logged.join(), /waiting/);
     assert.deepEqual([first.health().writable, lost], [true, []]);
   });
 
-  it('are one after the other when the first has ended, by a signal or by itself', async (t) => {
+  it('a second process can take a node ID once the first has ended, by a signal or by itself', async (t) => {
     const killed = await registered(t, OF_ENDED);
     await killed.open();
     const stopped = await registered(t, 'another-machine/1');
@@ -51,7 +51,7 @@ describe('two processes of one node id', { skip: missingEtcd(), concurrency: tru
     assert.doesNotMatch([...killed.logged, ...stopped.logged].join(), /waiting/);
   });
 
-  it('are found out by the one that has lost, though nobody asks it for anything', async (t) => {
+  it('an idle process notices that another process has taken its node ID', async (t) => {
     const { first, lost, open } = await registered(t, OF_ENDED);
     await open();
     await until('it finds out', () => lost.length > 0);

@@ -16,7 +16,7 @@ describe('Places', () => {
   places.add({ type: 'a', network: 'x', vrf: 'blue' }, 4);
   places.add({ type: 'a', network: 'x' }, 4);
 
-  it('finds the blocks of networks and VRFs, each once, also after it was stored', () => {
+  it('the history index finds each block of a network or VRF once, also after it was stored', () => {
     const copy = new BlockIndex(JSON.parse(JSON.stringify(places.stored())) as StoredPlaces);
     for (const each of [places, copy]) {
       assert.equal(each.find({}), undefined, 'all');
@@ -29,12 +29,12 @@ describe('Places', () => {
     }
   });
 
-  it('finds none for a tenant that had the network later only', () => {
+  it('the history index finds no blocks from before a tenant had the network', () => {
     assert.deepEqual(places.find(within({ x: 7 }, { blue: 8 }), 7), [0, 4]);
     assert.deepEqual(places.find(within({ x: 8 }, { blue: 8 }), 7), []);
   });
 
-  it('are kept for the parts that were needed last, up to 8 MiB', () => {
+  it('block indexes are cached for the most recently used parts of the history, up to 8 MiB', () => {
     const known = new BlockIndexCache();
     const large = () => new BlockIndex([['default', [['x', Array.from({ length: 400_000 }, (_, n) => n)]]]]);
     for (const part of [1, 2]) known.add(part, { places: large() });

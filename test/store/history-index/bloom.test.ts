@@ -4,7 +4,7 @@ import { Bloom } from '../../../src/store/history-index/bloom.ts';
 
 describe('history: the filter of an index', () => {
   for (const count of [0, 1, 100, 5000, 100_000]) {
-    it(`of ${count} texts has all of them, few false positives, and a small size`, async () => {
+    it(`a Bloom filter of ${count} texts contains them all, has few false positives, and is small`, async () => {
       const filter = new Bloom();
       for (let n = 0; n < count; n++) filter.add('ip', `10.0.${n >> 8}.${n & 255}`);
       const text = await filter.text();
@@ -17,7 +17,7 @@ describe('history: the filter of an index', () => {
     });
   }
 
-  it('is refused if its size is invalid', () => {
+  it('a Bloom filter with an invalid size is refused', () => {
     for (const text of ['', 'AAAA', 'A'.repeat(1000), 'no base64 …']) assert.equal(Bloom.parse(text), undefined);
   });
 });

@@ -9,7 +9,7 @@ import { JournalText } from './text.ts';
 const NAME = 'journal-0.jsonl';
 
 describe('journal: group commit', () => {
-  it('writes 500 concurrent commits with two or three syncs', async (t) => {
+  it('the journal writes 500 concurrent commits with two or three disk syncs', async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
     await session.commit(added);
@@ -21,7 +21,7 @@ describe('journal: group commit', () => {
     assert.ok(batches.size <= 3, `${batches.size} batches`);
   });
 
-  it('lets commits that arrive one in each turn share a sync', async (t) => {
+  it('commits that arrive one per event loop turn share a disk sync', async (t) => {
     const place = await Place.make(t);
     const sizes: number[] = [];
     const session = await place.open({ onBatch: (size) => sizes.push(size) });
@@ -37,7 +37,7 @@ describe('journal: group commit', () => {
     assert.ok(sizes.length <= 25, `batches of ${sizes.join(', ')}`);
   });
 
-  it('does not delay a single commit', async (t) => {
+  it('group commit does not delay a single commit', async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
     await session.commit(added);
@@ -49,7 +49,7 @@ describe('journal: group commit', () => {
     );
   });
 
-  it('numbers records without gaps, and marks all records of a commit except the last', async (t) => {
+  it('the journal numbers records without gaps, and marks all records of a commit but the last', async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
     await session.commit(added, allocated(2), allocated(3));
@@ -73,7 +73,7 @@ describe('journal: group commit', () => {
     );
   });
 
-  it('records the start of the batch in g, which is always synced', async (t) => {
+  it("a journal record's field g has the start of its batch, up to which the file is synced", async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
     const lanes = Array.from({ length: 6 }, async (_, lane) => {
@@ -88,7 +88,7 @@ describe('journal: group commit', () => {
     }
   });
 
-  it('continues the numbers after a restart', async (t) => {
+  it('the journal continues its record numbers after a restart', async (t) => {
     const place = await Place.make(t);
     for (const event of [added, ...allocatedAll(2, 6)]) {
       const session = await place.open();

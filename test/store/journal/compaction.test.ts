@@ -28,7 +28,7 @@ async function stream(session: Session, rounds: number): Promise<number> {
 }
 
 describe('journal: compaction', () => {
-  it('runs while commits continue, and changes nothing visible', async (t) => {
+  it('compaction runs while commits continue, and changes nothing visible', async (t) => {
     const place = await Place.make(t);
     const session = await place.open(SMALL);
     await session.commit(added);
@@ -56,7 +56,7 @@ describe('journal: compaction', () => {
     }
   });
 
-  it('keeps the previous generation, and turns older journals into history', async (t) => {
+  it('compaction keeps the previous generation, and turns older journals into history', async (t) => {
     const place = await Place.make(t);
     const generations: string[][] = [];
     for (const event of [added, allocated(2), allocated(3), allocated(4)]) {
@@ -74,7 +74,7 @@ describe('journal: compaction', () => {
     ]);
   });
 
-  it('waits until the journal is larger than the snapshot', async (t) => {
+  it('compaction waits until the journal is larger than the snapshot', async (t) => {
     const place = await Place.make(t);
     const session = await place.open({ compactBytes: 1, compactRatio: 3 });
     let compacted = session.compacted();
@@ -92,7 +92,7 @@ describe('journal: compaction', () => {
     assert.ok(written > size * 2, `after ${written} bytes behind a snapshot of ${size}`);
   });
 
-  it('also counts the journals after the snapshot after a restart', async (t) => {
+  it('after a restart, the compaction threshold counts all journals since the snapshot', async (t) => {
     const place = await Place.make(t);
     const before = await place.open();
     await before.commit(added, ...allocatedAll(2, 40));
@@ -104,7 +104,7 @@ describe('journal: compaction', () => {
     assert.ok((await place.files()).has('snapshot-41.json'));
   });
 
-  it('is completed by close', async (t) => {
+  it('closing the journal during a compaction leaves no temporary file', async (t) => {
     const place = await Place.make(t);
     const session = await place.open({ compactBytes: 1, compactRatio: 0 });
     const commit = session.commit(added, ...allocatedAll(2, 400));
@@ -114,7 +114,7 @@ describe('journal: compaction', () => {
     assert.ok(!names.some((name) => name.endsWith('.tmp')), names.join());
   });
 
-  it('is aborted by close, and loses nothing', async (t) => {
+  it('closing the journal aborts a running compaction without losing data', async (t) => {
     const place = await Place.make(t);
     let written = 0;
     const endless = function* () {
@@ -136,7 +136,7 @@ describe('journal: compaction', () => {
     assert.equal(again.pool.network('default').allocated, 2n);
   });
 
-  it('stops the journal if it fails for another reason than space, and loses nothing', async (t) => {
+  it('a compaction that fails for a reason other than space stops the journal, and loses nothing', async (t) => {
     const place = await Place.make(t);
     const session = await place.open({ compactBytes: 1, compactRatio: 0 });
     await mkdir(place.path('journal-1.jsonl.tmp')); // where the new journal would be written
@@ -157,7 +157,7 @@ describe('journal: compaction', () => {
 });
 
 describe('journal: the files of an unfinished compaction', () => {
-  it('are deleted at a start, and no others', async (t) => {
+  it('startup deletes the files of an unfinished compaction, and no other files', async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
     await session.commit(added);

@@ -28,7 +28,7 @@ const ACCIDENTS: Record<string, (place: Place) => void> = {
 
 describe('an open journal', () => {
   for (const [name, happen] of Object.entries(ACCIDENTS)) {
-    it(`refuses changes, and keeps its state, after ${name}`, async (t) => {
+    it(`an open journal refuses changes, and keeps its state, after ${name}`, async (t) => {
       const place = await Place.make(t);
       const session = await place.open();
       await add(session, 1);
@@ -45,7 +45,7 @@ describe('an open journal', () => {
     });
   }
 
-  it('notices without a change that its folder was moved, and that it is back', async (t) => {
+  it('an idle journal notices that its folder was moved, and that it is back', async (t) => {
     t.mock.timers.enable({ apis: ['setInterval'] });
     const place = await Place.make(t);
     const session = await place.open();
@@ -60,7 +60,7 @@ describe('an open journal', () => {
     assert.deepEqual((await place.open()).state(), session.state());
   });
 
-  it('does not end the process when its folder is deleted just before a compaction', async (t) => {
+  it('the process survives the deletion of its data folder just before a compaction', async (t) => {
     const place = await Place.make(t);
     const onBatch = () => rmSync(place.dir, { recursive: true });
     const session = await place.open({ compactBytes: 1, compactRatio: 0, onBatch });
@@ -69,7 +69,7 @@ describe('an open journal', () => {
     assert.deepEqual(session.fatal, []);
   });
 
-  it('does not end the process when its folder is deleted during a snapshot', { timeout: 60_000 }, async (t) => {
+  it('the process survives the deletion of its data folder during a snapshot', { timeout: 60_000 }, async (t) => {
     const place = await Place.make(t);
     let ended: (how: unknown) => void;
     const outcome = new Promise((resolve) => (ended = resolve));

@@ -62,7 +62,7 @@ async function delivered(place: Place): Promise<PoolEvent[]> {
 }
 
 describe('journal: a folder of format version 1', () => {
-  it('has exactly its original content', async (t) => {
+  it('the version 1 fixture folder still has exactly its original content', async (t) => {
     const events = await delivered(await fixture(t));
     assert.deepEqual(heldAfter(events), HELD);
     assert.equal(events.length, 16, 'ten of the snapshot, six of the journal behind it');
@@ -74,13 +74,13 @@ describe('journal: a folder of format version 1', () => {
     );
   });
 
-  it('is taken in by a pool', async (t) => {
+  it('a version 1 data folder loads into a pool', async (t) => {
     const session = await (await fixture(t)).open();
     const state = session.state().join('\n');
     for (const [ip, vm] of HELD) assert.match(state, new RegExp(`"${ip.replaceAll('.', '\\.')}".*"${vm}"`));
   });
 
-  it('leads to the same state without its newest snapshot, from the previous generation', async (t) => {
+  it('a version 1 data folder yields the same state from its previous generation', async (t) => {
     const place = await fixture(t);
     const files = new Map(await place.files());
     files.delete('snapshot-13.json');
@@ -88,7 +88,7 @@ describe('journal: a folder of format version 1', () => {
     assert.deepEqual(heldAfter(await delivered(place)), HELD);
   });
 
-  it('is sound', async (t) => {
+  it('a version 1 data folder passes verification', async (t) => {
     const { findings, files, records, counts } = await verifyFolder((await fixture(t)).dir, reducersOf());
     assert.deepEqual(
       { findings, files, records, allocations: counts.get('allocations') },

@@ -138,13 +138,13 @@ async function journalVersions(place: Place): Promise<number[]> {
 }
 
 describe('journal: folders of earlier releases', () => {
-  it('exist for every format version', () => {
+  it('a fixture folder exists for every journal format version', () => {
     const versions = Array.from({ length: FORMAT_VERSION }, (_, i) => `fixture-v${i + 1}`);
     assert.deepEqual(Object.keys(EXPECTED), versions);
   });
 
   for (const [name, expected] of Object.entries(EXPECTED)) {
-    it(`have the same checksums before, during and after their conversion: ${name}`, async (t) => {
+    it(`an old data folder has the same checksums before, during, and after conversion: ${name}`, async (t) => {
       const place = await copied(t, name);
       const records = (await verifyFolder(place.dir, reducersOf())).records;
       const first = await place.open();
@@ -161,7 +161,7 @@ describe('journal: folders of earlier releases', () => {
       assert.equal(verified.records, records, 'nothing is lost of the history');
     });
 
-    it(`are converted once: ${name}`, async (t) => {
+    it(`an old data folder is converted only once: ${name}`, async (t) => {
       const place = await copied(t, name);
       const first = await place.open();
       if (isEarlier(name)) await first.compactions(1);

@@ -89,7 +89,7 @@ async function written(t: TestContext) {
 
 describe('journal: a byte that changed', () => {
   for (const name of ['journal-9.jsonl', 'journal-12.jsonl']) {
-    it(`is found in ${name}, with the line that it is in`, async (t) => {
+    it(`a changed byte in ${name} is detected, with its line number`, async (t) => {
       const { place, files } = await written(t);
       const text = new JournalText(files.get(name)!);
       await everyFlip(place.path(name), text.bytes, async (offset, how) => {
@@ -103,7 +103,7 @@ describe('journal: a byte that changed', () => {
     });
   }
 
-  it('is found in a snapshot', async (t) => {
+  it('a changed byte in a snapshot is detected', async (t) => {
     const { place, files } = await written(t);
     const name = 'snapshot-9.json';
     await everyFlip(place.path(name), files.get(name)!, async (offset, how) => {
@@ -112,7 +112,7 @@ describe('journal: a byte that changed', () => {
     });
   });
 
-  it('does no harm in the generation before, which is not read', async (t) => {
+  it('a changed byte does no harm in the previous generation, which is not read', async (t) => {
     const { place, files, state } = await written(t);
     const bytes = files.get('journal-0.jsonl')!;
     for (let offset = 0; offset < bytes.length; offset += 97) {
@@ -121,7 +121,7 @@ describe('journal: a byte that changed', () => {
     }
   });
 
-  it('does not hide the other records of its batch from a repair', async (t) => {
+  it('a changed byte does not hide the other records of its batch from a repair', async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
     await session.commit(added);
@@ -151,7 +151,7 @@ describe('journal: a byte that changed', () => {
     }
   });
 
-  it('stops a start, which changes nothing', async (t) => {
+  it('a changed byte in the journal stops the start, and no file is modified', async (t) => {
     const { place, files } = await written(t);
     for (const name of ['journal-9.jsonl', 'journal-12.jsonl', 'snapshot-9.json']) {
       const bytes = files.get(name)!;
@@ -169,7 +169,7 @@ describe('journal: a byte that changed', () => {
 
 describe('journal: a byte that became zero in the last batch', () => {
   // Zeros from one block boundary to the next are a torn write. One byte can be that by chance, in two places only.
-  it('is damage wherever it is, but for the two places where a crash leaves just that', async (t) => {
+  it('a zeroed byte in the last batch is damage, except in the two places where a crash can cause it', async (t) => {
     const place = await Place.make(t);
     await place.restore(new Map());
     const path = place.path('journal-0.jsonl');

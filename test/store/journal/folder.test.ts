@@ -6,7 +6,7 @@ import { missingRecords } from '../../../src/store/journal/codec/format.ts';
 describe('errors of the operating system for a data folder', () => {
   const failed = (code: string) => ioError('open /d/LOCK', Object.assign(new Error(`${code}: as it says`), { code }));
 
-  it('include the remedy if an operator can fix them', () => {
+  it('an OS error for the data folder includes the remedy if an operator can fix it', () => {
     for (const code of ['EACCES', 'EPERM', 'EROFS', 'EEXIST', 'ENOTDIR']) {
       const { message, details } = failed(code);
       assert.match(message, new RegExp(`^Cannot open /d/LOCK: .*[Ss]elect another folder \\(${code}\\)$`));
@@ -14,13 +14,13 @@ describe('errors of the operating system for a data folder', () => {
     }
   });
 
-  it('keep the original text otherwise', () => {
+  it('an OS error for the data folder keeps its original text if there is no remedy', () => {
     assert.equal(failed('EIO').message, 'Cannot open /d/LOCK: EIO: as it says');
   });
 });
 
 describe('missingRecords', () => {
-  it('are one or more', () => {
+  it('the message about missing records uses the singular or the plural', () => {
     assert.equal(missingRecords(2, 2), 'record 2 is missing');
     assert.equal(missingRecords(2, 3, ' of the history'), 'records 2 to 3 of the history are missing');
   });

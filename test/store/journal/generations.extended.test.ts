@@ -35,7 +35,7 @@ function without(files: Files, ...names: string[]): Files {
 }
 
 describe('journal: generations', () => {
-  it('are the newest one and the previous one', async (t) => {
+  it('a data folder has two generations: the newest and the previous one', async (t) => {
     const { files } = await written(t);
     assert.deepEqual(
       [...files.keys()].filter((name) => !name.startsWith('history-')),
@@ -43,7 +43,7 @@ describe('journal: generations', () => {
     );
   });
 
-  it('suffice without the newest snapshot: the previous one and both journals lead to the same state', async (t) => {
+  it('without the newest snapshot, the previous snapshot and both journals give the same state', async (t) => {
     const { place, files, state } = await written(t);
     await place.restore(without(files, 'snapshot-21.json'));
     const session = await place.open();
@@ -53,7 +53,7 @@ describe('journal: generations', () => {
     assert.deepEqual((await place.open()).state(), session.state());
   });
 
-  it('are not required if they are old', async (t) => {
+  it('old generations are not required to open a data folder', async (t) => {
     const { place, files, state } = await written(t);
     await place.restore(without(files, 'snapshot-11.json', 'journal-11.jsonl'));
     assert.deepEqual((await place.open()).state(), state);
@@ -72,18 +72,18 @@ describe('journal: generations', () => {
     ],
   ];
   for (const [what, names, file] of missing) {
-    it(`are refused without ${what}`, async (t) => {
+    it(`a data folder is refused without ${what}`, async (t) => {
       const { place, files } = await written(t);
       await refused(place, without(files, ...names), 'data_corrupt', file);
     });
   }
 
-  it('are required if a server has used the folder before', async (t) => {
+  it('a data folder that a server has used is corrupt if all its generations are missing', async (t) => {
     const { place, files } = await written(t);
     await refused(place, new Map([['LOCK', files.get('LOCK')!]]), 'data_corrupt');
   });
 
-  it('are refused if a journal in the middle is truncated, even between two records', async (t) => {
+  it('a data folder is refused if a journal in the middle is truncated, even between two records', async (t) => {
     const { place, files } = await written(t);
     const bytes = files.get('journal-11.jsonl')!;
     const chain = without(files, 'snapshot-21.json');
@@ -98,14 +98,14 @@ describe('journal: generations', () => {
     }
   });
 
-  it('are refused if a journal in the middle has a torn tail, which a start would have truncated', async (t) => {
+  it('a data folder is refused if a journal in the middle has a torn tail', async (t) => {
     const { place, files } = await written(t);
     const longer = Buffer.concat([files.get('journal-11.jsonl')!, Buffer.from('{"seq":22,')]);
     const chain = new Map([...without(files, 'snapshot-21.json'), ['journal-11.jsonl', longer]]);
     await refused(place, chain, 'data_corrupt', 'journal-11.jsonl');
   });
 
-  it('are refused when a file comes from another history', async (t) => {
+  it('a data folder is refused if one of its files comes from another history', async (t) => {
     const { place, files } = await written(t);
     const other = (await written(t, 30)).files;
     for (const name of ['journal-21.jsonl', 'snapshot-21.json']) {
@@ -115,7 +115,7 @@ describe('journal: generations', () => {
     await refused(place, new Map([...chain, ['journal-11.jsonl', other.get('journal-11.jsonl')!]]), 'data_corrupt');
   });
 
-  it('are refused when a file was renamed', async (t) => {
+  it('a data folder is refused if one of its files was renamed', async (t) => {
     const { place, files } = await written(t);
     for (const [from, to] of [
       ['journal-21.jsonl', 'journal-22.jsonl'],
@@ -139,14 +139,14 @@ describe('journal: generations', () => {
 });
 
 describe('journal: files of a later release', () => {
-  it('are refused with that reason, journal and snapshot', async (t) => {
+  it('a journal or snapshot from a later release is refused with that reason', async (t) => {
     const { place, files } = await written(t);
     const newer = (name: string) => new Map([...files, [name, Buffer.from(asNewer(files.get(name)!.toString()))]]);
     await refused(place, newer('journal-21.jsonl'), 'data_mismatch', 'journal-21.jsonl');
     await refused(place, newer('snapshot-21.json'), 'data_mismatch', 'snapshot-21.json');
   });
 
-  it('are refused with that reason if only the type of an event is from a later release', async (t) => {
+  it('a file is refused as too new even if only an event type is from a later release', async (t) => {
     const place = await Place.make(t);
     const events = [added, { ...allocated(2), type: 'ip_cooled' } as unknown as PoolEvent];
     await refused(place, new Map([['LOCK', Buffer.alloc(0)], journal(events)]), 'data_mismatch');
@@ -162,7 +162,7 @@ describe('journal: a history that contradicts itself', () => {
     'no network': [allocated(2)],
   };
   for (const [what, events] of Object.entries(histories)) {
-    it(`is refused although its checksums are correct: ${what}`, async (t) => {
+    it(`a contradictory journal is refused although its checksums are correct: ${what}`, async (t) => {
       const place = await Place.make(t);
       await refused(place, new Map([['LOCK', Buffer.alloc(0)], journal(events)]), 'data_corrupt', 'journal-0.jsonl');
       await refused(
@@ -174,7 +174,7 @@ describe('journal: a history that contradicts itself', () => {
     });
   }
 
-  it('is refused if a record number is missing or duplicate', async (t) => {
+  it('a journal is refused if a record number is missing or duplicated', async (t) => {
     const place = await Place.make(t);
     for (const seqs of [
       [1, 3],

@@ -89,7 +89,7 @@ async function folders(t: TestContext, generations: number) {
 
 describe('journal: a crash in a compaction', () => {
   for (const generations of [2, 3, 4]) {
-    it(`into generation ${generations} loses nothing, at any step`, async (t) => {
+    it(`a crash at any step of a compaction into generation ${generations} loses nothing`, async (t) => {
       const { place, before, after, state } = await folders(t, generations);
       // The last commit is in the old journal until the compaction, so the earlier states need it, too.
       const old = newest(before, JOURNAL);
@@ -98,7 +98,7 @@ describe('journal: a crash in a compaction', () => {
     });
   }
 
-  it('loses nothing if the new journal has commits before its snapshot exists', async (t) => {
+  it('a crash in a compaction loses nothing if the new journal has commits but no snapshot yet', async (t) => {
     const { place, after } = await folders(t, 3);
     await place.restore(after);
     const session = await place.open();
@@ -117,7 +117,7 @@ describe('journal: a crash in a compaction', () => {
     );
   });
 
-  it('loses nothing if no later compaction completes its snapshot: the chain of journals grows', async (t) => {
+  it('repeated crashes in compactions lose nothing: the chain of journals just grows', async (t) => {
     const place = await Place.make(t);
     await place.compact(added);
     let kept = await place.files();

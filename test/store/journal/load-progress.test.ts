@@ -20,7 +20,7 @@ function* events(): Generator<PoolEvent> {
 }
 
 describe('journal.LoadProgress', () => {
-  it('reports the progress every five seconds, and does not block the event loop', async (t) => {
+  it('loading a journal reports progress every five seconds, and does not block the event loop', async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-loading-'));
     t.after(() => rmSync(dir, { recursive: true, force: true }));
     await createDataFolder(dir, { families: ['pool'], events: events() }, 'now');
@@ -65,7 +65,7 @@ describe('journal.blocksOf', () => {
     ['one that ends at the end of a read', `${'y'.repeat(64 * 1024 - 1)}\nz\n`],
   ];
   for (const [what, text] of contents) {
-    it(`yields every byte and every line once: ${what}`, async (t) => {
+    it(`blocksOf yields every byte and every line of a file once: ${what}`, async (t) => {
       const dir = mkdtempSync(join(tmpdir(), 'ippool-lines-'));
       t.after(() => rmSync(dir, { recursive: true, force: true }));
       const path = join(dir, 'file');

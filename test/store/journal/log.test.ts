@@ -7,7 +7,7 @@ import { nextSlice } from '../../../src/timing/time-slicer.ts';
 import { Place } from './place.ts';
 
 describe('journal.Log', () => {
-  it('encodes a large batch ahead of other long work, because every later commit waits for it', async (t) => {
+  it('the journal encodes a large batch before other long work, because later commits wait for it', async (t) => {
     const { dir } = await Place.make(t);
     await mkdir(dir);
     const log = await JournalLog.create(dir, 0, 0, 'now');

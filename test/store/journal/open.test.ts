@@ -11,7 +11,7 @@ import { acceptingReducers } from '../../support/reducers.ts';
 const modeOf = async (path: string) => ((await stat(path)).mode & 0o777).toString(8);
 
 describe('journal.open', () => {
-  it('creates the folder, its parents, and all files for their owner only', async (t) => {
+  it('creates the data folder, its parents, and all files with access for their owner only', async (t) => {
     const place = await Place.make(t);
     const dir = join(place.dir, 'deep', 'down');
     const before = process.umask(0);
@@ -31,7 +31,7 @@ describe('journal.open', () => {
     for (const folder of [dir, dirname(dir), place.dir]) assert.equal(await modeOf(folder), '700', folder);
   });
 
-  it('creates the copy of a torn tail for the owner only', async (t) => {
+  it('the copy of a torn journal tail is readable by its owner only', async (t) => {
     const place = await Place.make(t);
     await place.compact(added);
     const files = await place.files();
@@ -45,7 +45,7 @@ describe('journal.open', () => {
     assert.equal(await modeOf(place.path(copy)), '600');
   });
 
-  it('writes to no file outside the folder, whatever somebody has linked there', async (t) => {
+  it('the journal writes to no file outside its folder, whatever links the folder contains', async (t) => {
     const place = await Place.make(t);
     await (await place.open()).close();
     const other = join(dirname(place.dir), 'other');
@@ -61,7 +61,7 @@ describe('journal.open', () => {
     assert.equal(await readFile(other, 'utf8'), 'of somebody else');
   });
 
-  it('refuses a folder that is in use, and does not disturb its user', async (t) => {
+  it('refuses a data folder that is in use, and does not disturb the process that uses it', async (t) => {
     const place = await Place.make(t);
     const first = await place.open();
     await first.commit(added);
@@ -74,7 +74,7 @@ describe('journal.open', () => {
     assert.deepEqual((await place.open()).state(), first.state());
   });
 
-  it('unlocks a folder that it refuses', async (t) => {
+  it('unlocks a data folder after refusing to open it', async (t) => {
     const place = await Place.make(t);
     await place.compact(added);
     const refusal = new PoolError('data_mismatch', 'another network');
@@ -87,7 +87,7 @@ describe('journal.open', () => {
     await place.open();
   });
 
-  it('calls accept after the replay, and before it changes anything, even a torn tail', async (t) => {
+  it('journal.open calls accept after the replay, before it changes anything, even a torn tail', async (t) => {
     const place = await Place.make(t);
     await place.compact(added, allocated(2));
     const files = await place.files();
@@ -106,7 +106,7 @@ describe('journal.open', () => {
     for (const [name, bytes] of before) assert.deepEqual(now.get(name), bytes, name);
   });
 
-  it('refuses an empty folder with requireExisting, and creates none', async (t) => {
+  it('journal.open with requireExisting refuses an empty folder, and creates none', async (t) => {
     const place = await Place.make(t);
     await assert.rejects(place.open({ requireExisting: true }), { code: 'data_mismatch' });
     await assert.rejects(stat(place.dir), { code: 'ENOENT' });
@@ -115,13 +115,13 @@ describe('journal.open', () => {
     assert.deepEqual(await readdir(place.dir), []);
   });
 
-  it('accepts a folder with data with requireExisting', async (t) => {
+  it('journal.open with requireExisting accepts a folder that has data', async (t) => {
     const place = await Place.make(t);
     await place.compact(added);
     await place.open({ requireExisting: true });
   });
 
-  it('reports data_io for a path that cannot be a folder', async (t) => {
+  it('journal.open reports data_io for a path that cannot be a folder', async (t) => {
     const place = await Place.make(t);
     await place.compact(added);
     await assert.rejects(place.open({ dir: place.path('LOCK') }), { code: 'data_io' });

@@ -85,7 +85,7 @@ async function goesOn(place: Place, state: readonly string[]): Promise<void> {
 
 describe('journal: a folder of an earlier format version', () => {
   for (const v of [1, 2] as const) {
-    it(`continues in a new journal and does not change the old one: version ${v}`, async (t) => {
+    it(`a data folder of format version ${v} continues in a new journal, and the old one is unchanged`, async (t) => {
       const { place, files, state } = await older(t, 'records', v);
       await goesOn(place, state);
       const after = await place.files();
@@ -96,7 +96,7 @@ describe('journal: a folder of an earlier format version', () => {
     });
   }
 
-  it('has a new journal, and a snapshot of its start, before the first commit', async (t) => {
+  it('an upgraded data folder has a new journal and a snapshot before its first commit', async (t) => {
     const { place, state } = await older(t, 'records');
     const logs: string[] = [];
     let compacted: () => void;
@@ -115,7 +115,7 @@ describe('journal: a folder of an earlier format version', () => {
     assert.equal(String(after.get('snapshot-7.json')).split('\n').length - 3, state.length);
   });
 
-  it('replaces the newest journal if it has no record, because both have the same name', async (t) => {
+  it('a format upgrade replaces the newest journal if it is empty, because both have the same name', async (t) => {
     const { place, files, state } = await older(t, 'none');
     assert.equal(versionOf(files.get('journal-5.jsonl')), 1);
     await goesOn(place, state);
@@ -124,7 +124,7 @@ describe('journal: a folder of an earlier format version', () => {
     assert.deepEqual(after.get('snapshot-5.json'), files.get('snapshot-5.json'));
   });
 
-  it('also replaces the first journal if it has no record', async (t) => {
+  it('a format upgrade also replaces the first journal if it is empty', async (t) => {
     const place = await Place.make(t);
     await (await place.open()).close();
     await place.restore(asVersion(2, await place.files()));
@@ -135,7 +135,7 @@ describe('journal: a folder of an earlier format version', () => {
     assert.deepEqual((await place.open()).state(), session.state());
   });
 
-  it('leads to the same state after a crash at any step', async (t) => {
+  it('a format upgrade leads to the same state after a crash at any step', async (t) => {
     const { place, files, state } = await older(t, 'records');
     await (await place.open()).close();
     const after = await place.files();
@@ -151,7 +151,7 @@ describe('journal: a folder of an earlier format version', () => {
     }
   });
 
-  it('first loses its torn tail', async (t) => {
+  it("a format upgrade first cuts off the old journal's torn tail", async (t) => {
     const { place, files, state } = await older(t, 'records');
     const name = 'journal-5.jsonl';
     await place.restore(new Map([...files, [name, Buffer.concat([files.get(name)!, Buffer.from('{"seq":8,"ev')])]]));
@@ -159,7 +159,7 @@ describe('journal: a folder of an earlier format version', () => {
     assert.deepEqual((await place.files()).get(name), files.get(name));
   });
 
-  it('is converted only once', async (t) => {
+  it('a data folder of an earlier format is converted only once', async (t) => {
     const { place } = await older(t, 'records');
     await (await place.open()).close();
     const journals = async () => [...(await place.files()).keys()].filter((name) => name.endsWith('.jsonl'));

@@ -57,7 +57,7 @@ async function written(t: TestContext) {
 const stateIn = (reducers: Reducers) => Array.from(reducers.snapshot().events, (event) => JSON.stringify(event));
 
 describe('journal: setTime', () => {
-  it('shows what is later, and changes nothing', async (t) => {
+  it('the preview of setTime counts the entries dated in the future, and changes nothing', async (t) => {
     const place = await written(t);
     const files = await place.files();
     const { counts, isAny } = await later(place.dir, reducersOf(), RIGHT);
@@ -65,7 +65,7 @@ describe('journal: setTime', () => {
     assert.deepEqual([...(await place.files()).keys()], [...files.keys()]);
   });
 
-  it('lets what began in the future begin now, and leaves the rest as it is', async (t) => {
+  it('setTime moves start times that lie in the future to now, and leaves the rest unchanged', async (t) => {
     const place = await written(t);
     const { pool: before } = await place.open().then(async (session) => (await session.close(), session));
     await setTime(place.dir, reducersOf(), RIGHT);
@@ -93,7 +93,7 @@ describe('journal: setTime', () => {
     }
   });
 
-  it('leaves a sound folder with its history, and a backup that is a data folder of its own', async (t) => {
+  it('setTime leaves a valid data folder with its history, and a backup that is a data folder too', async (t) => {
     const place = await written(t);
     const { state } = await read(place);
     const { backup = '' } = await setTime(place.dir, reducersOf(), RIGHT);
@@ -108,7 +108,7 @@ describe('journal: setTime', () => {
     assert.deepEqual(stateIn(await load(backup, reducersOf())), state);
   });
 
-  it('changes nothing in a folder whose times are right', async (t) => {
+  it('setTime changes nothing in a data folder whose times are correct', async (t) => {
     const place = await written(t);
     const files = await place.files();
     assert.deepEqual(await setTime(place.dir, reducersOf(), AHEAD + 1), {
@@ -119,7 +119,7 @@ describe('journal: setTime', () => {
     assert.deepEqual([...(await place.files()).keys()], [...files.keys()]);
   });
 
-  it('also replaces a snapshot after which nothing was recorded', async (t) => {
+  it('setTime also replaces a snapshot after which nothing was recorded', async (t) => {
     const place = await Place.make(t);
     await place.compact(...BEFORE, ...WHILE_AHEAD);
     const { backup = '' } = await setTime(place.dir, reducersOf(), RIGHT);

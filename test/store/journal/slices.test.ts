@@ -10,7 +10,7 @@ import { writeSnapshot } from '../../../src/store/journal/snapshot.ts';
 const COUNT = 80;
 
 describe('journal.writeSnapshot', () => {
-  it('yields when the clock ticks, after however few events', async (t) => {
+  it('writing a snapshot yields when the clock ticks, however few events were written', async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-slices-'));
     t.after(() => rmSync(dir, { recursive: true, force: true }));
     let now = 0;
@@ -29,7 +29,7 @@ describe('journal.writeSnapshot', () => {
     assert.equal(turns, COUNT / 8);
   });
 
-  it('syncs a large snapshot part by part', async (t) => {
+  it('a large snapshot is synced to disk part by part', async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-slices-'));
     t.after(() => rmSync(dir, { recursive: true, force: true }));
     const handle = await open(dir);

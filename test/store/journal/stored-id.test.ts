@@ -13,7 +13,7 @@ function ipWithId({ pool }: Session, id: string): string | undefined {
 }
 
 describe('journal: stored ids', () => {
-  it('survive a restart, an update, and compactions', async (t) => {
+  it('stored allocation IDs survive a restart, an update, and compactions', async (t) => {
     const place = await Place.make(t);
     const first = await place.open();
     await first.commit(added);
@@ -34,7 +34,7 @@ describe('journal: stored ids', () => {
     assert.deepEqual((await verifyDataFolder(place.dir, reducersOf())).findings, []);
   });
 
-  it('are refused by verify and by a start when two allocations have the same', async (t) => {
+  it('verify and startup refuse a journal in which two allocations have the same stored ID', async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
     await session.commit(added);

@@ -46,7 +46,7 @@ async function writtenLarge(t: TestContext) {
 }
 
 describe('journal: a last batch that is cut off', () => {
-  it('loses nothing before it, leaves no partial commit, and keeps a copy', async (t) => {
+  it('recovery from a torn last batch keeps a copy and all earlier commits, and no partial commit', async (t) => {
     const { place, text } = await written(t);
     // Cuts around every end of a line, and some in between: a start is slow, and the next test reads at every cut.
     const lineEnds = text.records.map(({ end }) => end);
@@ -75,7 +75,7 @@ describe('journal: a last batch that is cut off', () => {
     }
   });
 
-  it('leads to the same state at every cut in its last records, and at every cut, or every fifth, before them', async (t) => {
+  it('a journal leads to the same state wherever its last batch is cut off', async (t) => {
     const { place, text } = await written(t);
     const last = text.records.at(-5)!.offset;
     for (let cut = text.bytes.length; cut >= text.headerEnd; cut -= cut > last ? 1 : sized(5, 1)) {
@@ -87,7 +87,7 @@ describe('journal: a last batch that is cut off', () => {
     }
   });
 
-  it('never affects the header, which is written under a temporary name first', async (t) => {
+  it("a torn write never affects the journal's header, which is written under a temporary name", async (t) => {
     const { place, text } = await written(t);
     for (let cut = text.headerEnd - 1; cut >= 0; cut--) {
       await truncate(place.path(NAME), cut);
@@ -97,7 +97,7 @@ describe('journal: a last batch that is cut off', () => {
 });
 
 describe('journal: blocks that never reached the disk', () => {
-  it('are a torn tail in the last batch, whatever follows them', async (t) => {
+  it('unwritten disk blocks in the last batch count as a torn tail, whatever follows them', async (t) => {
     const { place, text } = await writtenLarge(t);
     const { bytes, lastBatch } = text;
     const starts = [lastBatch, ...boundaries(bytes.length).filter((at) => at > lastBatch)];
@@ -113,7 +113,7 @@ describe('journal: blocks that never reached the disk', () => {
     }
   });
 
-  it('are also a torn tail if the file is longer than what was written', async (t) => {
+  it('unwritten disk blocks count as a torn tail if the file is longer than what was written', async (t) => {
     const { place, text } = await writtenLarge(t);
     for (const length of [1, 511, 512, 4096, 9000]) {
       await writeFile(place.path(NAME), Buffer.concat([text.bytes, Buffer.alloc(length)]));
@@ -124,7 +124,7 @@ describe('journal: blocks that never reached the disk', () => {
     }
   });
 
-  it('are corruption in an earlier batch, or if they reach into one', async (t) => {
+  it('unwritten disk blocks count as corruption if they lie in or reach into an earlier batch', async (t) => {
     const { place, text } = await writtenLarge(t);
     const blocks = boundaries(text.bytes.length).filter((at) => at < text.lastBatch);
     assert.ok(blocks.length >= 4);

@@ -75,10 +75,11 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
     for (const [name, places] of expected) assert.deepEqual(admitted.get(name), places, name);
   };
   for (let format = 1; format <= FORMAT; format++) {
-    it(`comes to the outcomes of the fixture of format ${format}, record by record`, () => comesToTheSame(format));
+    it(`PostgreSQL admits and rejects the same records as the fixture of format ${format}`, () =>
+      comesToTheSame(format));
   }
 
-  it('judges a counter without a limit, and an unknown space, as a node does', async () => {
+  it('PostgreSQL judges a counter without a limit, and an unknown space, as a node does', async () => {
     const claims: Claim[] = [['count', 'x', 1], ['own', 'other/x', 'key']]; // prettier-ignore
     const units = claims.map((claim): CommitUnit => ({ on: 1024, claims: [claim], changes: [], events: [] }));
     const { admitted } = await judged([
@@ -89,7 +90,7 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
   });
 
   for (const seed of [1, 2, 3, 4, 5, 6]) {
-    it(`comes to the outcomes and the state of a node, whatever the log contains: seed ${seed}`, async () => {
+    it(`PostgreSQL reaches the same outcomes and state as a node for any log: seed ${seed}`, async () => {
       const [log, reader] = [new RandomLog(seed), new Reader()];
       for (let step = 0; step < 80; step++) log.grow();
       for (const document of log.documents) reader.see(document);

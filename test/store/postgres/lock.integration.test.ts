@@ -25,7 +25,7 @@ describe('the lock that orders all changes', { skip: missingPostgres() }, () => 
     return client;
   }
 
-  it('is taken from a client that is frozen', async (t) => {
+  it("PostgreSQL's write lock is taken away from a frozen client", async (t) => {
     const schema = site.schema();
     const store = site.store(t, { schema });
     await store.open(() => undefined);
@@ -36,7 +36,7 @@ describe('the lock that orders all changes', { skip: missingPostgres() }, () => 
     await store.barrier();
   });
 
-  it('makes a node that waits for it read the records of others afterwards', async (t) => {
+  it("a node that waited for PostgreSQL's write lock then reads the records of other nodes", async (t) => {
     t.mock.timers.enable({ apis: ['setInterval'] }); // no poll
     const schema = site.schema();
     const engine = site.engine(schema);
@@ -70,7 +70,7 @@ describe('the lock that orders all changes', { skip: missingPostgres() }, () => 
     assert.deepEqual(delivered, ['log/other']);
   });
 
-  it('is not waited for by clients that are gone', async (t) => {
+  it("disconnected clients do not keep waiting for PostgreSQL's write lock", async (t) => {
     const schema = site.schema();
     const engine = site.engine(schema);
     t.after(() => engine.close());

@@ -33,7 +33,7 @@ function testUpgrade(step: number): void {
   });
   after(() => site.stop());
 
-  it('keeps its networks and addresses, and accepts more', async (t) => {
+  it('an upgraded PostgreSQL database keeps its networks and addresses, and accepts more', async (t) => {
     const reducers = reducersOf(new AddressSpace());
     const store = site.store(t, { schema: 'ippool', reducers });
     await store.open(({ events }) => {
@@ -63,7 +63,7 @@ function testUpgrade(step: number): void {
     );
   });
 
-  it('accepts a network without a status, as a node that knows only step 1 writes it', async () => {
+  it('an upgraded database accepts a network without a status, as a node of schema step 1 writes it', async () => {
     const times = { created_at: 'now', updated_at: 'now' };
     const event = {
       type: 'network_added',
@@ -78,7 +78,7 @@ function testUpgrade(step: number): void {
     assert.deepEqual(await rows(`${added}; SELECT status FROM network WHERE id = 'old'`), ['deprecated']);
   });
 
-  it('ends up with the columns, indexes, constraints, and functions of a new database', async () => {
+  it('an upgraded database has the same columns, indexes, constraints, and functions as a new one', async () => {
     // A restored dump groups the terms of a constraint differently, so parentheses are ignored.
     const shapeOf = (schema: string) =>
       rows(String.raw`SELECT table_name || '.' || column_name AS name, data_type || is_nullable FROM information_schema.columns
@@ -91,16 +91,16 @@ function testUpgrade(step: number): void {
     assert.deepEqual(await shapeOf('ippool'), await shapeOf('fresh'));
   });
 
-  it('tells a node that may not upgrade it what to run, unless it is up to date', async () => {
+  it('a node that may not upgrade an outdated PostgreSQL schema is told what to run', async () => {
     if (step === NEWEST_SCHEMA) await assert.doesNotReject(unprivileged);
     else await assert.rejects(unprivileged, { code: 'data_mismatch', message: /ippool db migrate/ });
   });
 
-  it('keeps one owner for all tables when a superuser upgrades it', async () => {
+  it('a schema upgrade by a superuser keeps one owner for all tables', async () => {
     assert.deepEqual(await rows("SELECT DISTINCT tableowner FROM pg_tables WHERE schemaname = 'ippool'"), ['owner']);
   });
 
-  it('has the checksums that were released: a change of the SQL needs a new step', async () => {
+  it('the SQL migration steps still have their released checksums', async () => {
     assert.deepEqual(await rows('SELECT checksum FROM ippool.schema_info ORDER BY version'), [
       'cb98397444f296ed',
       'a0313c69666203e4',

@@ -28,7 +28,7 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
     return engine;
   }
 
-  it('stores texts and bytes as they are', async (t) => {
+  it('PostgreSQL with non-default settings stores texts and bytes unchanged', async (t) => {
     const engine = await engineWith(t, 'old', [
       ...['standard_conforming_strings = off', 'escape_string_warning = off', 'bytea_output = escape'],
       ...[`"DateStyle" = 'SQL, DMY'`, `"TimeZone" = 'Asia/Kolkata'`, 'search_path = nowhere'],
@@ -41,7 +41,7 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
     assert.deepEqual((await (await engine.view()).get('a'))?.value, value);
   });
 
-  it('is not believed when a commit gave up waiting for its standby', async (t) => {
+  it('a PostgreSQL commit that gave up waiting for its standby does not count as successful', async (t) => {
     const engine = await engineWith(t, 'quiet', ['client_min_messages = error', 'synchronous_commit = local']);
     await engine.open();
     const awaitStandby = async (name: string) => {
@@ -67,12 +67,12 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
     await assert.rejects(change, { failure: 'unknown', message: /repli[ck]ation/i });
   });
 
-  it('says in any language that it has refused a change', async (t) => {
+  it('recognizes that PostgreSQL has refused a change, whatever the language of its messages', async (t) => {
     const engine = await engineWith(t, 'strict', []);
     await assert.rejects(engine.change({}), { failure: 'refused' });
   });
 
-  it('keeps its nodes when its clock jumps ahead', async (t) => {
+  it('PostgreSQL keeps its registered nodes when its clock jumps ahead', async (t) => {
     const schema = site.schema();
     const [one, other] = [site.engine(schema), site.engine(schema)];
     t.after(() => [one, other].forEach((engine) => engine.close()));
@@ -84,7 +84,7 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
     await other.last();
   });
 
-  it('begins each month at midnight UTC', async (t) => {
+  it("each month of history in PostgreSQL begins at midnight UTC, whatever the server's settings", async (t) => {
     const engine = await engineWith(t, 'indian', [`"DateStyle" = 'SQL, DMY'`, `"TimeZone" = 'Asia/Kolkata'`]);
     await engine.open();
     await engine.announce('node/one', '');
@@ -93,7 +93,7 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
     assert.match(String(bounds?.['text']), /-01 00:00:00\+00'\) TO \('\d+-\d+-01 00:00:00\+00'/);
   });
 
-  it('may have the schema already, with things of other programs in it', async (t) => {
+  it('the PostgreSQL schema may already exist and contain objects of other programs', async (t) => {
     const engine = await engineWith(t, 'owner', []);
     const schema = `test ${Number(site.schema().slice(5)) - 1}`;
     await site.postgres.sql(`ALTER ROLE owner NOSUPERUSER; CREATE SCHEMA "${schema}" AUTHORIZATION owner;

@@ -69,7 +69,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     return all;
   }
 
-  it('gets their records with its append, in one round trip', async (t) => {
+  it("a PostgreSQL node gets other nodes' records with its own append, in one round trip", async (t) => {
     const { a, b, news, sentBy } = await overtaken(t);
     for (const round of [1, 2]) {
       await append(b, `b${round}`);
@@ -81,7 +81,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     }
   });
 
-  it('catches up and listens again when it stops writing', async (t) => {
+  it('a PostgreSQL node catches up and listens again when it stops writing', async (t) => {
     const { b, news } = await overtaken(t);
     await append(b, 'b1');
     t.mock.timers.tick(PAUSE_MS);
@@ -90,7 +90,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['b2']);
   });
 
-  it('does not listen again during a slow append', async (t) => {
+  it('a PostgreSQL node does not listen again during a slow append', async (t) => {
     const { a, sentBy } = await overtaken(t);
     const sent = await sentBy(() => {
       const appended = append(a, 'a1');
@@ -100,14 +100,14 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.equal(sent.length, 1);
   });
 
-  it('catches up at once for a read that must be current', async (t) => {
+  it('a PostgreSQL node catches up at once for a read that must be current', async (t) => {
     const { a, b, news } = await overtaken(t);
     await append(b, 'b1');
     await a.last();
     assert.deepEqual(await news(), ['b1']);
   });
 
-  it('gets more records than fit in a page, and those after other changes', async (t) => {
+  it('a PostgreSQL node gets more records than fit in a page, and those after other changes', async (t) => {
     const { a, b, news } = await overtaken(t);
     const names = Array.from({ length: 40 }, (_, n) => `b${n}`);
     for (const name of names) await append(b, name);
@@ -119,7 +119,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['b', 'a2']);
   });
 
-  it('does not skip a record that was purged', async (t) => {
+  it('a PostgreSQL node does not skip a record that was purged', async (t) => {
     const { schema, a, b, news } = await overtaken(t);
     await append(b, 'b1');
     await append(b, 'b2');
@@ -129,7 +129,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['compacted']);
   });
 
-  it('can write again after the database has refused a record', async (t) => {
+  it('a PostgreSQL node can write again after the database has refused a record', async (t) => {
     const { schema, a, news } = await overtaken(t);
     await site.postgres.sql(`ALTER TABLE "${schema}".document ADD CHECK (name NOT LIKE '%/a1')`);
     await assert.rejects(append(a, 'a1'), { failure: 'refused' });
@@ -137,7 +137,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['a2']);
   });
 
-  it('has committed its record, and delivers it once, when the read after it fails', async (t) => {
+  it('a PostgreSQL node delivers its committed record once, even if the read after the commit fails', async (t) => {
     const { a, b, news } = await overtaken(t);
     await append(b, 'b1');
     const { query } = SessionLane.prototype;
@@ -152,7 +152,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['a2']);
   });
 
-  it('does not write to a database that has lost a record which it has only read', async (t) => {
+  it('a PostgreSQL node does not write to a database that has lost a record which the node has read', async (t) => {
     const { schema, a, b, news } = await overtaken(t);
     await append(b, 'b1');
     t.mock.timers.tick(PAUSE_MS);
@@ -163,7 +163,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     await assert.rejects(append(a, 'a1'), { message: restoredError().message });
   });
 
-  it('sends nothing but its appends while nobody overtakes them', async (t) => {
+  it('a PostgreSQL node sends only its appends while no other node writes in between', async (t) => {
     const { a, b, news, sentBy } = await nodes(t);
     await append(b, 'b1');
     assert.deepEqual(await news(), ['b1']);

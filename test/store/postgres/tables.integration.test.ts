@@ -67,7 +67,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
   const INSERT = `INSERT INTO allocation (vrf, network, nic, id, has_own_id, allocated_at, updated_at, ip, end_ip, vm_id)
     VALUES ('default', 'n', '', 'x', false, now(), now(), `;
 
-  it('show every allocation with its network, and how full that is', async (t) => {
+  it("the PostgreSQL tables show every allocation with its network, and each network's usage", async (t) => {
     const { sql } = await started(t);
     assert.deepEqual(await sql('SELECT ip, end_ip, vm_id, network_name FROM v_address ORDER BY ip'), [
       {
@@ -87,7 +87,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assert.deepEqual(usage, { size: 256, allocations: 2, addresses: 9 });
   });
 
-  it('show the subnet of each VM, and count all of its addresses as allocated', async (t) => {
+  it('the PostgreSQL tables show the subnet of each VM, and count all of its addresses as allocated', async (t) => {
     const { store, sql } = await started(t);
     const micro = { ...NETWORK, network: 'm', name: 'micro', cidr: '10.2.0.0/28', subnet_length: 29 };
     await store.commit([micro]);
@@ -104,7 +104,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     await assert.rejects(sql(withGateway), { code: '23514' });
   });
 
-  it('show the metadata of networks and allocations, and accounts', async (t) => {
+  it('the PostgreSQL tables show the metadata of networks and allocations, and accounts', async (t) => {
     const { store, sql } = await started(t);
     const meta = { account: 'aws:1', labels: { team: 'web' }, vlan: 7 };
     await store.commit([{ ...NETWORK, type: 'network_updated', meta, actor: 'anna' } as PoolEvent]);
@@ -144,7 +144,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assert.deepEqual(await sql('SELECT FROM account'), []);
   });
 
-  it('accept the fields for which they have no column, and the log keeps those', async (t) => {
+  it('the PostgreSQL tables accept fields that have no column, and the log keeps those fields', async (t) => {
     const schema = site.schema();
     const open = async () => {
       const reducers = reducersOf();
@@ -162,7 +162,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assertOptionalFields((await open()).reducers);
   });
 
-  it('have the containers, and what lies in them', async (t) => {
+  it('the PostgreSQL tables show containers and their contents', async (t) => {
     const { store, sql } = await started(t);
     const site = { network: 'c', name: 'site', cidr: '10.0.0.0/8', meta: { role: 'site' }, ...ORIGIN };
     await store.commit([{ ...site, type: 'container_added' }]);
@@ -180,7 +180,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     await assert.rejects(sql('DELETE FROM container'), /ippool maintains the table container/);
   });
 
-  it('have the status of networks, and lose those that are deleted until they are restored', async (t) => {
+  it("the PostgreSQL tables show a network's status, and omit a deleted network until it is restored", async (t) => {
     const { store, sql, pool } = await started(t);
     const two = { ...NETWORK, network: 'n2', cidr: '10.1.0.0/24', name: 'two' } as NetworkAdded;
     const statuses = () => sql('SELECT id, status FROM network ORDER BY id');
@@ -202,7 +202,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     ]);
   });
 
-  it('have the history in a table for each month, and drop the old ones', async (t) => {
+  it('PostgreSQL stores the history in one table for each month, and drops the old tables', async (t) => {
     const { store, sql } = await started(t);
     await store.commit([{ ...allocated('10.0.0.1', 'vm1'), type: 'ip_released', reason: 'released' } as PoolEvent]);
     const who = `SELECT type, host(ip) AS ip, vm_id, actor FROM history WHERE '10.0.0.1' BETWEEN ip AND end_ip ORDER BY recorded`;
@@ -224,7 +224,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assert.deepEqual(await sql(who), expected);
   });
 
-  it('refuse a change that does not fit, and no other one of the same record', async (t) => {
+  it('the PostgreSQL tables refuse a conflicting change, but not the others in the same record', async (t) => {
     const { store, sql } = await started(t);
     const owners = ['vm3', randomBytes(4000).toString('hex'), 'vm4']; // an index takes up to 2,704 bytes
     const commits = owners.map((vm_id, n) => store.commit([allocated(`10.0.0.${20 + n}`, vm_id)]));
@@ -234,14 +234,14 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assert.equal(found?.count, 2);
   });
 
-  it('refuse a change by hand, from a superuser too', async (t) => {
+  it('the PostgreSQL tables refuse a manual change, even from a superuser', async (t) => {
     const { sql } = await started(t);
     const changes = [`${INSERT} '10.0.0.77', '10.0.0.77', 'vm3')`, 'DELETE FROM network', 'TRUNCATE reservation'];
     for (const text of [...changes, `UPDATE allocation SET vm_id = 'vm3'`])
       await assert.rejects(sql(text), { code: '42501' }, text);
   });
 
-  it('have no address and no owner twice, even where the triggers are off', async (t) => {
+  it('PostgreSQL constraints forbid a duplicate address or owner, even with the triggers off', async (t) => {
     const { sql } = await started(t);
     const insert = (ip: string, end: string, vm: string) =>
       sql(`SET session_replication_role = replica; ${INSERT} '${ip}', '${end}', '${vm}')`);
@@ -257,7 +257,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     await insert('10.0.0.77', '10.0.0.77', 'vm3');
   });
 
-  it('end a node that comes to another outcome than they have', async (t) => {
+  it('a node stops if its outcome for a record differs from that of the PostgreSQL tables', async (t) => {
     const { store, ends, sql } = await started(t);
     await sql(`SET ippool.writes = 'on'; DELETE FROM allocation WHERE vm_id = 'vm1'`);
     await assert.rejects(store.commit([allocated('10.0.0.1', 'vm3')]));

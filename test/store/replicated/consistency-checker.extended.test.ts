@@ -50,7 +50,7 @@ async function nodes(t: TestContext, names: readonly string[]) {
 
 // A fault of the memory, or of the program: the state of one node has an allocation that nobody made.
 describe('a node that comes to another state than the others', () => {
-  it('ends when most have another one, and these go on', async (t) => {
+  it("a node whose state differs from the majority's stops, and the others continue", async (t) => {
     const { first, wrong, others, compareUntil } = await nodes(t, ['a', 'b', 'c']);
     await compareUntil('the wrong node has ended', () => wrong.errors.length > 0);
     assert.match(wrong.errors[0]!.message, /state differs from that of most other nodes/);
@@ -61,7 +61,7 @@ describe('a node that comes to another state than the others', () => {
     await first.store.commit([allocated('vm2', '10.0.0.10')]);
   });
 
-  it('refuses changes, as does the other one, when there are only two', async (t) => {
+  it('in a cluster of two nodes whose states differ, both nodes refuse changes', async (t) => {
     const { first, wrong, compareUntil } = await nodes(t, ['a', 'b']);
     for (const { store } of [first, wrong]) {
       await compareUntil('it says so', () => !store.health().writable);

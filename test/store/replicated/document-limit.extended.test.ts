@@ -68,21 +68,21 @@ async function archive(t: TestContext, commits: readonly DomainEvent[][], option
 }
 
 describe('an archive in a database that limits the size of a document', () => {
-  it('holds commits that do not fit into one chunk', async (t) => {
+  it('a log archive holds commits that do not fit into one chunk', async (t) => {
     const events = times(2, (n) => ({ ...added(`n${n}`, `10.${n}.0.0/16`), description: noise(n, 2400) }));
     const { search, parts } = await archive(t, inCommitsOf(1, events));
     assert.deepEqual(parts, ['use', 'places', 'bloom']);
     for (const event of events) assert.deepEqual(await search({ network: event.network }), [event]);
   });
 
-  it('has the chunks of an earlier release while the segment has the format of that release', async (t) => {
+  it("a log archive uses an earlier release's chunks while its segment has that release's format", async (t) => {
     const commits = times(2, (n) => [{ ...added(`n${n}`, `10.${n}.0.0/16`), description: 'x'.repeat(3000) }]);
     const older = await archive(t, commits, { format: FORMATS.kinds.log });
     const current = await archive(t, commits);
     assert.deepEqual([older.chunks, current.chunks], [1, 2]);
   });
 
-  it('answers searches and reports although its index cannot list all networks', async (t) => {
+  it('a log archive answers searches and reports although its index cannot list all networks', async (t) => {
     const events = times(100, (n) => allocated(`vm${n}`, `10.${n}.0.2`, { network: String(n).padStart(60, 'n') }));
     const { history, search, parts } = await archive(t, inCommitsOf(10, events));
     assert.deepEqual(parts, ['bloom']);
@@ -92,7 +92,7 @@ describe('an archive in a database that limits the size of a document', () => {
     for (const { network } of events) assert.ok(counted.has(network), network);
   });
 
-  it('answers searches although its index has no room for the Bloom filter', async (t) => {
+  it('a log archive answers searches although its index has no room for the Bloom filter', async (t) => {
     const events = times(1000, (n) => allocated(`vm${n}`, `10.0.${n >> 8}.${n & 255}`, { hostname: `web${n}` }));
     const { search, parts } = await archive(t, inCommitsOf(20, events));
     assert.deepEqual(parts, ['use', 'places']);
@@ -100,7 +100,7 @@ describe('an archive in a database that limits the size of a document', () => {
       assert.deepEqual(await search(query), [events[7]]);
   });
 
-  it('takes the history of a single server, whose commits may have any size', async () => {
+  it('a log archive accepts the history of a single server, whose commits may have any size', async () => {
     const shelf = new Shelf();
     const cluster = new ClusterState(new LimitedEngine(shelf, 100_000), 'memory', 'word');
     const events = times(6000, (n) => allocated(noise(n, 16), `10.0.${n >> 8}.${n & 255}`));

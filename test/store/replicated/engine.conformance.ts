@@ -19,7 +19,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
   const textOf = (documents: readonly (Document | undefined)[]) => documents.map((each) => each?.value.toString());
 
   describe(`engine: ${name}`, () => {
-    it('makes a change only if all conditions hold, and shows why it did not', async (t) => {
+    it('a storage engine makes a change only if all conditions hold, and says why it did not', async (t) => {
       const engine = await opened(place(t).engine());
       await engine.change({ put: [['a', '1'], ['c', '']] }); // prettier-ignore
       const isDone = async (...when: [string, string | undefined][]) => (await engine.change({ when })).isDone;
@@ -37,7 +37,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.deepEqual(textOf([await (await engine.view()).get('b')]), [undefined]);
     });
 
-    it('stores a document of its maximum size, beside the conditions and the head of an archive', async (t) => {
+    it("a storage engine stores a maximum-size document beside conditions and an archive's head", async (t) => {
       const engine = await opened(place(t).engine());
       const large = Buffer.alloc(engine.maxDocumentBytes ?? 100_000, 'x');
       const when = ['fence', 'segment', 'index'].map((each) => [each.padEnd(300, '-'), undefined] as const);
@@ -45,7 +45,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.equal((await (await engine.view()).get('large'))?.value.length, large.length);
     });
 
-    it('gives every change a higher position, which its documents have', async (t) => {
+    it('a storage engine gives every change a higher position, which its documents carry', async (t) => {
       const engine = await opened(place(t).engine());
       const first = await engine.change({ put: [['a', '1'], ['b', '1']] }); // prettier-ignore
       const second = await engine.change({ put: [['a', '2']] });
@@ -57,7 +57,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.ok(second.position > first.position && view.position >= second.position);
     });
 
-    it('removes a document, or all below a name, and nothing beside them', async (t) => {
+    it('a storage engine removes a document, or all documents below a name, and no others', async (t) => {
       const engine = await opened(place(t).engine());
       const names = ['a', 'a/1', 'a/2/3', 'a0', 'ab', 'b'];
       await engine.change({ put: names.map((each) => [each, 'x']) });
@@ -69,7 +69,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.equal(await (await engine.view()).get('b'), undefined);
     });
 
-    it('lists documents by name in several pages, as of one moment', async (t) => {
+    it('a storage engine lists documents by name in several pages, as of one moment', async (t) => {
       const engine = await opened(place(t).engine());
       const names = Array.from({ length: 200 }, (_, n) => `a/${String(n).padStart(3, '0')}`);
       for (let n = 0; n < 200; n += 100)
@@ -86,7 +86,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.deepEqual(await view.list('b/'), []);
     });
 
-    it('appends a record once, in the open segment, for the process that has the fence', async (t) => {
+    it('a storage engine appends a record once, to the open segment, for the process with the fence', async (t) => {
       const engine = await opened(place(t).engine());
       await engine.change({ put: [['log/fence/n', 'w']] });
       const record = (n: number, word = 'w') =>
@@ -108,7 +108,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.deepEqual((await (await engine.view()).list('log/record/')).length, 1);
     });
 
-    it('delivers every put below log/ after a position, and nothing else', async (t) => {
+    it("a storage engine's watch delivers every put below log/ after a position, and nothing else", async (t) => {
       const { engine: make } = place(t);
       const engine = await opened(make());
       const { position } = await engine.change({ put: [['log/a', '0']] });
@@ -130,7 +130,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.deepEqual(await engine.last(), { position: later, newest: last.position });
     });
 
-    it('says so when what is to be watched is no longer kept', async (t) => {
+    it('a storage engine reports when the position to watch from is no longer retained', async (t) => {
       const { engine: make, compact } = place(t);
       const engine = await opened(make());
       const { position } = await engine.change({ put: [['log/a', '1']] });
@@ -145,7 +145,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       );
     });
 
-    it('announces a document again and again', async (t) => {
+    it('a storage engine overwrites a document that is announced repeatedly', async (t) => {
       const engine = await opened(place(t).engine());
       for (const value of ['1', '2']) await engine.announce('node/a', value);
       assert.deepEqual(textOf(await (await engine.view()).list('node/')), ['2']);

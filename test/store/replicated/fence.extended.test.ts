@@ -11,7 +11,7 @@ describe('Fence', () => {
     return new Fence(new MemoryEngine(shelf, { pass }), 'a', () => `${process}${++words}`);
   };
 
-  it('is taken by a repeated attempt if the response to the first one was lost', async () => {
+  it("a retry acquires the node's fence if the response to the first attempt was lost", async () => {
     const shelf = new Shelf();
     let lost = 1;
     const fence = fenceOn(shelf, (what) =>
@@ -22,7 +22,7 @@ describe('Fence', () => {
     assert.equal(shelf.documents.get(fence.name)?.value.toString(), fence.word);
   });
 
-  it('is taken by a repeated attempt that the first one overtakes', async () => {
+  it("a retry acquires the node's fence even if the first attempt overtakes it", async () => {
     const shelf = new Shelf();
     let changes = 0;
     const fence = fenceOn(shelf, async (what) => {
@@ -39,7 +39,7 @@ describe('Fence', () => {
     assert.equal(shelf.documents.get(fence.name)?.value.toString(), fence.word);
   });
 
-  it('is lost to another process, and to a removal', async () => {
+  it('a node loses its fence to another process, and when it is removed', async () => {
     const shelf = new Shelf();
     const [first, second] = [fenceOn(shelf), fenceOn(shelf, undefined, 'q')];
     await first.take();
@@ -51,7 +51,7 @@ describe('Fence', () => {
     await assert.rejects(second.confirm(), { code: 'node_removed' });
   });
 
-  it('knows the words that it had before', async () => {
+  it('a fence recognizes its own earlier tokens', async () => {
     const fence = fenceOn(new Shelf());
     await fence.take();
     const before = fence.word;
@@ -62,7 +62,7 @@ describe('Fence', () => {
     );
   });
 
-  it('is moved by a repeated attempt if the response to the first one was lost', async () => {
+  it("a retry moves the node's fence if the response to the first attempt was lost", async () => {
     const shelf = new Shelf();
     let isLost = false;
     const fence = fenceOn(shelf, (what) =>

@@ -46,7 +46,7 @@ for (let format = 1; format <= FORMAT; format++) {
       .split('\n')
       .map((line) => JSON.parse(line) as Line);
 
-    it('has the same outcome for every record as when it was written', () => {
+    it('every record of the log fixture has the same outcome as when it was written', () => {
       const reader = new Reader();
       for (const { name, position, text, digest, units = [], admitted } of lines) {
         const document = {
@@ -63,7 +63,7 @@ for (let format = 1; format <= FORMAT; format++) {
     const unitsOf = (isAdmitted: boolean) =>
       lines.flatMap(({ units = [], admitted = [] }) => units.filter((_, i) => admitted.includes(i) === isAdmitted));
 
-    it('has every claim that a change can make, held and refused', () => {
+    it('the log fixture has every kind of claim, both admitted and refused', () => {
       const kinds = (isAdmitted: boolean) =>
         [...new Set(unitsOf(isAdmitted).flatMap(({ claims }) => claims.map(([kind]) => kind)))].sort();
       const all = ['clear', 'hold', 'own', 'same', 'take'];
@@ -71,7 +71,7 @@ for (let format = 1; format <= FORMAT; format++) {
     });
 
     if (format === 10) {
-      it('has a reservation with a kind, and a retired address', () => {
+      it('the log fixture has a reservation with a kind, and a retired address', () => {
         const events = unitsOf(true).flatMap((unit) => unit.events);
         assert.ok(events.some((event) => event.type === 'reservation_added' && event.kind === 'user'));
         assert.ok(events.some((event) => 'retired' in event));
@@ -79,7 +79,7 @@ for (let format = 1; format <= FORMAT; format++) {
     }
 
     if (format === 11) {
-      it('has an allocation with a lifetime, and the settings of a host', () => {
+      it('the log fixture has an allocation with a lifetime, and the settings of a host', () => {
         const events = unitsOf(true).flatMap((unit) => unit.events);
         for (const field of ['lifetime', 'settings'])
           assert.ok(
@@ -90,7 +90,7 @@ for (let format = 1; format <= FORMAT; format++) {
     }
 
     if (format < 6) return;
-    it('has every event of hosts, admitted and refused', () => {
+    it('the log fixture has every host event, both admitted and refused', () => {
       const types = (isAdmitted: boolean) =>
         [
           ...new Set(unitsOf(isAdmitted).flatMap(({ events }) => events.filter(isHostEvent).map(({ type }) => type))),

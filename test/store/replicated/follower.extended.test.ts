@@ -53,7 +53,7 @@ function place(t: TestContext) {
 }
 
 describe('Follower', () => {
-  it('fails to catch up if it is closed during the query, instead of waiting forever', async (t) => {
+  it('a log follower that is closed during a query fails to catch up, instead of waiting forever', async (t) => {
     const { shelf, engine, follower, put } = place(t);
     follower.open(shelf.position);
     t.mock.method(engine, 'last', () => {
@@ -64,7 +64,7 @@ describe('Follower', () => {
     await assert.rejects(Promise.race([follower.catchUp(), nextTurn()]), { code: 'store_unavailable' });
   });
 
-  it('reads on when what it waits for was compacted, and follows again', async (t) => {
+  it('a log follower reads past a compacted position, and then follows again', async (t) => {
     const { shelf, state, follower, delivered, put } = place(t);
     const first = put('log/0');
     for (const name of ['log/3', 'log/1', 'log/2']) put(name);
@@ -75,7 +75,7 @@ describe('Follower', () => {
     assert.deepEqual([delivered, state.reads], [['log/3', 'log/1', 'log/2', 'log/4'], 1]);
   });
 
-  it('waits for a store that is away while it reads on', async (t) => {
+  it('a log follower waits for an unreachable store while it catches up', async (t) => {
     const { shelf, state, events, follower, delivered, deaths, put } = place(t);
     const first = put('log/0');
     put('log/1');
@@ -88,7 +88,7 @@ describe('Follower', () => {
     assert.deepEqual([delivered, deaths], [['log/1'], []]);
   });
 
-  it('misses nothing when other documents were compacted in a quiet hour', async (t) => {
+  it('a log follower misses nothing when other documents were compacted in a quiet hour', async (t) => {
     const { shelf, state, events, follower, delivered, put } = place(t);
     follower.open(put('log/0'));
     for (const name of ['a', 'b', 'c']) put(name);
@@ -103,7 +103,7 @@ describe('Follower', () => {
     assert.deepEqual([delivered, state.reads], [['log/1'], 0]);
   });
 
-  it('delivers neither twice nor what another process wrote below other names', async (t) => {
+  it('a log follower delivers no record twice, and no document from outside the log', async (t) => {
     const { follower, delivered, put } = place(t);
     const first = put('log/0');
     const [last] = [put('log/1', 'a'), put('other'), put('log/1', 'b')].slice(-1) as [number];
@@ -112,7 +112,7 @@ describe('Follower', () => {
     assert.deepEqual(delivered, ['a', 'b']);
   });
 
-  it('ends when the store has gone back to an older copy of its data', async (t) => {
+  it('a log follower stops when the store has gone back to an older copy of its data', async (t) => {
     const { shelf, follower, deaths, put } = place(t);
     const first = put('log/0');
     follower.open(first);
@@ -126,7 +126,7 @@ describe('Follower', () => {
     );
   });
 
-  it('goes on when an older response arrives after a newer one', async (t) => {
+  it('a log follower continues when an older response arrives after a newer one', async (t) => {
     const { engine, state, events, follower, deaths, put } = place(t);
     follower.open(put('log/0'));
     await follower.catchUp();
@@ -150,7 +150,7 @@ describe('Follower', () => {
     assert.deepEqual(deaths, []);
   });
 
-  it('ends when an older copy has overtaken it', async (t) => {
+  it('a log follower stops when an older copy of the store has advanced past its position', async (t) => {
     const { shelf, state, events, follower, deaths, put } = place(t);
     follower.open(put('log/0'));
     put('log/1');
@@ -165,7 +165,7 @@ describe('Follower', () => {
     assert.match(deaths[0]?.message ?? '', /reverted to an older copy/);
   });
 
-  it('reads on, which compares the data, when the newest record is gone', async (t) => {
+  it('a log follower rereads and compares the data when its newest record is gone', async (t) => {
     const { shelf, state, events, follower, delivered, put } = place(t);
     follower.open(put('log/0'));
     put('log/1');

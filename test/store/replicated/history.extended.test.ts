@@ -38,14 +38,14 @@ async function archived(t: TestContext) {
 const typesOf = (numbers: readonly number[]) => numbers.map((number) => PARTS[number - 1][0].type);
 
 describe('the history of a shared log: a search by host name, by MAC, or without some types', () => {
-  it('reads only the archives that have a match', async (t) => {
+  it('a search by host name, MAC, or type reads only the log archives that have a match', async (t) => {
     const { search } = await archived(t);
     for (const [query, numbers] of SEARCHES)
       assert.deepEqual(await search(query), { types: typesOf(numbers), read: numbers }, JSON.stringify(query));
   });
 
   for (const [index, events] of PARTS.entries()) {
-    it(`reads all of archive ${index + 1} if an older node has written it`, async (t) => {
+    it(`a history search reads all of archive ${index + 1} if an older node has written it`, async (t) => {
       const { shelf, search } = await archived(t);
       const name = numbered(FILTER, index + 1);
       shelf.change({ put: [[name, await earlierIndex(shelf.documents.get(name)!.value.toString(), events)]] });

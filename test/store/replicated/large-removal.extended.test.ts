@@ -16,7 +16,7 @@ const FIRST = 0x0a00_0001n;
 /** As many as one commit can have. */
 const SLICE = 4000;
 
-it(`a network is removed with ${COUNT} allocations at once, more than one commit can have`, async (t) => {
+it(`a network with ${COUNT} allocations, more than fit in one commit, is removed in one request`, async (t) => {
   const pool = new AddressSpace();
   const store = logStore(t, new MemoryEngine(new Shelf()), { reducers: reducersOf(pool) });
   const { networks } = await createTestApp({ store, pool, atOnce: 250 });

@@ -41,7 +41,7 @@ describe('two nodes with one log', () => {
     return { a: a.store, b: b.store, eventsOf: { a: a.events, b: b.events }, race, open };
   }
 
-  it('name the source of a delivery, and give it the same position', async (t) => {
+  it('two nodes name the source of a delivered commit, and give it the same position', async (t) => {
     const shelf = new Shelf();
     const [a, b] = [await nodeOn(t, shelf, { node: 'a' }), await nodeOn(t, shelf, { node: 'b' })];
     await a.store.commit([added('default', '10.0.0.0/24')]);
@@ -137,13 +137,13 @@ describe('two nodes with one log', () => {
     ],
   ];
   for (const [what, before, ofA, ofB, ends] of races) {
-    it(`${what}: ${ends === BOTH ? 'both' : 'one'}`, async (t) => {
+    it(`two nodes race with ${what}: ${ends === BOTH ? 'both succeed' : 'one succeeds'}`, async (t) => {
       const { race } = await nodes(t, before);
       assert.deepEqual(await race([ofA], [ofB]), ends);
     });
   }
 
-  it('an exclusion and an address: the address only if it is first, because then it stays', async (t) => {
+  it('an allocation that races with the exclusion of its address succeeds only if it is first', async (t) => {
     const { race, eventsOf } = await nodes(t, [NETWORK]);
     const excluding = { ...NETWORK, type: 'network_updated', excluded: ['10.0.0.9'] } as unknown as PoolEvent;
     const ends = await race([excluding], [allocated('vm1', '10.0.0.9')]);
@@ -157,7 +157,7 @@ describe('two nodes with one log', () => {
     );
   });
 
-  it('allocate an address that the other one has just released only when they know of the release', async (t) => {
+  it('a node allocates an address that another has just released only once it knows of the release', async (t) => {
     const { a, b } = await nodes(t, ONE_OWNER);
     const stale = b.commit([allocated('vm2', '10.0.0.5')]);
     await assert.rejects(stale, { code: 'conflict' });
@@ -166,7 +166,7 @@ describe('two nodes with one log', () => {
     await b.commit([allocated('vm2', '10.0.0.5')]);
   });
 
-  it('allocate no address that was allocated and released since the decision', async (t) => {
+  it('a node does not commit an address that was allocated and released since its decision', async (t) => {
     const { a, b } = await nodes(t, [NETWORK]);
     // Given and taken back, both unknown to the other node, whose own commit is decided before.
     await a.commit([allocated('vm1', '10.0.0.5')]);
@@ -176,13 +176,13 @@ describe('two nodes with one log', () => {
     assert.equal(ends[1].status, 'rejected');
   });
 
-  it('commit many ranges at once', async (t) => {
+  it('two nodes commit many ranges at the same time', async (t) => {
     const { a } = await nodes(t, [NETWORK]);
     const range = (n: number) => allocated(`vm${n}`, `10.0.0.${n * 8}`, { end_ip: `10.0.0.${n * 8 + 7}` });
     await Promise.all(Array.from({ length: 30 }, (_, n) => a.commit([range(n + 1)])));
   });
 
-  it('apply all events of a commit, or none', async (t) => {
+  it('two nodes apply all events of a commit, or none', async (t) => {
     const { a, b, eventsOf } = await nodes(t, ONE_OWNER);
     const many = [allocated('vm2', '10.0.0.6'), allocated('vm3', '10.0.0.5')];
     await assert.rejects(b.commit(many), { code: 'conflict' });
@@ -192,7 +192,7 @@ describe('two nodes with one log', () => {
     await b.commit([released('vm1', '10.0.0.5'), allocated('vm3', '10.0.0.5')]);
   });
 
-  it('refuse a change that is larger than a record, which changes nothing', async (t) => {
+  it('the shared log refuses a change that is larger than a record, and nothing changes', async (t) => {
     const { a, eventsOf } = await nodes(t, [NETWORK]);
     const many = (count: number) => Array.from({ length: count }, (_, n) => allocated(`vm${n}`, `10.0.0.${n + 1}`));
     await assert.rejects(a.commit([allocated('vm', '10.0.0.9', { description: 'x'.repeat(1_500_000) })]), {
@@ -202,7 +202,7 @@ describe('two nodes with one log', () => {
     assert.equal(eventsOf.a().length, 251);
   });
 
-  it('show a node that starts the new owner of an adopted address, which can release it', async (t) => {
+  it('a newly started node sees the new owner of an adopted address, who can release it', async (t) => {
     const { a, open } = await nodes(t, ONE_OWNER);
     await a.commit([adopted('vm2', '10.0.0.5')]);
     const owners = (await open()).flatMap((event) => (event.type === 'ip_allocated' ? [event.vm_id] : []));
@@ -212,7 +212,7 @@ describe('two nodes with one log', () => {
     await a.commit([allocated('vm2', '10.0.0.7')]);
   });
 
-  it('leave nothing of a network that was removed', async (t) => {
+  it('the shared log leaves nothing of a network that was removed', async (t) => {
     const { a, open } = await nodes(t, ONE_OWNER);
     await a.commit([
       released('vm1', '10.0.0.5', { reason: 'network_removed' }),
@@ -231,7 +231,7 @@ describe('two nodes with one log', () => {
     );
   });
 
-  it('allocate nothing in a network that the same node has just removed', async (t) => {
+  it('a node allocates nothing in a network that it has just removed', async (t) => {
     const { a, b, eventsOf } = await nodes(t, [NETWORK]);
     const gone = { type: 'network_removed', network: 'default', cidr: '10.0.0.0/24', at: 2, actor: 'test' } as const;
     // Both are decided on what was before, and go in their order.
@@ -250,7 +250,7 @@ describe('two nodes with one log', () => {
     );
   });
 
-  it('keep owners apart, whatever their names contain', async (t) => {
+  it('the shared log keeps owners apart, whatever their names contain', async (t) => {
     const { a, open } = await nodes(t, [NETWORK]);
     const ids = ['a/b', 'a', 'a%', '../x', '\ud800', '\udfff', 'ä', 'a\0b', '%002f', '/'];
     for (const [n, id] of ids.entries()) await a.commit([allocated(id, `10.0.0.${n + 10}`)]);

@@ -41,13 +41,13 @@ async function start(t: TestContext) {
 }
 
 describe('when two nodes decide at the same time', () => {
-  it('one person counts once', async (t) => {
+  it('one person who approves on two nodes at once counts once', async (t) => {
     const { id, race } = await start(t);
     const approve = ({ reviews }: Node) => reviews.approve(BEA, id);
     assert.equal(proposalEventsOf(await race(approve, approve), 'proposal_approved').length, 1);
   });
 
-  it('a rejected proposal is not approved', async (t) => {
+  it('a proposal that one node rejects is not approved by another node at the same time', async (t) => {
     const { id, race } = await start(t);
     const approving = race(
       ({ reviews }) => reviews.approve(BEA, id),
@@ -56,7 +56,7 @@ describe('when two nodes decide at the same time', () => {
     await assert.rejects(approving, { code: 'proposal_conflict' });
   });
 
-  it('equal requests make one proposal', async (t) => {
+  it('equal requests on two nodes at once make one proposal', async (t) => {
     const { b, race } = await start(t);
     const { made } = await race(
       (node) => propose(node, 't'),
@@ -71,7 +71,7 @@ describe('when two nodes decide at the same time', () => {
     );
   });
 
-  it('no proposal slips past a stricter policy, whichever is first', async (t) => {
+  it('no proposal slips past a stricter policy that another node sets at the same time', async (t) => {
     const { b, race } = await start(t);
     const strict = (name: string) => (node: Node) => node.policies.set(SCOPE, { name, approvals: 'two' });
     await race((node) => propose(node, 't'), strict('first'));
@@ -83,7 +83,7 @@ describe('when two nodes decide at the same time', () => {
     );
   });
 
-  it('an expiry is recorded once', async (t) => {
+  it('two nodes record the expiry of a proposal only once', async (t) => {
     const { a, b, id, race } = await start(t);
     await b.reviews.get(SCOPE, id);
     for (const node of [a, b]) node.pass(7 * 86_400_000);

@@ -17,7 +17,7 @@ async function start(t: TestContext, shelf = new Shelf()) {
 }
 
 describe('a node that has loaded the state', () => {
-  it('serves requests, but is ready only when it has registered', async (t) => {
+  it('a node serves requests after loading, but is ready only when it has registered', async (t) => {
     const { api, probes, register } = await start(t);
     assert.deepEqual(await probes(), [503, 'loading']);
     assert.equal((await api.get('/readyz')).body.checks.loaded, 'registering with the cluster');
@@ -26,7 +26,7 @@ describe('a node that has loaded the state', () => {
     assert.deepEqual(await probes(), [200, 'healthy']);
   });
 
-  it('soon repeats a failed registration, and does not count that of a killed predecessor', async (t) => {
+  it('a node soon retries a failed registration, and ignores that of a killed predecessor', async (t) => {
     const shelf = new Shelf();
     shelf.change({ put: [[`${NODE}n1`, '{"process":"old"}']] });
     const { engine, probes, register } = await start(t, shelf);
@@ -38,7 +38,7 @@ describe('a node that has loaded the state', () => {
     assert.deepEqual(await probes(), [200, 'healthy']);
   });
 
-  it('finishes its start even if the registration hangs', async (t) => {
+  it('a node finishes its start even if its registration hangs', async (t) => {
     const { engine, probes, register } = await start(t);
     t.mock.method(engine, 'announce', () => new Promise(() => undefined));
     t.mock.timers.enable({ apis: ['setTimeout'] });

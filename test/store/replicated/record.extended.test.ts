@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { parseRecord, encodeLogRecord, unitText, type CommitUnit } from '../../../src/store/replicated/record.ts';
 
-test('a record of any size is read as it was written, and only a large one is compressed', () => {
+test('a log record of any size is read as it was written, and only a large one is compressed', () => {
   for (let size = 0; size < 200; size++) {
     const units: CommitUnit[] = Array.from({ length: size }, (_, n) => ({
       on: n * 1024,

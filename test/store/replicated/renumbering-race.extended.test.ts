@@ -43,28 +43,28 @@ async function start(t: TestContext, count = 2) {
 }
 
 describe('a renumbering on two nodes', () => {
-  it('gives each VM one new address when both do the work', async (t) => {
+  it('a renumbering gives each VM one new address when two nodes both run it', async (t) => {
     const { a, b } = await start(t, 250);
     await Promise.all([a.renumberingJob.run(), b.renumberingJob.run()]);
     assert.equal((await b.renumberings.get(SCOPE, OLD)).stages.both, 250);
     assert.equal(b.pool.network('new').count, 250);
   });
 
-  it('gives nothing to a VM that was destroyed just before', async (t) => {
+  it('a renumbering allocates nothing to a VM that another node has just destroyed', async (t) => {
     const { a, b, networksOfVm } = await start(t);
     a.overtake(() => b.allocations.release(SCOPE, { ...OLD, ...VM }));
     await a.renumberingJob.run();
     assert.deepEqual(networksOfVm(), []);
   });
 
-  it('leaves nothing to a VM that is destroyed just after', async (t) => {
+  it('a renumbering leaves nothing allocated to a VM that another node destroys just afterwards', async (t) => {
     const { a, b, networksOfVm } = await start(t);
     a.overtake(() => b.renumberingJob.run());
     await a.allocations.release(SCOPE, { ...OLD, ...VM });
     assert.deepEqual(networksOfVm(), []);
   });
 
-  it('does not release the last address of a VM', async (t) => {
+  it('a renumbering on two nodes does not release the last address of a VM', async (t) => {
     const { a, b, networksOfVm } = await start(t);
     await a.renumberingJob.run();
     a.overtake(() => b.allocations.release(SCOPE, { network: 'new', ...VM }));
@@ -72,7 +72,7 @@ describe('a renumbering on two nodes', () => {
     assert.deepEqual(networksOfVm(), ['default']);
   });
 
-  it('does nothing after a pause', async (t) => {
+  it('a renumbering does nothing once another node has paused it', async (t) => {
     const { a, b, networksOfVm } = await start(t);
     a.overtake(() => b.renumberings.update(SCOPE, OLD, { status: 'paused' }));
     await a.renumberingJob.run();

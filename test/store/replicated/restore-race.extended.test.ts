@@ -10,7 +10,7 @@ import { logStore } from './node.ts';
 
 const [WHOLE, HALF] = [parseCidr('10.0.0.0/24')!, parseCidr('10.0.0.128/25')!];
 
-it('of a restore on one node and an addition on another, one takes effect', async (t) => {
+it('if one node restores a network while another adds an overlapping one, only one succeeds', async (t) => {
   const shelf = new Shelf();
   const start = async (node: string) => {
     const pool = new AddressSpace();

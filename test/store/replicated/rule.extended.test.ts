@@ -48,7 +48,7 @@ describe('rule', () => {
     assert.deepEqual(allAdmitted(allocate('vm-a', '10.0.0.5'), allocate('vm-r', '10.0.0.8', 4)), [true, true]);
   });
 
-  it('walks the claims of a unit equally often for one cleared span and for many', (t) => {
+  it('admitting a commit scans its claims equally often for one cleared span and for many', (t) => {
     const ip = place('10.0.0.5');
     const walksFor = (spans: number) => {
       const claims = Array.from({ length: 1 + spans }, (): Claim => ['clear', 'n', ip, ip]);
@@ -61,7 +61,7 @@ describe('rule', () => {
     assert.equal(walksFor(50), walksFor(1));
   });
 
-  it('take: nothing is allocated there, and nothing there has changed or ended since', () => {
+  it('a "take" claim requires that nothing is allocated there, or has changed or ended there since', () => {
     const before = log.position;
     assert.ok(holds(['take', 'n', place('10.0.0.6')]));
     assert.ok(holds(['take', 'n', place('10.0.0.6'), place('10.0.0.7')]));
@@ -77,7 +77,7 @@ describe('rule', () => {
     assert.ok(holds(['take', 'n', place('10.0.0.6')], before));
   });
 
-  it('own: nothing has the key in its space', () => {
+  it('an "own" claim requires that no allocation has the same owner key in its space', () => {
     assert.ok(holds(['own', 'owner/n', 'vm-b']));
     assert.ok(!holds(['own', 'owner/n', 'vm-a']));
     assert.ok(holds(['own', 'owner/n', 'vm-a\0eth1']), 'another NIC');
@@ -87,12 +87,12 @@ describe('rule', () => {
     assert.ok(!holds(['own', 'tokens', 't']), 'a space that nobody knows');
   });
 
-  it('own: a UUID is one owner in either case', () => {
+  it('an "own" claim treats a UUID in upper and lower case as one owner', () => {
     const [lower, upper] = [allocate(UUID), allocate(UUID.toUpperCase(), '10.0.0.7')];
     assert.deepEqual(allAdmitted(lower, upper), [true, false]);
   });
 
-  it('hold: the same allocation is there, unchanged since', () => {
+  it('a "hold" claim requires that the same allocation is still there, unchanged', () => {
     const [first, last] = [place('10.0.0.8'), place('10.0.0.11')];
     assert.ok(holds(['hold', 'n', first, last]));
     assert.ok(!holds(['hold', 'n', first]), 'its first address alone');
@@ -104,7 +104,7 @@ describe('rule', () => {
     assert.ok(holds(['hold', 'n', first, last]));
   });
 
-  it('clear: only allocations that the change names are there', () => {
+  it('a "clear" claim requires that its span has only the allocations that the change names', () => {
     const clear = ['clear', 'n', place('10.0.0.1'), place('10.0.0.9')] as const;
     const both: Claim[] = [
       ['hold', 'n', place('10.0.0.5')],
@@ -118,7 +118,7 @@ describe('rule', () => {
     assert.ok(!isClear([['clear', 'other', 1, 2]]));
   });
 
-  it('same: an aspect has not changed since', () => {
+  it('a "same" claim requires that an aspect of the state has not changed since the decision', () => {
     const before = log.position;
     assert.ok(holds(['same', 'shape/n'], before));
     const busy = allocate('vm-b');
@@ -128,7 +128,7 @@ describe('rule', () => {
     assert.ok(log.admit(allocate('vm-b')));
   });
 
-  it('count: a counter stays within its limit', () => {
+  it('a "count" claim requires that a counter stays within its limit', () => {
     const left = (n: number | undefined, wanted: number) =>
       isAdmissible(
         { on: 1, claims: [['count', 'tenant/t', wanted]], changes: [], events: [] },
@@ -138,7 +138,7 @@ describe('rule', () => {
     assert.deepEqual([left(2, 2), left(2, 3), left(undefined, 1e9), left(0, 0)], [true, false, true, true]);
   });
 
-  it('refuses what was decided in an earlier segment, and stops at a claim of a later version', () => {
+  it('the log refuses a change decided in an earlier segment, and stops at a claim of a later version', () => {
     const state = log.reducer.claimed;
     assert.ok(!isAdmissible({ on: 6, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));
     assert.ok(isAdmissible({ on: 7, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));
@@ -148,19 +148,19 @@ describe('rule', () => {
     });
   });
 
-  it('refuses an address that was allocated and released between decision and record', () => {
+  it('the log refuses an address that was allocated and released between decision and commit', () => {
     const late = allocate('vm-b', '10.0.0.6');
     const first = log.admit(allocate('vm-c', '10.0.0.6'));
     assert.deepEqual([first, ...allAdmitted(release('10.0.0.6'), late)], [true, true, false]);
   });
 
-  it('refuses an expiry that was proposed before a renewal, and the second of two updates from one state', () => {
+  it('the log refuses an expiry decided before a renewal, and the second of two updates from one state', () => {
     const [expiry, renewal, other] = [release('10.0.0.5'), update('10.0.0.5', 'renewed'), update('10.0.0.5', 'other')];
     assert.deepEqual(allAdmitted(renewal, expiry, other), [true, false, false]);
     assert.equal(at('10.0.0.5').attributes.hostname, 'renewed');
   });
 
-  it('applies nothing of a change whose fifth event is refused', () => {
+  it('the log applies nothing of a change whose fifth event is refused', () => {
     const events = ['b', 'c', 'd', 'e', 'f'].flatMap((vm, i) => allocate(vm, `10.0.0.${i < 4 ? i + 1 : 6}`).events);
     const plan = log.unit(events as PoolEvent[]);
     assert.ok(log.admit(allocate('vm-x', '10.0.0.6')));
@@ -168,7 +168,7 @@ describe('rule', () => {
     assert.equal(network().count, 3);
   });
 
-  it('refuses a reservation over an address that was allocated meanwhile, and admits one beside it', () => {
+  it('the log refuses a reservation over an address that was allocated meanwhile, and admits one beside it', () => {
     const reserve = (id: string, range: string) =>
       log.unit(
         decideReserve(
@@ -182,7 +182,7 @@ describe('rule', () => {
     assert.deepEqual(allAdmitted(allocate('vm-b', '10.0.0.12'), over, beside), [true, false, true]);
   });
 
-  it('refuses the second of two VMs that take over one address', () => {
+  it('the log refuses the second of two VMs that take over one address', () => {
     const adopt = (vm_id: string) =>
       log.unit(
         decideAdopt(network(), at('10.0.0.5'), { owner: { vm_id, nic: '' }, attributes: {}, force: true }, origin),
@@ -190,7 +190,7 @@ describe('rule', () => {
     assert.deepEqual(allAdmitted(adopt('vm-b'), adopt('vm-c')), [true, false]);
   });
 
-  it('admits one address for an owner whose network is chosen, on whichever node', () => {
+  it('the log admits only one address for an owner whose network is selected, on whichever node', () => {
     const { pool } = log.reducer;
     admit(decideAddNetwork(pool, 'm', { cidr: parseCidr('10.0.1.0/28')! }, origin));
     const selected = (id: string, vm_id: string) => {
@@ -201,7 +201,7 @@ describe('rule', () => {
     assert.deepEqual(allAdmitted(selected('n', 'x'), selected('m', 'x'), selected('m', 'y')), [true, false, true]);
   });
 
-  it('admits no more addresses than the quota of a pool, and any number outside', () => {
+  it("the log admits no more addresses than a pool's quota, and any number outside the pool", () => {
     const pools = [{ name: 'vip', range: parseRange('10.0.0.1-10.0.0.3')!, max_addresses: 1 }];
     admit(decideUpdateNetwork(log.reducer.pool, network(), { pools }, origin));
     const units = [

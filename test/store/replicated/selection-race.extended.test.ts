@@ -9,7 +9,7 @@ import { sized } from '../../support/size.ts';
 import { MemoryEngine, Shelf, type Weather } from './memory-engine.ts';
 import { logStore } from './node.ts';
 
-it('a VM gets one address of two nodes that select another network for it', async (t) => {
+it('a VM gets one address even if two nodes select different networks for it', async (t) => {
   const shelf = new Shelf();
   const start = async (node: string, weather?: Weather) => {
     const pool = new AddressSpace();

@@ -65,7 +65,7 @@ describe('upkeep of a shared log', () => {
       await commit(shelf, store, allocated(owner, `10.0.0.${10 + n}`, { at: NOON }));
   }
 
-  it('removes history that is older than the retention, and no allocation with it', async (t) => {
+  it('log upkeep removes history that is older than the retention period, but no allocation', async (t) => {
     const { shelf, one } = await aged(t, 30 * DAY);
     assert.deepEqual(await ownersIn(one), ['old', ...NEW]);
     await one.close();
@@ -86,7 +86,7 @@ describe('upkeep of a shared log', () => {
     assert.equal(pool.network('default').count, 4 + LAST.length);
   });
 
-  it('removes the oldest history when there is too much, however young it is', async (t) => {
+  it('log upkeep removes the oldest history when there is too much, however recent it is', async (t) => {
     const { shelf, one } = await aged(t, 30 * DAY);
     await one.close();
     const next = await nodeOn(t, shelf, { node: 'next', now: () => NOON, retentionMs: 30 * DAY, historyBytes: 2000 });
@@ -95,7 +95,7 @@ describe('upkeep of a shared log', () => {
     assert.equal((await ownersIn(next)).at(-1), LAST.at(-1));
   });
 
-  it('uses the clock that is furthest behind where two nodes cannot know whose is wrong', async (t) => {
+  it('log upkeep uses the slower clock when two nodes cannot tell whose clock is wrong', async (t) => {
     const { shelf, one } = await aged(t, 30 * DAY);
     one.register(() => ({}));
     await until('it is registered', () => shelf.documents.has(`${NODE}one`));
@@ -105,7 +105,7 @@ describe('upkeep of a shared log', () => {
     assert.deepEqual(await ownersIn(one), [...NEW, ...LAST]);
   });
 
-  it('corrects a clock that differs from most others, from the start on', async (t) => {
+  it("a node corrects a clock that differs from most other nodes' clocks, from the start", async (t) => {
     const shelf = new Shelf();
     const nodes = ['one', 'two'].map((node, n) => nodeOn(t, shelf, { node, now: () => NOON - n * 900 }));
     for (const store of await Promise.all(nodes)) store.register(() => ({}));
@@ -114,7 +114,7 @@ describe('upkeep of a shared log', () => {
     for (const { time } of [ahead, ...(await Promise.all(nodes))]) assert.ok(Math.abs(time - NOON) < 60_000, `${time}`);
   });
 
-  it('publishes where a node is for as long as it is open', async (t) => {
+  it('a node publishes its URL for as long as its store is open', async (t) => {
     const shelf = new Shelf();
     const store = await nodeOn(t, shelf, { now: () => NOON });
     store.register(() => ({ url: 'http://10.0.0.1:8080' }));
@@ -129,7 +129,7 @@ describe('upkeep of a shared log', () => {
     assert.equal(shelf.documents.has(`${NODE}n1`), false);
   });
 
-  it('ends a node at a record that cannot be read, and names the record', async (t) => {
+  it('a node stops at a log record that it cannot read, and names the record', async (t) => {
     for (const value of ['{broken', 'null', '{}', '[null]', '[{}]']) {
       const shelf = new Shelf();
       const deaths: PoolError[] = [];

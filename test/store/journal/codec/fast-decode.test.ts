@@ -70,7 +70,7 @@ const ORIGIN = { at: 1_767_225_600_000, actor: 'token', request_id: 'r-1' };
 const COMMON: IpAllocated = { type: 'ip_allocated', network: 'n', ip: '10.0.0.2', vm_id: 'vm-1', nic: '', ...ORIGIN };
 
 describe('journal.FastDecoder', () => {
-  it('decodes allocations from the journal and from snapshots, with and without a host name and a MAC', () => {
+  it('the fast decoder reads journal and snapshot allocations, with or without host name and MAC', () => {
     const form = new FastDecoder();
     const { at, actor, request_id, ...place } = COMMON;
     for (const known of [
@@ -94,7 +94,7 @@ describe('journal.FastDecoder', () => {
     }
   });
 
-  it('leaves invalid JSON to JSON.parse, which refuses it', () => {
+  it('the fast decoder leaves invalid JSON to JSON.parse, which refuses it', () => {
     const text =
       '{"type":"ip_allocated","network":"n","ip":"10.0.0.2","vm_id":"vm","nic":"","at":,"at":5,"actor":"a","request_id":"r"}';
     assert.equal(new FastDecoder().event(lineOf(text)), undefined);
@@ -104,7 +104,7 @@ describe('journal.FastDecoder', () => {
     assert.equal(new FastDecoder().event(lineOf(twice)), undefined);
   });
 
-  it('decodes an event like JSON.parse, or not at all, after any change of its text', () => {
+  it("the fast decoder agrees with JSON.parse or declines, after any change to an event's text", () => {
     const form = new FastDecoder();
     let known = 0;
     fc.assert(
@@ -121,7 +121,7 @@ describe('journal.FastDecoder', () => {
     assert.ok(known > sized(75, 1500), `${known} known`);
   });
 
-  it('decodes a record like the general decoder, or not at all', () => {
+  it('the fast decoder decodes a record like the general decoder, or declines', () => {
     const form = new FastDecoder();
     let known = 0;
     const crc = fc.nat();

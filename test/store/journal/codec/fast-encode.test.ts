@@ -38,7 +38,7 @@ const alike = fc
   });
 
 describe('the text of an event', () => {
-  it('has the same content as with JSON.stringify, whatever was encoded before', () => {
+  it('the fast encoder yields the same content as JSON.stringify, whatever it encoded before', () => {
     fc.assert(
       fc.property(alike, (events) => {
         const encoder = new FastEncoder();
@@ -50,7 +50,7 @@ describe('the text of an event', () => {
     );
   });
 
-  it('is byte by byte that of JSON.stringify for the requests of a hook', () => {
+  it('the fast encoder matches JSON.stringify byte for byte for the requests of a hook', () => {
     const requested: PoolEvent = {
       type: 'ip_allocated',
       network: 'default',

@@ -47,7 +47,7 @@ const ofAnotherFamily = fc.record(
 const event: fc.Arbitrary<DomainEvent> = fc.oneof(allocation, withOptional, incomplete, ofNetwork, ofAnotherFamily);
 
 describe('journal: an event that is written and read back', () => {
-  it('does not change in a record, in any family, and with vrf and id', () => {
+  it('an event of any family survives a round trip through a journal record, with vrf and id', () => {
     let [fast, general] = [0, 0];
     fc.assert(
       fc.property(fc.array(event, { maxLength: 8 }), (events) => {
@@ -76,7 +76,7 @@ describe('journal: an event that is written and read back', () => {
     assert.ok(Math.min(fast, general) > sized(30, 300), `${fast} fast, ${general} general`);
   });
 
-  it('does not change in a line of a snapshot', () => {
+  it('an event survives a round trip through a line of a snapshot', () => {
     fc.assert(
       fc.property(fc.array(event, { maxLength: 8 }), (events) => {
         const encoder = new FastEncoder();

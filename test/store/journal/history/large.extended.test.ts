@@ -22,7 +22,7 @@ describe('history: a large file', () => {
     return { place, past: journal.history };
   }
 
-  it('leads to the same results in chunks, as a whole, by text, and from any cursor', async (t) => {
+  it('a large history file gives the same results in chunks, whole, by text, and from any cursor', async (t) => {
     const { past } = await large(t);
     assert.deepEqual(await found(past, {}), range(1, COUNT).reverse());
     assert.deepEqual(
@@ -50,7 +50,7 @@ describe('history: a large file', () => {
     }
   });
 
-  it('is read only as far as needed, from the end or from a cursor', async (t) => {
+  it('a large history file is read only as far as needed, from the end or from a cursor', async (t) => {
     const { place, past } = await large(t);
     const name = 'journal-0.jsonl';
     const bytes = readFileSync(place.path(name));
@@ -65,7 +65,7 @@ describe('history: a large file', () => {
     assert.deepEqual(await found(past, { after: '3000' }, 100), range(2900, 2999).reverse());
   });
 
-  it('does not block the event loop', async (t) => {
+  it('searching a large history file does not block the event loop', async (t) => {
     const { past } = await large(t);
     let turns = 0;
     let searching = true;

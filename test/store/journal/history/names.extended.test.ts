@@ -36,12 +36,12 @@ async function assertOpensOnlyMatches(place: Place, history: History): Promise<v
 }
 
 describe('history: a search by host name, by MAC, or without some types', () => {
-  it('opens only the segments that have a match', async (t) => {
+  it('a search by host name, MAC, or type opens only the history segments that have a match', async (t) => {
     const place = await written(t);
     await assertOpensOnlyMatches(place, await stillHistory(place));
   });
 
-  it('parses little more than its results in the current journal, also after a restart', async (t) => {
+  it('a search by name parses little more than its results in the current journal, even after a restart', async (t) => {
     const place = await Place.make(t);
     const journal = place.journal({});
     await journal.open(() => undefined);
@@ -59,7 +59,7 @@ describe('history: a search by host name, by MAC, or without some types', () => 
     }
   });
 
-  it('finds everything with the indexes of an earlier release, and gains from their replacement', async (t) => {
+  it('a search by name finds everything with old indexes, and reads less once they are replaced', async (t) => {
     const place = await written(t);
     const history = await stillHistory(place);
     const current = await place.files();
@@ -73,7 +73,7 @@ describe('history: a search by host name, by MAC, or without some types', () => 
     await assertOpensOnlyMatches(place, history);
   });
 
-  it('keeps the index of an earlier release if its segment has lost its end', async (t) => {
+  it("keeps an earlier release's index if its history segment has been truncated", async (t) => {
     const place = await written(t);
     await makeEarlier(place);
     const before = await place.files();

@@ -37,7 +37,7 @@ function ended(place: Place): Promise<number[]> {
 }
 
 describe('history: a segment', () => {
-  it('has the bytes of its journal, under another name', async (t) => {
+  it('a history segment has the same bytes as its journal, under another name', async (t) => {
     const place = await Place.make(t);
     await segments(place, [[allocated(1)], [allocated(2)]]);
     const before = await place.files();
@@ -48,7 +48,7 @@ describe('history: a segment', () => {
     assert.ok(!after.has('journal-1.jsonl') && !after.has('snapshot-1.json'));
   });
 
-  it('has an index that describes its content', async (t) => {
+  it('a history segment has an index that describes its content', async (t) => {
     const place = await written(t);
     const { bloom, crc, ...facts } = JSON.parse(readFileSync(place.path('history-2.index.json'), 'utf8')) as {
       bloom: string;
@@ -76,7 +76,7 @@ describe('history: a segment', () => {
     assert.match(crc, /^[0-9a-f]{8}$/);
   });
 
-  it('has the same index as one that is built from its file', async (t) => {
+  it("a history segment's index equals one that is rebuilt from its file", async (t) => {
     const place = await Place.make(t);
     const logged: string[] = [];
     const log = (_level: string, _facts: unknown, message: string) => logged.push(message);
@@ -118,7 +118,7 @@ describe('history: a segment', () => {
     assert.ok((await names(place)).filter((name) => SEGMENT.test(name)).length >= 4);
   });
 
-  it('is deleted when it is too old, even if the index of a journal cannot be written', async (t) => {
+  it("an expired history segment is deleted even if a journal's index cannot be written", async (t) => {
     const place = await written(t);
     await mkdir(place.path('history-6.index.json.tmp'));
     const logs: string[] = [];
@@ -129,7 +129,7 @@ describe('history: a segment', () => {
     assert.deepEqual(logs, ['deleted history older than the retention period', 'cannot maintain the history files']);
   });
 
-  it('has no index while it is a journal: an existing one belongs to another folder', async (t) => {
+  it('a live journal has no index file: an existing one is treated as foreign', async (t) => {
     const place = await written(t);
     const stale = (await place.files()).get('history-4.index.json')!;
     for (const base of [6, 8]) await writeFile(place.path(`history-${base}.index.json`), stale);
@@ -138,7 +138,7 @@ describe('history: a segment', () => {
     assert.ok(!(await place.files()).has('history-8.index.json'));
   });
 
-  it('gets its index at the next start after a crash, or if the index is corrupt', async (t) => {
+  it('a history segment gets its index at the next start after a crash, or if the index is corrupt', async (t) => {
     const place = await written(t);
     const whole = await place.files();
     const name = 'history-2.index.json';
@@ -167,14 +167,14 @@ describe('history: a segment', () => {
     }
   });
 
-  it('gets a new index if its index belongs to another segment', async (t) => {
+  it('a history segment gets a new index if its index belongs to another segment', async (t) => {
     const place = await written(t);
     await writeFile(place.path('history-2.jsonl'), readFileSync(place.path('history-4.jsonl')).subarray(0, -5));
     assert.deepEqual(await tidied(place), ['history-2.jsonl: history indexed']);
     assert.deepEqual(await found(await history(place), { vm_id: 'vm5' }), [5, 5]);
   });
 
-  it('is the reason for an index: an index without it is deleted', async (t) => {
+  it('an index file without its history segment is deleted', async (t) => {
     const place = await written(t);
     await unlink(place.path('history-2.jsonl'));
     await tidied(place);
@@ -184,7 +184,7 @@ describe('history: a segment', () => {
     );
   });
 
-  it('stays as long as its newest event is within the retention', async (t) => {
+  it('a history segment stays as long as its newest event is within the retention period', async (t) => {
     const place = await written(t);
     const kept = async (now: number) => {
       await tidied(place, { now, auditRetentionMs: 1000 });
@@ -198,7 +198,7 @@ describe('history: a segment', () => {
     assert.deepEqual(await found(await history(place), {}), [8, 7], 'the two generations never go');
   });
 
-  it('stays for 400 days by default, counted from now, or from the newest event if that is long ago', async (t) => {
+  it('history is retained for 400 days by default, from now or from the newest event if that is old', async (t) => {
     const place = await written(t);
     const day = 24 * 60 * 60 * 1000;
     const start = async (now: number) => {
@@ -219,7 +219,7 @@ describe('history: a segment', () => {
     assert.deepEqual(await start(10_000 * day), []);
   });
 
-  it('stays relative to the newest event in any file', async (t) => {
+  it('history retention is measured from the newest event in any file', async (t) => {
     const place = await written(t);
     const kept = async (auditRetentionMs: number) => {
       await tidied(place, { now: 1e15, auditRetentionMs });
@@ -232,7 +232,7 @@ describe('history: a segment', () => {
     assert.deepEqual(await kept(0), ['history-2.jsonl', 'history-4.jsonl'], 'nothing is known');
   });
 
-  it('does not prevent a start if it is damaged: the index covers what can still be read', async (t) => {
+  it('a damaged history segment does not prevent a start, and its readable part is indexed', async (t) => {
     const place = await written(t);
     await spoil(place, 'history-2.jsonl', 150);
     await unlink(place.path('history-2.index.json'));

@@ -24,12 +24,12 @@ const written = copiesOf(async (place) => {
 });
 
 describe('history: a search', () => {
-  it('reads segments, the previous generation, and the newest journal', async (t) => {
+  it('a history search reads segments, the previous generation, and the newest journal', async (t) => {
     const place = await written(t);
     assert.deepEqual(await found(await history(place), {}), range(1, 40).reverse());
   });
 
-  it('does not open a segment that certainly lacks an address or a VM', async (t) => {
+  it('a history search skips a segment that certainly lacks the address or VM', async (t) => {
     const place = await written(t);
     const name = 'history-10.jsonl';
     const whole = readFileSync(place.path(name));
@@ -48,7 +48,7 @@ describe('history: a search', () => {
     assert.deepEqual(opened, [name, name], 'and these are the only ones, the live journals aside');
   });
 
-  it('opens a segment with a VM whose UUID it has in the other case', async (t) => {
+  it("a history search opens a segment that has the VM's UUID in the other letter case", async (t) => {
     const place = await Place.make(t);
     const uuid = '550e8400-e29b-41d4-a716-446655440000';
     const known = event({ at: 1000, vm_id: uuid, ip: ipOf(1) });
@@ -56,7 +56,7 @@ describe('history: a search', () => {
     assert.deepEqual(await found(await history(place), { vm_id: uuid.toUpperCase() }), [1]);
   });
 
-  it('does not open a segment outside the time range', async (t) => {
+  it('a history search does not open a segment outside the time range', async (t) => {
     const place = await written(t);
     const past = await history(place);
     const opened = await openedBy(place, async () => {
@@ -66,7 +66,7 @@ describe('history: a search', () => {
     assert.deepEqual(opened, ['history-20.jsonl', 'history-10.jsonl', 'history-0.jsonl']);
   });
 
-  it('does not open segments that are newer than the cursor, or more than the page needs', async (t) => {
+  it('a history search opens no segment that is newer than the cursor or beyond the page', async (t) => {
     const place = await written(t);
     const past = await history(place);
     const opened = await openedBy(place, async () => {
@@ -76,7 +76,7 @@ describe('history: a search', () => {
     assert.deepEqual(opened, ['history-10.jsonl', 'history-0.jsonl', 'history-0.jsonl']);
   });
 
-  it('opens segments with ranges for an address that is not in the filter', async (t) => {
+  it('a history search opens segments with ranges even if the address is not in the Bloom filter', async (t) => {
     const place = await Place.make(t);
     const ranged = event({ at: 2000, vm_id: 'vm2', ip: '10.0.0.16', end_ip: '10.0.0.31' });
     await segments(place, [[allocated(1)], [ranged], [allocated(3)], [allocated(4)]]);
@@ -90,7 +90,7 @@ describe('history: a search', () => {
     assert.deepEqual(opened, ['history-1.jsonl', 'history-1.jsonl']);
   });
 
-  it('does not open a segment without events of a type, of a network, or about a text', async (t) => {
+  it('a history search skips a segment without events of the requested type, network, or text', async (t) => {
     const place = await Place.make(t);
     const reserved = event({ type: 'reservation_added', network: 'net-b', range: '10.0.0.2-10.0.0.5' });
     const removed = event({ type: 'network_removed', network: 'net-c', cidr: '10.8.0.0/16' });
@@ -113,7 +113,7 @@ describe('history: a search', () => {
     }
   });
 
-  it('finds a split, merge, or move by each of its networks, also with an index that lacks them', async (t) => {
+  it('a history search finds a split, merge, or move by each network, even if the index lacks them', async (t) => {
     const place = await Place.make(t);
     const parts = [{ network: 'part', cidr: '10.9.0.0/25' }];
     const reshaped = {
@@ -139,7 +139,7 @@ describe('history: a search', () => {
     for (const query of queries) assert.deepEqual(await found(past, query), [2]);
   });
 
-  it('reads a journal that an earlier process began once, whatever few networks it is for', async (t) => {
+  it("history searches by network read an earlier process's journal only once", async (t) => {
     const place = await written(t);
     const journal = place.journal({});
     await journal.open(() => undefined);
@@ -150,7 +150,7 @@ describe('history: a search', () => {
     assert.deepEqual(await search('net-c'), []);
   });
 
-  it('reads a segment whose index is missing, corrupt, or of another file', async (t) => {
+  it('a history search reads a segment whose index is missing, corrupt, or of another file', async (t) => {
     const place = await written(t);
     const past = await history(place);
     const name = 'history-10.index.json';
@@ -169,7 +169,7 @@ describe('history: a search', () => {
     }
   });
 
-  it('never shows records after the last delivered one', async (t) => {
+  it('a history search never shows records after the last delivered record', async (t) => {
     const place = await written(t);
     const journal = place.journal({});
     await journal.open(() => undefined);
@@ -185,7 +185,7 @@ describe('history: a search', () => {
     assert.deepEqual(await found(journal.history, { vm_id: 'vm42' }), [42]);
   });
 
-  it('is not affected by compactions that rename or delete its files', async (t) => {
+  it('a history search is not affected by compactions that rename or delete its files', async (t) => {
     const place = await written(t);
     const journal = place.recording({ compactBytes: 1, compactRatio: 0 });
     await journal.open(() => undefined);
@@ -200,7 +200,7 @@ describe('history: a search', () => {
     assert.ok(names.includes('history-30.jsonl') && !names.includes('journal-30.jsonl'), names.join());
   });
 
-  it('closes its file when it is aborted, and when it is complete', async (t) => {
+  it('a history search closes its file when it is aborted, and when it is complete', async (t) => {
     const place = await written(t);
     const past = await history(place);
     const before = openFiles(place);
@@ -214,7 +214,7 @@ describe('history: a search', () => {
     assert.deepEqual(openFiles(place), before);
   });
 
-  it('continues after damage', async (t) => {
+  it('a history search continues past a damaged record', async (t) => {
     const place = await written(t);
     const name = 'history-10.jsonl';
     const bytes = readFileSync(place.path(name));
@@ -231,7 +231,7 @@ describe('history: a search', () => {
 });
 
 describe('history: an index that is rebuilt', () => {
-  it('has the same content', async (t) => {
+  it('a rebuilt history index has the same content as the original', async (t) => {
     const place = await written(t);
     const before = await place.files();
     for (const name of before.keys()) if (name.endsWith('.index.json')) await unlink(place.path(name));

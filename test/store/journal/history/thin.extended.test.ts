@@ -120,7 +120,7 @@ async function assertReadsKept(history: History): Promise<void> {
 }
 
 describe('history: thinning', () => {
-  it('keeps every change, and the first and last of equal reports, under their IDs', async (t) => {
+  it('thinning the history keeps every change, and the first and last of equal reports, with their IDs', async (t) => {
     const place = await written(t);
     assert.equal(await thin(place), REPEATS.size);
     await assertReadsKept(historyOf(place.dir));
@@ -129,7 +129,7 @@ describe('history: thinning', () => {
     assert.equal(await thin(place), 0);
   });
 
-  it('lets a list continue at any record, also at one that was dropped', async (t) => {
+  it('after thinning, an event list can continue at any record, even one that was dropped', async (t) => {
     const place = await written(t);
     await thin(place);
     const history = historyOf(place.dir);
@@ -142,7 +142,7 @@ describe('history: thinning', () => {
     }
   });
 
-  it('misleads no search that knows the file from before', async (t) => {
+  it('thinning a history file does not mislead a search that saw the file before', async (t) => {
     const place = await written(t);
     const { bytes, places } = (await readIndex(place.dir, segmentOf(place)))!;
     const began = new JournalHistory(place.dir, () => ({ base: 0, bytes, places: new Map([[0, places]]) }));
@@ -153,7 +153,7 @@ describe('history: thinning', () => {
     for (const history of [began, ...cached]) await assertReadsKept(history);
   });
 
-  it('survives a crash before the new index is written', async (t) => {
+  it('thinning the history survives a crash before the new index is written', async (t) => {
     const place = await written(t);
     const index = await readFile(place.path('history-0.index.json'));
     await thin(place);
@@ -164,7 +164,7 @@ describe('history: thinning', () => {
     assert.deepEqual(await place.files(), whole);
   });
 
-  it('does not hide a later loss of records', async (t) => {
+  it('thinning the history does not hide a later loss of records', async (t) => {
     const place = await written(t);
     await thin(place);
     const lines = (await readFile(place.path(SEGMENT), 'utf8')).split(/(?<=\n)/);
@@ -175,7 +175,7 @@ describe('history: thinning', () => {
     }
   });
 
-  it('changes nothing if the segment is damaged or from an earlier release, or after an abort', async (t) => {
+  it('thinning leaves a segment unchanged if it is damaged or from an earlier release, or on abort', async (t) => {
     const place = await written(t);
     const text = await readFile(place.path(SEGMENT), 'utf8');
     const unchangedBy = async (content: string, work: () => Promise<unknown>) => {
@@ -192,7 +192,7 @@ describe('history: thinning', () => {
     await unchangedBy(text, () => assert.rejects(thin(place, AbortSignal.abort()), { name: 'AbortError' }));
   });
 
-  it('happens when a journal becomes history, and leaves the latest report of each host to the next start', async (t) => {
+  it("a journal is thinned when it becomes history, and each host's latest report survives a restart", async (t) => {
     const place = await Place.make(t);
     const first = await place.open();
     await Promise.all(COMMITS.map((events) => first.journal.commit(events)));
@@ -216,7 +216,7 @@ describe('history: thinning', () => {
     assert.deepEqual(await notesOf(place.dir), []);
   });
 
-  it('names a damaged file in the log', async (t) => {
+  it('thinning the history logs the name of a damaged file', async (t) => {
     const place = await written(t);
     await place.compact(allocated(4));
     const text = await readFile(place.path(SEGMENT), 'utf8');
@@ -229,7 +229,7 @@ describe('history: thinning', () => {
     assert.deepEqual(logs, [['warn', SEGMENT]]);
   });
 
-  it('reads a segment that version 0.4.0 has thinned', async () => {
+  it('reads a history segment that version 0.4.0 has thinned', async () => {
     await assertReadsKept(historyOf(FIXTURE));
     assert.deepEqual(await notesOf(FIXTURE), []);
   });

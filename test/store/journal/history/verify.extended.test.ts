@@ -20,7 +20,7 @@ describe('journal verify and repair: the history', () => {
     await tidied(place);
   });
 
-  it('is valid, and its records are counted', async (t) => {
+  it('verify accepts a valid history, and counts its records', async (t) => {
     const place = await sound(t);
     const { findings, files, records } = await verifyFolder(place.dir, reducersOf());
     assert.deepEqual(findings, []);
@@ -41,7 +41,7 @@ describe('journal verify and repair: the history', () => {
     ['a segment in the place of another', (place) => swap(place), 'history-5.jsonl'],
   ];
   for (const [what, spoilIt, file] of faults) {
-    it(`notes ${what}, which prevents no start and which repair does not change`, async (t) => {
+    it(`verify notes ${what} in the history, which neither prevents a start nor is repaired`, async (t) => {
       const place = await sound(t);
       await spoilIt(place);
       const { findings } = await verifyFolder(place.dir, reducersOf());
@@ -59,7 +59,7 @@ describe('journal verify and repair: the history', () => {
     });
   }
 
-  it('notes a valid segment from another folder', async (t) => {
+  it('verify notes a valid history segment that comes from another folder', async (t) => {
     const place = await sound(t);
     const other = await Place.make(t);
     await other.compact(added, allocated(2, 'other'), ...allocatedAll(3, 5));
@@ -70,13 +70,13 @@ describe('journal verify and repair: the history', () => {
     );
   });
 
-  it('does not report segments that are older than the retention', async (t) => {
+  it('verify does not report history segments that are older than the retention period', async (t) => {
     const place = await sound(t);
     await unlink(place.path('history-0.jsonl'));
     assert.deepEqual((await verifyFolder(place.dir, reducersOf())).findings, []);
   });
 
-  it('is not changed by a repair of other files, which adds their records to it', async (t) => {
+  it('a repair of other files leaves the history intact, and adds their records to it', async (t) => {
     const place = await sound(t);
     const before = await place.files();
     const snapshot = [...before.keys()].filter((name) => name.startsWith('snapshot-')).at(-1)!;

@@ -5,7 +5,7 @@ import { withoutThreads } from './virtual-time.ts';
 withoutThreads();
 const { Cluster } = await import('./cluster.ts');
 
-it('a node ends when its cluster is deleted and begun anew', async () => {
+it('a node stops when its cluster is deleted and created again', async () => {
   const cluster = new Cluster(1);
   const { time, shelf } = cluster;
   await time.run(async () => {

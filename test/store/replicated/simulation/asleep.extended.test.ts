@@ -10,7 +10,7 @@ const DAY = 86_400_000;
 /** A host was suspended, or its process stopped, for so long that the log has nothing left of what the node knows. */
 describe('a node that slept for longer than the retention, beside one that did not', () => {
   for (const isCompacted of [false, true]) {
-    it(isCompacted ? 'ends, and starts again' : 'goes on where the watch still has everything', async () => {
+    it(`a long-paused node ${isCompacted ? 'restarts if the log was compacted' : 'continues if the log is intact'}`, async () => {
       const cluster = new Cluster(7);
       const { time, shelf } = cluster;
       let slept = 0;

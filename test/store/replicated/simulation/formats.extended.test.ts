@@ -16,7 +16,7 @@ const next: Partial<LogStoreOptions> = {
 };
 
 describe('formats', () => {
-  it('stops a node that slept while the format was raised, before it applies or acknowledges anything', async () => {
+  it('stops a node that slept through a format upgrade, before it applies or acknowledges anything', async () => {
     const cluster = new Cluster(2);
     const { time } = cluster;
     await time.run(async () => {
@@ -39,7 +39,7 @@ describe('formats', () => {
     });
   });
 
-  it('waits for nodes of an earlier version after an outage of all', async () => {
+  it('after a total outage, a format upgrade waits for the nodes of an earlier version', async () => {
     const cluster = new Cluster(3);
     const { time } = cluster;
     await time.run(async () => {
@@ -55,7 +55,7 @@ describe('formats', () => {
     });
   });
 
-  it('lets nodes of two versions serve together, and uses the new format when all know it', async () => {
+  it('nodes of two versions serve together, and use the new format once all of them know it', async () => {
     const cluster = new Cluster(1);
     const { time, shelf } = cluster;
     const formats = () =>
