@@ -1,4 +1,4 @@
-# Tests a release, builds its files, and keeps them as artifacts of the run. CONTRIBUTING.md says how to publish them.
+# Tests a release, builds its files, and keeps them as artifacts of the run. RELEASING.md says how to publish them.
 name: Release
 
 on:

@@ -23,7 +23,12 @@ describe('the commands in code blocks', () => {
   it(`fit in ${COLUMNS} columns`, () => {
     const below = (folder: string) =>
       readdirSync(new URL(folder, ROOT), { recursive: true, encoding: 'utf8' }).map((name) => folder + name);
-    const files = [...readdirSync(ROOT), 'site/index.md', ...['docs/', 'config/', 'examples/'].flatMap(below)];
+    const files = [
+      ...readdirSync(ROOT),
+      'site/index.md',
+      'test/README.md',
+      ...['docs/', 'config/', 'examples/'].flatMap(below),
+    ];
     const lines = files
       .filter((file) => file.endsWith('.md'))
       .flatMap((page) => commandLines(pageText(page)).map((line) => ({ page, line })));

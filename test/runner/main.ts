@@ -1,4 +1,4 @@
-// Runs tiers of tests, or the files named on the command line. CONTRIBUTING.md describes the tiers and the options.
+// Runs tiers of tests, or the files named on the command line. test/README.md describes the tiers and the options.
 import { setMaxListeners } from 'node:events';
 import { rmSync } from 'node:fs';
 import { availableParallelism, constants, tmpdir } from 'node:os';
