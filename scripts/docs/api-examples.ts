@@ -20,13 +20,13 @@ export const EXAMPLES: readonly Example[] = [
   {
     call: 'POST /api/v1/networks/{network}/children',
     path: '/api/v1/networks/site/children',
-    body: { prefix_length: 24, name: 'web' },
+    body: { prefix_length: 24, name: 'web', gateway: 'first' },
   },
   { call: 'GET /api/v1/networks/{network}/blocks', path: '/api/v1/networks/site/blocks?status=free' },
   {
     call: 'POST /api/v1/networks/{network}/split',
     path: '/api/v1/networks/web/split',
-    body: { prefix_length: 25, dry_run: true },
+    body: { prefix_length: 25, gateway: 'first', dry_run: true },
   },
   { call: 'POST /api/v1/allocations', body: { network: 'vms', vm_id: 'vm-2', ttl: 3600 } },
   {
