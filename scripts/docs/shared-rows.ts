@@ -6,14 +6,14 @@ const MIN_BORROWED_ROWS = 3;
 /** The cells of a row in a table of flags or fields. */
 export type Row = readonly string[];
 
-export interface Section<Subject> {
+interface Section<Subject> {
   readonly subject: Subject;
   readonly page: string;
   readonly rows: readonly Row[];
 }
 
 /** Where the rows of one section are described. */
-export interface Placement<Subject> {
+interface Placement<Subject> {
   readonly own: readonly Row[];
   readonly common: readonly Row[];
   readonly borrowed: readonly { readonly from: Subject; readonly rows: readonly Row[] }[];
