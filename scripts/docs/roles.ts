@@ -39,6 +39,6 @@ export function rolesPage(): string {
     ),
     '## Calls of a token with `--own`',
     'A token with `--own` may make only those calls of its role that are also listed here. The role `allocator` is then enough to reconcile the VMs of its host.',
-    links(guarded.filter(isForOwnTokens)),
+    codeList(guarded.filter(isForOwnTokens).map(({ id }) => id)),
   );
 }
