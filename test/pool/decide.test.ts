@@ -50,7 +50,7 @@ describe('the number of assignable addresses of a network', () => {
   ];
   for (const [cidr, gateway, excluded, expected] of table) {
     const behind = gateway === undefined ? '' : ` behind ${gateway ?? 'no gateway'}`;
-    it(`${cidr}${behind}${excluded.length ? ` without ${excluded.join()}` : ''}: ${expected}`, () => {
+    it(`${cidr}${behind}${excluded.length ? ` without ${excluded.join()}` : ''} has ${expected} assignable IPs`, () => {
       assert.equal(network(cidr, gateway, excluded).network.available, expected);
     });
   }

@@ -18,7 +18,7 @@ function limitCalls(t: TestContext, object: object, method: string): void {
 }
 
 describe('a delegated prefix is skipped in one step', () => {
-  it('when it is cooling inside the reservation of another VM', (t) => {
+  it("a delegated prefix that is cooling inside another VM's reservation is skipped in one step", (t) => {
     const { setting, network } = start();
     setting.allocate(network, 'router', { ip: 'fd00:0:0:1::', prefixLength: 64 });
     setting.release(network, 'router');
@@ -27,7 +27,7 @@ describe('a delegated prefix is skipped in one step', () => {
     assert.equal(setting.allocate(network, 'web'), 'fd00:0:0:2::');
   });
 
-  it('when the consistency check finds it earmarked, or lost', (t) => {
+  it('the consistency check skips an earmarked or lost delegated prefix in one step', (t) => {
     const { setting, network } = start();
     setting.allocate(network, 'web');
     network.free.delete(PREFIX.first, PREFIX.last);

@@ -32,7 +32,7 @@ const sectionsOf = (pool: AddressSpace) => exportOf(pool, { now: ORIGIN.at, incl
 const read = (sections: Record<string, Iterable<object>>) => Object.values(sections).map((records) => [...records]);
 
 describe('a pool with many networks', () => {
-  it('makes the bitset of a network only when it is used, and not to export or count it', (t) => {
+  it("creates a network's bitset only when it is used, and not for an export or a count", (t) => {
     const filled = t.mock.method(Bitset.prototype, 'addRange');
     const pool = poolOf(20);
     assert.equal([...snapshotOf(pool)].length, 21);
@@ -46,7 +46,7 @@ describe('a pool with many networks', () => {
     assert.deepEqual([pool.network('n7').available, pool.network('n8').available], [253n, 254n]);
   });
 
-  it('makes the records of an export only when they are read', (t) => {
+  it('creates the records of an export only when they are read', (t) => {
     const pool = poolOf(20);
     const formatted = t.mock.method(Date.prototype, 'toISOString');
     const [first] = sectionsOf(pool).networks;
@@ -68,7 +68,7 @@ describe('a pool with many networks', () => {
     events.return?.();
   });
 
-  it('lets the reader of an export pause while it passes networks without records', () => {
+  it('the reader of an export can pause while it passes networks without records', () => {
     const pool = poolOf(3000);
     const sections = exportOf(pool, { now: ORIGIN.at, includes: (id) => id === 'n2999' });
     const pieces = [...exportText(Object.entries(sections))];
@@ -98,7 +98,7 @@ describe('a pool with many networks', () => {
     }
   });
 
-  it('advances only the networks in which a cool-down ends', (t) => {
+  it('advancing the time touches only the networks in which a cool-down ends', (t) => {
     const pool = poolOf(20);
     for (let n = 0; n < 20; n++) {
       allocate(pool, n, 'a');
@@ -114,7 +114,7 @@ describe('a pool with many networks', () => {
     );
   });
 
-  it('shows merged networks as they were to a reader that has not reached them', () => {
+  it('an export shows networks as they were before a merge that happens while it is read', () => {
     const pool = poolOf(4);
     for (const n of [2, 3]) allocate(pool, n, `vm-${n}`);
     const [expected, events] = [[...snapshotOf(pool)], snapshotOf(pool)];

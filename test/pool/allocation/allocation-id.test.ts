@@ -22,18 +22,18 @@ describe('AllocationIds', () => {
   const at = Date.UTC(2026, 0, 1);
   const idOf = (vrf: string, ip: string, allocated_at: number) => ids.ofDerived({ vrf, ip, allocated_at });
 
-  it('writes the ids of the default VRF as earlier releases did', () => {
+  it('allocation IDs in the default VRF have the same form as in earlier releases', () => {
     assert.equal(idOf('default', '172.16.0.2', at), `ac100002-${at.toString(36)}`);
     assert.equal(idOf('default', 'fd00::1', 35), 'fd000000000000000000000000000001-z');
     assert.equal(idOf('default', 'nonsense', at), '');
   });
 
-  it('prefixes the id with any other VRF', () => {
+  it('an allocation ID has its VRF as a prefix, except in the default VRF', () => {
     assert.equal(idOf('blue', '172.16.0.2', at), `blue.ac100002-${at.toString(36)}`);
     assert.equal(idOf('a.b-1', '172.16.0.2', 35), 'a.b-1.ac100002-z');
   });
 
-  it('can be read back, is safe in a URL, and differs for any two allocations', () => {
+  it('an allocation ID can be parsed, is safe in a URL, and is unique', () => {
     fc.assert(
       fc.property(derived, derived, (one, other) => {
         const id = ids.ofDerived(one);
@@ -56,6 +56,7 @@ describe('parseAllocationId', () => {
     `${'a'.repeat(65)}.ac100002-z`,
   ];
   for (const id of [...wrong, ...wrongVrf]) {
-    it(`refuses ${JSON.stringify(id)}`, () => assert.equal(parseAllocationId(id), undefined));
+    it(`refuses the malformed allocation ID ${JSON.stringify(id)}`, () =>
+      assert.equal(parseAllocationId(id), undefined));
   }
 });

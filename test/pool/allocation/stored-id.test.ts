@@ -42,7 +42,7 @@ function placeOf(pool: AddressSpace, id: string): string | undefined {
 }
 
 describe('a stored id', () => {
-  it('finds its allocation instead of the derived id, and stays when attributes change', () => {
+  it('a stored allocation ID replaces the derived ID, and stays when attributes change', () => {
     const pool = twoNetworks();
     const derived = ids.ofDerived({ vrf: 'default', ip: '10.0.0.9', allocated_at: origin.at });
     apply(pool, allocated('10.0.0.9', { id: 'old-1' }));
@@ -57,7 +57,7 @@ describe('a stored id', () => {
     assert.equal(ids.of(after), 'old-1');
   });
 
-  it('is in the release, and free after it', () => {
+  it('a stored allocation ID is in the release event, and can be reused afterwards', () => {
     const pool = twoNetworks();
     apply(pool, allocated('10.0.0.9', { id: 'old-1' }));
     const { network, allocation } = findById(pool, 'old-1') ?? assert.fail();
@@ -70,7 +70,7 @@ describe('a stored id', () => {
     assert.equal(placeOf(pool, 'old-1'), 'blue 10.0.0.7');
   });
 
-  it('never shadows the derived id of another address', () => {
+  it('a stored allocation ID never shadows the derived ID of another address', () => {
     const pool = twoNetworks();
     apply(pool, allocated('10.0.0.5'));
     const taken = ids.ofDerived({ vrf: 'default', ip: '10.0.0.5', allocated_at: origin.at });
@@ -89,7 +89,7 @@ describe('a stored id', () => {
 
   const wrong = ['', '.', '..', '-a', 'a/b', 'a b', 'ä', 'a\n', 'x'.repeat(129)];
   for (const id of wrong) {
-    it(`is refused when it is ${JSON.stringify(id.slice(0, 9))}`, () => {
+    it(`the stored allocation ID ${JSON.stringify(id.slice(0, 9))} is refused`, () => {
       assert.ok(violation(twoNetworks(), allocated('10.0.0.9', { id })));
       assert.ok(contradictionOf(twoNetworks(), [allocated('10.0.0.9', { id })]));
       assert.equal(isAllocationId(id), false);
@@ -111,7 +111,7 @@ describe('the check of a commit with IDs', () => {
     ['an allocation that moves with its id', [release('x'), allocated('10.0.0.2', { id: 'x' })], true],
   ];
   for (const [what, events, isSound] of cases) {
-    it(`${isSound ? 'permits' : 'finds'} ${what}`, () => {
+    it(`the check of a commit's allocation IDs ${isSound ? 'permits' : 'rejects'} ${what}`, () => {
       const pool = twoNetworks();
       apply(pool, allocated('10.0.0.9', { id: 'x' }), allocated('10.0.0.8', { id: seven }));
       assert.equal(contradictionOf(pool, events) === undefined, isSound);
@@ -128,7 +128,7 @@ describe('ids of any history', () => {
     id: fc.option(fc.tuple(fc.integer({ min: 2, max: 9 }), fc.nat(20)), { nil: undefined }),
   });
 
-  it('find exactly the allocations that a map of ids holds, also after a restart', () => {
+  it('after any history and a restart, IDs find exactly the allocations that a simple map holds', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         let pool = twoNetworks();

@@ -27,7 +27,7 @@ describe('decideAllocate, a requested address', () => {
     ['reaching out of the ranges', { ip: '10.0.0.198', count: 4 }, 'address_reserved', at('10.0.0.200')],
   ];
   for (const [what, wish, code, details] of refused) {
-    it(`refuses one that is ${what}`, () => {
+    it(`refuses a requested address that is ${what}`, () => {
       const { setting, network } = busy();
       assert.deepEqual(
         refusalOf(() => setting.decide(network, 'x', wish)),
@@ -36,7 +36,7 @@ describe('decideAllocate, a requested address', () => {
     });
   }
 
-  it('refuses one that is on hold for a pending decision', () => {
+  it('refuses a requested address that is on hold for a pending decision', () => {
     const { setting, network } = busy();
     network.freeSpace.earmark(20n, 23n);
     assert.equal(refusalOf(() => setting.decide(network, 'x', { ip: '10.0.0.22' })).code, 'conflict');
@@ -54,14 +54,14 @@ describe('decideAllocate, a requested address', () => {
     assert.equal(network.free.has(5n), false);
   });
 
-  it('gives an owner its cooling and its reserved addresses', () => {
+  it('an owner can request its own cooling and reserved addresses', () => {
     const { setting, network } = busy();
     assert.equal(setting.allocate(network, 'b', { ip: '10.0.0.6' }), '10.0.0.6');
     assert.equal(setting.allocate(network, 'c', { ip: '10.0.0.7' }), '10.0.0.7');
     assert.equal(network.cooldown.cooling, 0n);
   });
 
-  it('refuses an owner that has another allocation', () => {
+  it('refuses a requested address if the owner already has another allocation', () => {
     const { setting, network } = busy();
     setting.allocate(network, 'r', { count: 3 });
     const details = { network: 'n', ip: '10.0.0.5', vm_id: 'a' };
@@ -87,7 +87,7 @@ describe('decideAllocate, a prefix', () => {
     return { setting, network: setting.add('n', 'fd00::/112') };
   };
 
-  it('is refused if it is not aligned', () => {
+  it('a requested prefix is refused if it is not aligned', () => {
     const { setting, network } = six();
     assert.deepEqual(
       refusalOf(() => setting.decide(network, 'x', { ip: 'fd00::12', prefixLength: 126 })),
@@ -95,7 +95,7 @@ describe('decideAllocate, a prefix', () => {
     );
   });
 
-  it('is delegated by IPv6 networks only', () => {
+  it('only IPv6 networks delegate prefixes', () => {
     const { setting, network } = busy();
     for (const prefixLength of [24, 30, 32]) {
       assert.deepEqual(
@@ -105,7 +105,7 @@ describe('decideAllocate, a prefix', () => {
     }
   });
 
-  it('cannot be combined with a count', () => {
+  it('a prefix length cannot be combined with a count', () => {
     const { setting, network } = six();
     assert.deepEqual(
       refusalOf(() => setting.decide(network, 'x', { prefixLength: 126, count: 4 })),
@@ -113,7 +113,7 @@ describe('decideAllocate, a prefix', () => {
     );
   });
 
-  it('of the length of the network is the whole network, or one address inside, also after a resize', () => {
+  it("a prefix as long as its network's is the whole network or one address in it, also after a resize", () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::100/120');
     const resize = (cidr: string) =>
@@ -125,7 +125,7 @@ describe('decideAllocate, a prefix', () => {
     assert.equal(setting.allocate(network, 'b', { ip: 'fd00::180', prefixLength: 121 }), 'fd00::180-fd00::1ff');
   });
 
-  it('does not match a range of the same size, nor the other way round', () => {
+  it('a request for a prefix does not match a range of the same size, nor the other way round', () => {
     const { setting, network } = six();
     setting.allocate(network, 'prefix', { prefixLength: 126 });
     setting.allocate(network, 'range', { count: 4 });
@@ -148,7 +148,7 @@ describe('decideAllocate, a prefix', () => {
 });
 
 describe('decideAllocate, when there is none', () => {
-  it('reports the counts, and when to retry', () => {
+  it('an exhausted network reports its counts, and when to retry', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/29', { cooldown_seconds: 60 });
     for (const vm of ['a', 'b', 'c', 'd', 'e', 'f']) setting.allocate(network, vm);
@@ -164,7 +164,7 @@ describe('decideAllocate, when there is none', () => {
     assert.equal(setting.allocate(network, 'x'), '10.0.0.3');
   });
 
-  it('allocates a contiguous range or nothing', () => {
+  it('allocates a contiguous range completely or not at all', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/29');
     setting.allocate(network, 'a', { ip: '10.0.0.4' });
@@ -182,7 +182,7 @@ describe('decideAllocate, when there is none', () => {
     assert.deepEqual(setting.decide(network, 'a'), []);
   });
 
-  it('accepts only the prefix lengths of the network', () => {
+  it('accepts only the prefix lengths that the network allows', () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/56');
     for (const prefixLength of [55, 129]) {

@@ -20,7 +20,7 @@ describe('decideAddNetwork', () => {
     return decideAddNetwork(setting.pool, 'n', { ...wish, cidr: parseCidr(cidr)! }, setting.origin);
   };
 
-  it('has a gateway only if one is specified', () => {
+  it('a new network has a gateway only if one is specified', () => {
     const [event] = decide('172.16.0.0/24');
     assert.ok(event?.type === 'network_added' && event.gateway === undefined);
   });
@@ -75,7 +75,7 @@ describe('decideAddNetwork', () => {
     ['the id of another as its name', cidr, { name: 'other' }, 'network_exists', { field: 'name', network: 'other' }],
   ];
   for (const [what, text, wish, code, details] of refused) {
-    it(`refuses ${what}`, () =>
+    it(`adding a network refuses ${what}`, () =>
       assert.deepEqual(
         refusalOf(() => decide(text, wish)),
         { code, details },
@@ -83,7 +83,7 @@ describe('decideAddNetwork', () => {
   }
 
   for (const text of ['0.0.0.0/8', '10.1.0.0/31', '10.1.0.0/32', '2000::/16', 'fd00::/127', 'fd00::/128', '::/64']) {
-    it(`takes ${text}`, () => assert.equal(decide(text, { special: true }).length, 1));
+    it(`adding a network accepts ${text}`, () => assert.equal(decide(text, { special: true }).length, 1));
   }
 });
 
@@ -105,7 +105,7 @@ describe('decideUpdateNetwork', () => {
   }
   const to = (text: string, wish: NetworkSpec = {}): NetworkSpec => ({ cidr: parseCidr(text)!, ...wish });
 
-  it('returns no event for an equal set in another form', () => {
+  it('a network update makes no event for an equal set written in another form', () => {
     const { decide } = used();
     assert.deepEqual(decide({ excluded: rangesOf(['10.0.0.92', '10.0.0.90/31']) }), []);
     for (const wish of [
@@ -119,7 +119,7 @@ describe('decideUpdateNetwork', () => {
     }
   });
 
-  it('keeps undefined settings, and removes those that are null', () => {
+  it('a network update keeps undefined settings, and removes those that are null', () => {
     const { setting, decide } = used();
     const kept = { type: 'network_updated', network: 'n', cidr: '10.0.0.64/26', excluded: ['10.0.0.90-10.0.0.92'] };
     assert.deepEqual(decide({ strategy: 'lowest' }), [
@@ -169,14 +169,14 @@ describe('decideUpdateNetwork', () => {
     ['a CIDR without a reservation', to('10.0.0.64/27'), 'network_in_use', { network: 'n', reservations: ['r1'] }],
   ];
   for (const [what, wish, code, details] of refused) {
-    it(`refuses ${what}`, () =>
+    it(`a network update refuses ${what}`, () =>
       assert.deepEqual(
         refusalOf(() => used().decide(wish)),
         { code, details },
       ));
   }
 
-  it('refuses a CIDR whose broadcast address is allocated', () => {
+  it('a network update refuses a CIDR whose broadcast address is allocated', () => {
     const { setting, network, decide } = used();
     setting.apply(decideUnreserve(network, 'r1', 'removed', setting.origin));
     setting.allocate(network, 'b', { ip: '10.0.0.71' });
@@ -185,7 +185,7 @@ describe('decideUpdateNetwork', () => {
     assert.deepEqual(refusal, { code: 'network_in_use', details: { network: 'n', count: 3, allocations } });
   });
 
-  it('refuses to shrink below its ranges', () => {
+  it('refuses to shrink a network below its ranges', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/24', { ranges: rangesOf(['10.0.0.10-10.0.0.200']) });
     const decide = (wish: NetworkSpec) => decideUpdateNetwork(setting.pool, network, wish, setting.origin);
@@ -196,7 +196,7 @@ describe('decideUpdateNetwork', () => {
     assert.equal(decide(to('10.0.0.0/25', { ranges: [] })).length, 1);
   });
 
-  it('grows in both directions, and every address stays valid', () => {
+  it('a network grows in both directions, and every address stays valid', () => {
     const { setting, network, decide } = used();
     setting.apply(decide(to('10.0.0.0/24')));
     assert.equal(network.byOwner(ownerOf('a')) && network.ipAt(network.byOwner(ownerOf('a'))!.offset), '10.0.0.70');
@@ -208,7 +208,7 @@ describe('decideUpdateNetwork', () => {
 });
 
 describe('decideRemoveNetwork', () => {
-  it('releases allocations only with force, and only if it is drained', () => {
+  it('removing a network releases allocations only with force, and only if it is drained', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/24', { cooldown_seconds: 60, sticky_seconds: 60 });
     setting.allocate(network, 'a');

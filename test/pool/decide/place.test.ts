@@ -5,20 +5,20 @@ import { refusalOf, rangesOf, Setting } from '../setting.ts';
 import { busy } from './busy.ts';
 
 describe('decideAllocate, the choice of a place', () => {
-  it('prefers a reservation of the owner', () => {
+  it('an allocation prefers an address that is reserved for its owner', () => {
     const { setting, network } = busy();
     assert.equal(setting.allocate(network, 'c'), '10.0.0.7');
     assert.equal(setting.allocate(network, 'c/eth1'), '10.0.0.2', 'the reservation is for the first NIC');
   });
 
-  it('gives the owner its reserved address again while that is cooling', () => {
+  it("gives an owner its reserved address again during that address's cool-down", () => {
     const { setting, network } = busy();
     setting.allocate(network, 'c');
     setting.release(network, 'c');
     assert.equal(setting.allocate(network, 'c'), '10.0.0.7');
   });
 
-  it('prefers the previous address within a reservation', () => {
+  it("prefers the owner's previous address within a reservation", () => {
     const { setting, network } = busy();
     setting.reserve(network, 'r20', '10.0.0.20-10.0.0.29', 'd');
     setting.allocate(network, 'd', { ip: '10.0.0.24' });
@@ -58,7 +58,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'a'), 'fd00::8000:0:0:0');
   });
 
-  it('aligns a prefix, also in a reservation and at its previous place', () => {
+  it('aligns a delegated prefix, also in a reservation and at its previous place', () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/120', { sticky_seconds: 60 });
     setting.allocate(network, 'b', { ip: 'fd00::85', count: 4 });
@@ -102,7 +102,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'c'), '10.0.0.3');
   });
 
-  it('leaves the routers and DNS servers of the network to those that name them, or have them reserved', () => {
+  it("allocates a router's or DNS server's IP only on request, or to its reservation's owner", () => {
     const setting = new Setting();
     const meta = {
       dns_servers: ['10.0.0.1', '10.0.0.4', '::10.0.0.3'],
@@ -124,7 +124,7 @@ describe('decideAllocate, the choice of a place', () => {
 });
 
 describe('a reservation for any NIC of a VM', () => {
-  it('is not chosen for a floating address', () => {
+  it('a reservation for any NIC of a VM is not chosen for a floating address', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/24');
     setting.reserve(network, 'r', '10.0.0.50', 'alder');

@@ -17,7 +17,7 @@ describe('decideRelease', () => {
     return { setting, decide };
   };
 
-  it('contains all attributes of the allocation', () => {
+  it('a release event contains all attributes of the allocation', () => {
     const { setting, decide } = released({});
     assert.deepEqual(decide('expired', 9000), {
       type: 'ip_released',
@@ -37,14 +37,14 @@ describe('decideRelease', () => {
     assert.equal(decide('released', 1).reason, undefined);
   });
 
-  it('is later than the allocation, so that the next one of the address has another id', () => {
+  it("a release is dated after its allocation, so the address's next allocation has another ID", () => {
     const { setting, decide } = released({});
     assert.equal(decide('released', 0).at, setting.now + 1);
     assert.equal(decide('released', -500).at, setting.now + 1);
     assert.equal(decide('released', 2).at, setting.now + 2);
   });
 
-  it('contains the ends of cooling and stickiness', () => {
+  it('a release event contains the end times of the cool-down and the sticky period', () => {
     const { setting, decide } = released({ cooldown_seconds: 60, sticky_seconds: 600 });
     const event = decide('released', 5);
     assert.equal(event.cooling_until, setting.now + 60_005);

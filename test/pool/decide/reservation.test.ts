@@ -4,7 +4,7 @@ import { decideReserve, decideUnreserve } from '../../../src/pool/decide/reserva
 import { ownerOf, rangesOf, refusalOf, Setting } from '../setting.ts';
 
 describe('decideReserve', () => {
-  it('reports the conflicting reservation or allocation', () => {
+  it('a rejected reservation names the conflicting reservation or allocation', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/24');
     setting.allocate(network, 'a', { ip: '10.0.0.10', count: 4 });

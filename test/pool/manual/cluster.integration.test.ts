@@ -22,12 +22,12 @@ async function runSeeds(t: TestContext, engineOf: (seed: number) => Engine): Pro
 }
 
 describe('two nodes', () => {
-  it('give each request an address that the manual allows, on etcd', { skip: missingEtcd() }, async (t) => {
+  it('two nodes on etcd give each request an address that the manual allows', { skip: missingEtcd() }, async (t) => {
     const site = await EtcdSite.start({ flags: ['--unsafe-no-fsync'] });
     await runSeeds(t, (seed) => site.engine(`/seed/${seed}/`)).finally(() => site.stop());
   });
 
-  it('give each request an address that the manual allows, on PostgreSQL', { skip: missingPostgres() }, async (t) => {
+  it('two PostgreSQL nodes give out only addresses that the manual allows', { skip: missingPostgres() }, async (t) => {
     const site = await PostgresSite.start();
     await runSeeds(t, (seed) => site.engine(`seed_${seed}`)).finally(() => site.stop());
   });

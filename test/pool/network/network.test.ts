@@ -30,7 +30,7 @@ const freeOf = ({ free }: ReturnType<typeof busy>['network']) =>
   Array.from({ length: 256 }, (_, at) => at).filter((at) => free.has(BigInt(at)));
 
 describe('Network.reshape', () => {
-  it('does not examine addresses when only descriptions change', () => {
+  it('a network update does not examine addresses when only descriptions change', () => {
     const { network, change } = busy();
     const { free, assignable: layout } = network;
     change({ description: 'second floor', tags: ['x'], name: 'lab', drain: true });
@@ -47,7 +47,7 @@ describe('Network.reshape', () => {
     ['ranges', { ranges: rangesOf(['10.0.0.0-10.0.0.252']) }, [253, 254], []],
   ];
   for (const [what, wish, less, more] of changes) {
-    it(`examines only the addresses that change with ${what}`, () => {
+    it(`a network update examines only the addresses that change with ${what}`, () => {
       const { network, change } = busy();
       const { free } = network;
       const expected = new Set([...freeOf(network), ...more]);
@@ -61,7 +61,7 @@ describe('Network.reshape', () => {
     });
   }
 
-  it('keeps allocated and cooling addresses when they become assignable again', () => {
+  it('a network update keeps allocated and cooling addresses when they become assignable again', () => {
     const { network, change } = busy();
     const before = freeOf(network);
     change({ excluded: rangesOf(['10.0.0.0/24']) });
@@ -70,7 +70,7 @@ describe('Network.reshape', () => {
     assert.deepEqual(freeOf(network), before);
   });
 
-  it('updates all addresses when the network grows', () => {
+  it('updates all addresses when a network grows', () => {
     const { network, change } = busy();
     const before = freeOf(network);
     change({ cidr: parseCidr('10.0.0.0/23')! });

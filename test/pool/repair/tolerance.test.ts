@@ -38,26 +38,26 @@ const after = (...events: PoolEvent[]) => replayOf([added, ...events]);
 const afterSnapshotOf = (...events: PoolEvent[]) => replayOf(after(...events).reducers.snapshot().events);
 
 describe('a stale change in a replay', () => {
-  it('is refused when it releases an address that was never allocated', () => {
+  it('replay refuses a stale change that releases an address that was never allocated', () => {
     assert.match(after().admit(released('a')) ?? '', REFUSAL);
   });
 
-  it('is refused when it takes over an address that was never allocated', () => {
+  it('replay refuses a stale change that takes over an address that was never allocated', () => {
     const replay = after();
     assert.match(replay.admit(adopted('a', 'b')) ?? '', REFUSAL);
     assert.deepEqual(replay.correct(), []);
   });
 
-  it('is refused when it releases the address of an unrelated VM', () => {
+  it('replay refuses a stale change that releases the address of an unrelated VM', () => {
     assert.match(after(allocated('a'), adopted('a', 'b')).admit(released('c')) ?? '', REFUSAL);
   });
 
-  it('is accepted for an owner that lost the address to another stale change', () => {
+  it('replay accepts a stale change whose owner lost the address to another stale change', () => {
     const replay = after(allocated('a'), adopted('a', 'b'), adopted('a', 'c'), released('b'));
     assert.equal(replay.tolerated.length, 2);
   });
 
-  it('is refused when its owner lost the address too many records ago', () => {
+  it('replay refuses a stale change whose owner lost the address too many records ago', () => {
     const replay = after(allocated('a'), released('a'));
     const ip = '10.0.0.6';
     for (let count = 0; count < REMEMBERED_LOSSES; count++) {
@@ -72,7 +72,7 @@ describe('a stale change in a replay', () => {
 describe('a stale change after a snapshot', () => {
   const start = () => afterSnapshotOf(allocated('a'), released('a'));
 
-  it('is accepted when it may have been in flight during the snapshot', () => {
+  it('replay accepts a stale change that may have been in flight during the snapshot', () => {
     const replay = start();
     assert.equal(replay.admit(adopted('a', 'b')), undefined);
     assert.deepEqual(
@@ -81,17 +81,17 @@ describe('a stale change after a snapshot', () => {
     );
   });
 
-  it('is refused when it was decided later', () => {
+  it('replay refuses a stale change that was decided after the snapshot', () => {
     assert.match(start().admit(released('a', { at: LATER })) ?? '', REFUSAL);
   });
 
-  it('is refused when it follows a later record', () => {
+  it('after a snapshot, replay refuses a stale change that follows a later record', () => {
     const replay = start();
     replay.force({ ...allocated('b', '10.0.0.6'), at: LATER });
     assert.match(replay.admit(released('a')) ?? '', REFUSAL);
   });
 
-  it('is refused for an allocation that is newer than the snapshot', () => {
+  it('replay refuses a stale change to an allocation that is newer than the snapshot', () => {
     assert.match(start().admit(released('a', { at: NOW + 2, allocated_at: NOW + 1 })) ?? '', REFUSAL);
   });
 });

@@ -26,5 +26,6 @@ describe('heldForOf', () => {
     ['ignores a reservation that expires', { expires_at: 1 }, undefined],
   ];
   for (const [what, changes, hosts] of rows)
-    it(what, () => assert.deepEqual(heldForOf({ ...EARLIER_HOLD, ...changes }), hosts));
+    it(`finding the hosts of a hold ${what}`, () =>
+      assert.deepEqual(heldForOf({ ...EARLIER_HOLD, ...changes }), hosts));
 });

@@ -31,7 +31,7 @@ function reservationOf(id: string, kind: Reservation['kind'], first: bigint, las
 }
 
 describe('the reservations of a network', () => {
-  it('give the same result one by one as all at once', () => {
+  it('adding reservations one by one gives the same result as adding them all at once', () => {
     const random = new Random(SEED);
     const network = networkOf('10.0.0.0/27');
     const offsets = Array.from({ length: 32 }, (_, offset) => BigInt(offset));
@@ -58,7 +58,7 @@ describe('the reservations of a network', () => {
     }
   });
 
-  it('are not scanned to check, add, or remove a hold', (t) => {
+  it("checking, adding, or removing a hold does not scan a network's reservations", (t) => {
     const pool = new AddressSpace();
     const network = networkOf('10.0.0.0/16', pool);
     const read = new Set<string>();

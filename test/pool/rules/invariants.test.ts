@@ -51,7 +51,7 @@ describe('violation', () => {
     'a cursor': { type: 'cursor_moved', network: 'default', ip: '10.0.0.9' },
   };
   for (const [what, event] of Object.entries(sound)) {
-    it(`finds nothing wrong with ${what}`, () => assert.equal(violation(poolOfTwo(), event), undefined));
+    it(`the invariant check accepts ${what}`, () => assert.equal(violation(poolOfTwo(), event), undefined));
   }
 
   const broken: Readonly<Record<string, unknown>> = {
@@ -195,12 +195,13 @@ describe('violation', () => {
     'a cursor outside': { type: 'cursor_moved', network: 'default', ip: '10.0.1.9' },
   };
   for (const [what, event] of Object.entries(broken)) {
-    it(`finds ${what}`, () => assert.equal(typeof violation(poolOfTwo(), event as PoolEvent), 'string'));
+    it(`the invariant check rejects ${what}`, () =>
+      assert.equal(typeof violation(poolOfTwo(), event as PoolEvent), 'string'));
   }
 });
 
 describe('admit', () => {
-  it('applies a valid event and no other', () => {
+  it('admit applies a valid event and rejects an invalid one', () => {
     const pool = poolOfTwo();
     const network = pool.network('default');
     assert.equal(typeof admit(pool, { type: 'ip_allocated', ...of('vm-b', '10.0.0.5') }), 'string');

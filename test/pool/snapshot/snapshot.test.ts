@@ -46,9 +46,9 @@ function rebuilt(events: Iterable<PoolEvent>): AddressSpace {
 }
 
 describe('snapshotOf', () => {
-  it('is empty for an empty pool', () => assert.deepEqual([...snapshotOf(new AddressSpace())], []));
+  it('the snapshot of an empty pool is empty', () => assert.deepEqual([...snapshotOf(new AddressSpace())], []));
 
-  it('contains several networks with their settings, NICs, and host names', () => {
+  it('a snapshot contains several networks with their settings, NICs, and host names', () => {
     const pool = poolOf(['10.0.0.0/29', '192.168.0.0/24']);
     allocate(pool, 'n0', 'a', 'web');
     allocate(pool, 'n1', 'a');
@@ -60,7 +60,7 @@ describe('snapshotOf', () => {
     assert.equal(copy.network('n0').gateway, pool.network('n0').gateway);
   });
 
-  it('lets round robin continue at its cursor, even after a release', () => {
+  it('a snapshot lets round robin continue at its cursor, even after a release', () => {
     const pool = poolOf(['10.0.0.0/28']);
     for (const vm of ['a', 'b', 'c']) allocate(pool, 'n0', vm);
     release(pool, 'n0', 'c');
@@ -72,7 +72,7 @@ describe('snapshotOf', () => {
     assert.equal(allocate(rebuilt(snapshotOf(pool)), 'n0', 'e'), allocate(pool, 'n0', 'e'), 'an empty pool, too');
   });
 
-  it('contains the time of an event that has no other trace', () => {
+  it('a snapshot preserves the time of the last event, even if that event left no other trace', () => {
     const pool = poolOf(['10.0.0.0/28']);
     allocate(pool, 'n0', 'a');
     const held = pool.network('n0').byOwner({ vm_id: 'a', nic: '' })!;
@@ -85,7 +85,7 @@ describe('snapshotOf', () => {
     assert.deepEqual([...copy.networks], []);
   });
 
-  it('keeps an address that was excluded after its allocation', () => {
+  it('a snapshot keeps an address that was excluded after its allocation', () => {
     const pool = poolOf(['10.0.0.0/28']);
     const ip = allocate(pool, 'n0', 'a');
     const excluded = [...pool.network('n0').settings.excluded, ip];
@@ -95,7 +95,7 @@ describe('snapshotOf', () => {
     assert.equal(copy.network('n0').free.has(copy.network('n0').offsetOf(ip)!), false);
   });
 
-  it('is the state at the moment of the call, however late its events are read', () => {
+  it('a snapshot has the state at the moment of the call, however late its events are read', () => {
     const pool = poolOf(['10.0.0.0/28', '10.1.0.0/28']);
     allocate(pool, 'n0', 'a', 'web');
     allocate(pool, 'n1', 'b');
@@ -111,7 +111,7 @@ describe('snapshotOf', () => {
     assert.deepEqual(events, expected);
   });
 
-  it('contains nothing that is not durable', () => {
+  it('a snapshot contains nothing that is not durable', () => {
     const pool = poolOf(['10.0.0.0/28']);
     const before = [...snapshotOf(pool)];
     pool.network('n0').freeSpace.earmark(5n, 5n);
@@ -119,7 +119,7 @@ describe('snapshotOf', () => {
     assert.ok(rebuilt(snapshotOf(pool)).network('n0').free.has(5n));
   });
 
-  it('contains ranges, prefixes, leases, reservations, and cooling addresses', () => {
+  it('a snapshot contains ranges, prefixes, leases, reservations, and cooling addresses', () => {
     const pool = poolOf(['fd00::/64'], { cooldown_seconds: 60, sticky_seconds: 600, name: 'lab', tags: ['a'] });
     const network = pool.network('n0');
     allocate(pool, 'n0', 'range', undefined, '', { count: 5 });
@@ -166,7 +166,7 @@ describe('snapshotOf', () => {
     assert.deepEqual(copy.network('n0').reservations, network.reservations);
   });
 
-  it('leaves the cursor unset if all addresses were requested', () => {
+  it('a snapshot leaves the cursor unset if all addresses were requested explicitly', () => {
     const pool = poolOf(['10.0.0.0/28']);
     allocate(pool, 'n0', 'a', undefined, '', { ip: '10.0.0.9' });
     const copy = rebuilt(snapshotOf(pool));
@@ -174,7 +174,7 @@ describe('snapshotOf', () => {
     assert.equal(allocate(copy, 'n0', 'b'), '10.0.0.2');
   });
 
-  it('restores two previous owners of the same address', () => {
+  it('a snapshot restores two previous owners of the same address', () => {
     const pool = poolOf(['10.0.0.0/30'], { cooldown_seconds: 60, sticky_seconds: 600, cooldown_policy: 'oldest' });
     allocate(pool, 'n0', 'a'); // the only one
     release(pool, 'n0', 'a');
@@ -185,7 +185,7 @@ describe('snapshotOf', () => {
     assert.deepEqual([...snapshotOf(copy)], [...snapshotOf(pool)]);
   });
 
-  it('restores that an owner has had another address since', () => {
+  it('a snapshot remembers that a previous owner has had another address since', () => {
     const pool = poolOf(['10.0.0.0/28'], { cooldown_seconds: 60 });
     const first = allocate(pool, 'n0', 'a');
     release(pool, 'n0', 'a');
@@ -197,7 +197,7 @@ describe('snapshotOf', () => {
     assert.deepEqual([...snapshotOf(copy)], [...snapshotOf(pool)]);
   });
 
-  it('restores the rest of a cooling range', () => {
+  it('a snapshot restores the rest of a cooling range', () => {
     const pool = poolOf(['10.0.0.0/29'], { cooldown_seconds: 60, sticky_seconds: 600, cooldown_policy: 'oldest' });
     allocate(pool, 'n0', 'a', undefined, '', { ip: '10.0.0.4', count: 3 });
     allocate(pool, 'n0', 'b');
@@ -209,7 +209,7 @@ describe('snapshotOf', () => {
     for (const one of [pool, copy]) assert.equal(allocate(one, 'n0', 'd'), '10.0.0.5');
   });
 
-  it('can be read after a network has shrunk below its cursor and its cooling addresses', () => {
+  it('a snapshot can be read after a network has shrunk below its cursor and its cooling addresses', () => {
     const pool = poolOf(['10.0.0.0/28'], { cooldown_seconds: 60 });
     allocate(pool, 'n0', 'a', undefined, '', { count: 8 });
     release(pool, 'n0', 'a');

@@ -4,7 +4,7 @@ import { parseCidr } from '../../../src/net/cidr.ts';
 import { Assignable } from '../../../src/pool/space/assignable.ts';
 
 describe('Assignable.including', () => {
-  it('examines only the reservations of the owner', () => {
+  it("finding an owner's assignable IPs examines only that owner's reservations", () => {
     let looked = 0;
     const reservations = Array.from({ length: 1000 }, (_, at) => ({
       id: `r${at}`,

@@ -60,7 +60,7 @@ class NaiveCooldown {
 }
 
 describe('Cooldown', () => {
-  it('behaves as a list of all releases does', () => {
+  it('the cool-down table behaves like a simple list of all releases', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         const cooldown = emptyCooldown();
@@ -90,7 +90,7 @@ describe('Cooldown', () => {
     );
   });
 
-  it('removes the entry of an owner whose address is allocated to the next one', () => {
+  it('the cool-down table forgets a previous owner whose address is allocated to another', () => {
     const cooldown = emptyCooldown();
     for (let n = 0; n < 5000; n++) {
       cooldown.add(spanOf(n, 0, 1, 1000 + n, 0));
@@ -103,7 +103,7 @@ describe('Cooldown', () => {
     assert.deepEqual(cooldown.returnable(), []);
   });
 
-  it('continues to cool the rest of a range when a part of it is allocated', () => {
+  it('the rest of a range continues to cool down when a part of it is allocated', () => {
     const cooldown = emptyCooldown();
     cooldown.add({ ...owner(1), offset: 0n, last: 9n, cooling_until: 100, sticky_until: 0 });
     cooldown.allocated({ ...owner(2), offset: 3n, last: 4n });
@@ -122,7 +122,7 @@ describe('Cooldown', () => {
     assert.equal(cooldown.cooling, 0n);
   });
 
-  it('uses the later of two reports about an address', () => {
+  it('the cool-down table uses the later of two reports about an address', () => {
     const cooldown = emptyCooldown();
     cooldown.add({ ...owner(1), offset: 0n, last: 9n, cooling_until: 100, sticky_until: 0 });
     cooldown.cool({ ...owner(2), offset: 4n, last: 5n, cooling_until: 50, sticky_until: 0 });
@@ -135,7 +135,7 @@ describe('Cooldown', () => {
     assert.equal(cooldown.cooling, 10n);
   });
 
-  it('finds the allocatable span that has been cooling longest', () => {
+  it('the cool-down table finds the allocatable span that has been cooling longest', () => {
     const cooldown = emptyCooldown();
     for (const [n, end] of [30, 10, 20, 40].entries()) cooldown.add(spanOf(n, n, 1, end, 0));
     assert.equal(cooldown.oldest(() => true)?.vm_id, 'vm1');
@@ -146,7 +146,7 @@ describe('Cooldown', () => {
     );
   });
 
-  it('examines only the spans before the first allocatable one', () => {
+  it('the cool-down search examines only the spans before the first allocatable span', () => {
     const cooldown = emptyCooldown();
     for (let n = 0; n < 3000; n++) cooldown.add(spanOf(n, n, 1, 10_000 - n, 0));
     for (let turn = 0; turn < 2; turn++) {
@@ -158,7 +158,7 @@ describe('Cooldown', () => {
     assert.equal(cooldown.expire(10_000).length, 3000, 'they are all there still');
   });
 
-  it('removes everything that is not within a span', () => {
+  it('trimming the cool-down table removes everything outside the given span', () => {
     const cooldown = emptyCooldown();
     for (let n = 0; n < 4; n++) cooldown.add(spanOf(n, n, 2, 10, 20));
     cooldown.keepWithin({ first: 4n, last: 12n }); // the last of them is cut in two

@@ -107,7 +107,7 @@ describe('pools in a network', () => {
       (_, i) => Number(firstHost(cidr) - cidr.base) + i,
     );
 
-    it(`gives the addresses of ${cidrText} that a naive model expects, in two VRFs that both have it`, () => {
+    it(`pools in ${cidrText} give the addresses that a naive model expects, in two VRFs`, () => {
       const property = fc.property(fc.tuple(pools, pools), commands, (firsts, steps) => {
         let setting = new Setting();
         const models = { red: new Model(hosts), blue: new Model(hosts) };

@@ -12,7 +12,7 @@ function filled(cidr: string, vms: readonly string[], settings: { cooldown_secon
 }
 
 describe('sticky addresses', () => {
-  it('are not allocated to others while another address is free', () => {
+  it('a sticky address is not allocated to others while another address is free', () => {
     const { setting, network } = filled('10.0.0.0/28', ['a', 'b', 'c']);
     for (const vm of ['a', 'b']) setting.release(network, vm);
     assert.equal(network.available, 13n, 'they count as free');
@@ -22,14 +22,14 @@ describe('sticky addresses', () => {
     assert.equal(setting.allocate(network, 'a'), '10.0.0.1');
   });
 
-  it('yield to a request for the address', () => {
+  it('a sticky address is given to another owner that requests it explicitly', () => {
     const { setting, network } = filled('10.0.0.0/28', ['a']);
     setting.release(network, 'a');
     assert.equal(setting.allocate(network, 'new', { ip: '10.0.0.1' }), '10.0.0.1');
     assert.equal(setting.allocate(network, 'a'), '10.0.0.2');
   });
 
-  it('yield when nothing else is free, the one released first before the others', () => {
+  it('sticky addresses are reused when nothing else is free, the earliest released first', () => {
     const { setting, network } = filled('10.0.0.0/29', ['a', 'b', 'c', 'd', 'e', 'f']);
     for (const vm of ['c', 'a', 'f', 'b']) setting.release(network, vm);
     assert.equal(setting.allocate(network, 'new1'), '10.0.0.3');
@@ -47,7 +47,7 @@ describe('sticky addresses', () => {
     ['ranges', '10.0.0.0/29', {}, { count: 2 }, 3],
     ['prefixes', 'fd00::/62', {}, { prefixLength: 64 }, 4],
   ] as const) {
-    it(`are reused in turn by short-lived VMs: ${what}`, () => {
+    it(`sticky addresses are reused in turn by short-lived VMs: ${what}`, () => {
       const setting = new Setting();
       const network = setting.add('n', cidr, { sticky_seconds: 600, ...settings });
       const given = Array.from({ length: 4 * round }, (_, n) => {
@@ -61,7 +61,7 @@ describe('sticky addresses', () => {
     });
   }
 
-  it('keep their turn while they are earmarked for a request that fails', () => {
+  it('a sticky address keeps its turn while it is earmarked for a request that fails', () => {
     const { setting, network } = filled('10.0.0.0/29', ['a', 'b', 'c', 'd', 'e', 'f']);
     for (const vm of ['c', 'a', 'f']) setting.release(network, vm);
     network.freeSpace.earmark(3n, 3n);
@@ -70,20 +70,20 @@ describe('sticky addresses', () => {
     assert.equal(setting.allocate(network, 'new2'), '10.0.0.3');
   });
 
-  it('yield to a range that fits nowhere else', () => {
+  it('sticky addresses are given up for a range that fits nowhere else', () => {
     const { setting, network } = filled('10.0.0.0/29', ['a', 'b', 'c', 'd', 'e']);
     for (const vm of ['b', 'c']) setting.release(network, vm);
     assert.equal(setting.allocate(network, 'range', { count: 2 }), '10.0.0.2-10.0.0.3');
   });
 
-  it('are for anybody once their time is over', () => {
+  it('a sticky address is free for any owner once its sticky period is over', () => {
     const { setting, network } = filled('10.0.0.0/28', ['a', 'b']);
     setting.release(network, 'a');
     setting.pass(601);
     assert.equal(setting.allocate(network, 'new'), '10.0.0.1');
   });
 
-  it('yield only after they have cooled', () => {
+  it('a sticky address goes to another owner only after its cool-down', () => {
     const { setting, network } = filled('10.0.0.0/30', ['a', 'b'], { cooldown_seconds: 60 });
     setting.release(network, 'a');
     assert.throws(() => setting.allocate(network, 'new'), { code: 'pool_exhausted' });

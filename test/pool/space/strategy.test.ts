@@ -41,18 +41,18 @@ describe('roundRobin', () => {
     ['finds nothing in an empty set', [], 4, undefined],
   ];
   for (const [what, free, cursor, expected] of table) {
-    it(what, () => assert.equal(picked(roundRobin, free, cursor), expected));
+    it(`round robin ${what}`, () => assert.equal(picked(roundRobin, free, cursor), expected));
   }
 
-  it('begins at the lowest offset of a network that grew downwards', () => {
+  it('round robin begins at the lowest offset of a network that grew downwards', () => {
     assert.equal(roundRobin.start({ first: -64n, last: 63n }, 63n), -64n);
     assert.equal(roundRobin.start({ first: -64n, last: 63n }, -1n), 0n);
   });
 });
 
 describe('lowest', () => {
-  it('ignores the cursor', () => assert.equal(picked(lowest, [2, 3, 9], 5), 2));
-  it('finds nothing in an empty set', () => assert.equal(picked(lowest, []), undefined));
+  it('the lowest-first strategy ignores the cursor', () => assert.equal(picked(lowest, [2, 3, 9], 5), 2));
+  it('the lowest-first strategy finds nothing in an empty set', () => assert.equal(picked(lowest, []), undefined));
 });
 
 describe('randomStrategy', () => {
@@ -65,25 +65,24 @@ describe('randomStrategy', () => {
     ['finds nothing in an empty set', [], 0.3, undefined],
   ];
   for (const [what, free, random, expected] of table) {
-    it(what, () =>
+    it(`the random strategy ${what}`, () =>
       assert.equal(
         picked(
           randomStrategy(() => random),
           free,
         ),
         expected,
-      ),
-    );
+      ));
   }
 
-  it('spreads over an empty /8', () => {
+  it('the random strategy spreads allocations over an empty /8', () => {
     for (const random of [0, 0.25, 0.5, 0.75]) {
       const start = randomStrategy(() => random).start({ first: 0n, last: 2n ** 24n - 1n }, undefined);
       assert.equal(start, BigInt(2 ** 24 * random));
     }
   });
 
-  it('stays in a space of any size, and reaches both of its halves', () => {
+  it('the random strategy stays inside a space of any size, and reaches both of its halves', () => {
     const chance = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true });
     const size = fc.bigInt({ min: 1n, max: 2n ** 112n });
     fc.assert(
@@ -110,7 +109,7 @@ describe('pickRun', () => {
     ['dense', false],
     ['sparse', true],
   ] as const) {
-    it(`finds the same run as a complete search, ${name}`, () => {
+    it(`pickRun finds the same run of free offsets as a complete search, ${name}`, () => {
       const low = fc.constantFrom(0n, -7n, 2n ** 70n);
       const count = fc.integer({ min: 1, max: 9 });
       fc.assert(
@@ -145,7 +144,7 @@ describe('pickRun, in pieces', () => {
     ['once for each block that a long piece is not on the boundary of', 8192n, 8191n],
   ];
   for (const [what, every, length] of pieces) {
-    it(`looks ${what}`, () => {
+    it(`the search for a free run looks ${what}`, () => {
       const free = new DenseOffsets(0n, 65_536n);
       for (let at = 1n; at < 65_536n; at += every) free.add(at, at + length - 1n);
       let looked = 0;
@@ -160,7 +159,7 @@ describe('pickRun, in pieces', () => {
 });
 
 describe('strategyNamed', () => {
-  it('knows every name', () => {
+  it('every allocation strategy can be looked up by its name', () => {
     for (const name of STRATEGY_NAMES) {
       assert.equal(
         picked(

@@ -81,7 +81,7 @@ function start(subnet_length: number, more: object = {}) {
   return { pool, network: pool.network('n') };
 }
 
-it('frees exactly the subnets that nothing touches, after any sequence of changes', () => {
+it('exactly the unused per-VM subnets are free, after any sequence of changes', () => {
   const settings = fc.record({ cooldown_seconds: fc.constantFrom(0, 3), sticky_seconds: fc.constantFrom(0, 6) });
   const steps = fc.array(step, { minLength: 10, maxLength: 40 });
   const property = fc.property(fc.integer({ min: 29, max: 31 }), settings, steps, (length, more, steps) => {
@@ -110,7 +110,7 @@ it('frees exactly the subnets that nothing touches, after any sequence of change
   fc.assert(property, { numRuns: 300 });
 });
 
-it('refuses to replay what could put two VMs in one subnet', () => {
+it('refuses to replay events that could put two VMs in one subnet', () => {
   const { pool } = start(30);
   const allocated = { type: 'ip_allocated', network: 'n', vm_id: 'a', nic: '', ip: '10.0.0.34', ...ORIGIN } as const;
   const updated = { type: 'network_updated', network: 'n', excluded: [], strategy: 'lowest', ...ORIGIN } as const;

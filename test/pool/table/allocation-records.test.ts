@@ -43,7 +43,7 @@ const allocation = fc
 const step = fc.record({ op: fc.constantFrom('add', 'add', 'replace', 'delete'), nth: fc.nat(), allocation });
 
 describe('AllocationRecords', () => {
-  it('return every fact of an allocation while others are added and deleted', () => {
+  it('packed allocation records return every field while other records are added and deleted', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
         const records = new AllocationRecords();
@@ -84,7 +84,7 @@ describe('AllocationRecords', () => {
     ['a /64, in random order', 2n ** 64n - 2n, 56],
   ];
   for (const [what, first, bytes] of sizes) {
-    it(`take ${bytes} bytes for a VM id of 17 and a host name of 14 characters in ${what}`, () => {
+    it(`a record takes ${bytes} bytes for a 17-character VM ID and a 14-character host name in ${what}`, () => {
       const records = new AllocationRecords();
       for (let nth = 0; nth < 20_000; nth++) {
         const vm_id = `vm-${String(nth).padStart(14, '0')}`;
@@ -96,7 +96,7 @@ describe('AllocationRecords', () => {
     });
   }
 
-  it('do not grow while allocations change', () => {
+  it('the memory for allocation records does not grow while allocations change', () => {
     const records = new AllocationRecords();
     const make = (turn: number) => {
       const hostname = 'h'.repeat(turn % 60);

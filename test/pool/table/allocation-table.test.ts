@@ -25,7 +25,7 @@ interface Reading {
 
 for (const [kind, space] of Object.entries(SPACES)) {
   describe(`AllocationTable in ${kind}`, () => {
-    it('behaves as a list does, and has consistent snapshot views', () => {
+    it('the allocation table behaves like a simple list, and has consistent snapshot views', () => {
       fc.assert(
         fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
           const records = new AllocationRecords();
@@ -69,7 +69,7 @@ for (const [kind, space] of Object.entries(SPACES)) {
       );
     });
 
-    it('drops a snapshot view that is read to its end, or no longer referenced', () => {
+    it('the allocation table drops a snapshot view that is fully read, or no longer referenced', () => {
       const table = new AllocationTable(new AllocationRecords(), space, 3);
       const put = (at: number) =>
         table.put(new Allocation({ vm_id: `vm${at}`, nic: '' }, BigInt(at), BigInt(at), 1, {}));
@@ -83,7 +83,7 @@ for (const [kind, space] of Object.entries(SPACES)) {
 }
 
 describe('AllocationRecords of several networks', () => {
-  it('are reused after allocations are deleted', () => {
+  it('allocation records are reused across networks after allocations are deleted', () => {
     const records = new AllocationRecords();
     const tables = Array.from({ length: 3 }, () => new AllocationTable(records, SPACES.sorted, 3));
     const give = (table: AllocationTable, at: number) =>
@@ -136,7 +136,7 @@ function inOrder(model: Map<bigint, Allocation>): Allocation[] {
 
 describe('AllocationTable, read while the network changes', () => {
   for (const [kind, last] of Object.entries({ pages: 1023n, sorted: 2n ** 64n })) {
-    it(`continues at its position after a move, and reads no reused record: ${kind}`, () => {
+    it(`a table reader continues at its position after a move, and reads no reused record: ${kind}`, () => {
       const records = new AllocationRecords();
       const table = new AllocationTable(records, { first: 0n, last: 255n }, 3);
       const give = (at: bigint) => new Allocation({ vm_id: `vm-${at}`, nic: '' }, at, at, 1, {});

@@ -41,7 +41,7 @@ const step: fc.Arbitrary<{ op: 'put' | 'end' | 'due'; offset: number; at: number
 );
 
 describe('LeaseExpiry', () => {
-  it('finds the existing allocations that have expired', () => {
+  it('the expiry queue finds the existing allocations that have expired', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
         const standing = new Standing();
@@ -62,7 +62,7 @@ describe('LeaseExpiry', () => {
     );
   });
 
-  it('drops the stale expiries of 100,000 renewals', () => {
+  it('the expiry queue drops the stale expiries of 100,000 renewals', () => {
     const standing = new Standing();
     for (let at = 1; at <= 100_000; at++) standing.put(lease(0, at));
     standing.looked = 0;
@@ -70,7 +70,7 @@ describe('LeaseExpiry', () => {
     assert.ok(standing.looked < 2000, `${standing.looked} deadlines were left`);
   });
 
-  it('drops the stale expiries of 100,000 releases', () => {
+  it('the expiry queue drops the stale expiries of 100,000 releases', () => {
     const standing = new Standing();
     for (let at = 0; at < 100_000; at++) standing.put(lease(at, at + 1));
     for (let at = 0; at < 100_000; at++) standing.end(BigInt(at));
@@ -79,7 +79,7 @@ describe('LeaseExpiry', () => {
     assert.ok(standing.looked < 2000, `${standing.looked} deadlines were left`);
   });
 
-  it('has one expiry after 100,000 changes that do not change it', () => {
+  it('the expiry queue has one entry after 100,000 changes that leave the expiry the same', () => {
     const standing = new Standing();
     for (let turn = 0; turn < 100_000; turn++) standing.put(lease(0, 5));
     standing.end(0n);
@@ -88,7 +88,7 @@ describe('LeaseExpiry', () => {
     assert.equal(standing.looked, 1);
   });
 
-  it('returns an allocation once that got the same expiry again, and compacts seldom', () => {
+  it('the expiry queue returns an allocation once if it got the same expiry again, and rarely compacts', () => {
     const standing = new Standing();
     for (let turn = 0; turn < 12_000; turn++) {
       standing.end(BigInt(turn % 2000));

@@ -19,7 +19,7 @@ function isMatch({ role, site, labels = {} }: Metadata, filter: MetadataMatch): 
 }
 
 describe('pool.matching', () => {
-  it('finds the same networks as a look at each of them, whatever has changed', () => {
+  it('the metadata index finds the same networks as a full scan, whatever has changed', () => {
     const random = seededRandom(19);
     const pick = <T>(values: readonly T[]) => values[Math.floor(random() * values.length)] as T;
     const metadata = () => ({

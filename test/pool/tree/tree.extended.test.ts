@@ -17,7 +17,7 @@ const VRFS = ['default', 'blue'] as const;
 /** 64 addresses of each family, in blocks of 4 and more. */
 const FIRST = { 4: 0x0a000000n, 6: 0xfd00n << 112n };
 
-it(`finds what lies in what as a list does, seed ${SEED}`, () => {
+it(`the network tree nests networks and containers as a simple list does, seed ${SEED}`, () => {
   const seen = { containers: 0, networks: 0, both: 0 };
   for (let round = 0; round < 150; round++) {
     const random = new Random(SEED + round);
@@ -51,7 +51,7 @@ it(`finds what lies in what as a list does, seed ${SEED}`, () => {
   );
 });
 
-it('lists a VRF until its last container is removed', () => {
+it('the network tree lists a VRF until its last container is removed', () => {
   const pool = new AddressSpace();
   const apply = (events) => events.forEach((event) => pool.apply(event));
   for (const family of [4, 6]) {
