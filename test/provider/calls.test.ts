@@ -11,7 +11,7 @@ const hang = () => new Promise<never>(() => undefined);
 describe('calls of a provider', () => {
   const attempts: Record<ProviderFailure, number> = { throttled: 4, transient: 4, denied: 1, gone: 1 };
   for (const [failure, count] of Object.entries(attempts) as [ProviderFailure, number][]) {
-    it(`attempts a ${failure} call ${count} times`, async () => {
+    it(`a provider call that fails as ${failure} is attempted ${count} times`, async () => {
       const context = testContext();
       const call = context.call('List', never(), () => Promise.reject(new ProviderError(failure, 'no')));
       await assert.rejects(call, { failure });
@@ -19,7 +19,7 @@ describe('calls of a provider', () => {
     });
   }
 
-  it('waits longer each time, within its bounds, and for as long as the provider asks', async (t) => {
+  it('provider retries back off within their bounds, and wait as long as the provider asks', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const calls = new CallLimiter({ random: () => 0.5, backOffMs: 100, maxBackOffMs: 300, attempts: 6 });
     const retryAfter = [undefined, undefined, undefined, 100, 600];
@@ -38,7 +38,7 @@ describe('calls of a provider', () => {
     await refused;
   });
 
-  it('waits minutes for a provider that asks for it, but not a day', async (t) => {
+  it('a retry waits minutes if the provider asks for that, but not a day', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const retryAfterMinutes = [5, 1440, 0];
     const minutes: number[] = [];
@@ -56,12 +56,12 @@ describe('calls of a provider', () => {
     await refused;
   });
 
-  it('ends an attempt that takes too long', async () => {
+  it('a provider call is aborted if it takes too long', async () => {
     const context = testContext({ limits: { timeoutMs: 1 } });
     await assert.rejects(context.call('List', never(), hang), { failure: 'transient' });
   });
 
-  it('limits the requests that are under way, and frees the place of one that is aborted', async () => {
+  it('limits concurrent provider requests, and frees the slot of an aborted request', async () => {
     const context = testContext({ limits: { concurrency: 2 } });
     const begun: number[] = [];
     const controllers = [0, 1, 2, 3].map(() => new AbortController());
@@ -77,7 +77,7 @@ describe('calls of a provider', () => {
     assert.deepEqual(await Promise.all(calls), [0, 1, 2, 3]);
   });
 
-  it('ends its back-off when it is aborted', async () => {
+  it('an aborted provider call stops its back-off at once', async () => {
     const controller = new AbortController();
     const context = testContext({ limits: { maxBackOffMs: 1e9 } });
     const call = context.call('List', controller.signal, () => Promise.reject(new ProviderError('throttled', '', 1e9)));

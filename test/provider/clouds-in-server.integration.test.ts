@@ -53,7 +53,7 @@ async function driftOf(client: Client): Promise<string[]> {
 // Side by side, because each waits for the 10 seconds that lie between a sync and one that an event causes.
 describe('a cloud of 50 networks in the built server', { concurrency: true, timeout: 600_000 }, () => {
   for (const { name, create, environmentOf, events, event, subnetsCall, credential, refusal } of CLOUDS) {
-    it(`is discovered in spite of refusals and kill -9, imported, changed, and corrected: ${name}`, async (t) => {
+    it(`a cloud is discovered despite refusals and kill -9, then imported and corrected: ${name}`, async (t) => {
       const site = create();
       const subnets = Array.from({ length: 50 }, (_, number) => subnetOf(number));
       site.put(subnets);

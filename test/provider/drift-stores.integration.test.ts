@@ -73,7 +73,7 @@ async function stateOf({ drift }: Client) {
 }
 
 describe('drift in a real server', { timeout: 600_000 }, () => {
-  it('is imported in spite of kill -9, and its records survive snapshots, a backup, and a restore', async (t) => {
+  it('drift is imported despite kill -9, and its records survive snapshots, backup, and restore', async (t) => {
     const { folder, start } = tools(t);
     const [data = '', backup = '', copy = ''] = ['data', 'backup.gz', 'copy'].map((name) => join(folder, name));
     const first = await start('--data', data, '--compact-bytes', '65536');
@@ -97,7 +97,7 @@ describe('drift in a real server', { timeout: 600_000 }, () => {
 
   for (const { name, skip, start: startDatabase } of [ETCD, POSTGRES]) {
     it(
-      `is imported by two nodes at once with --${name}, is announced once, and moves to a folder`,
+      `two nodes with --${name} import drift at once and announce it once, and it moves to a data folder`,
       { skip },
       async (t) => {
         const { folder, start } = tools(t);

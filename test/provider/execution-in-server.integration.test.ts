@@ -57,7 +57,7 @@ const untilEnded = ({ proposals }: Client): Promise<Proposal> =>
   until(async () => (await proposals.page()).rows.slice(0, 1).find(({ ended }) => ended));
 
 describe('a proposal in a real server', { concurrency: true, timeout: 600_000 }, () => {
-  it('creates its subnet once in spite of kill -9 and stale reads, and is not replayed by a restore', async (t) => {
+  it('a proposal creates its subnet once despite kill -9 and stale reads, and a restore does not replay it', async (t) => {
     const { fake, changes, folder, start, killAtNextChange } = await startCloud(t);
     const [data = '', backup = '', copy = ''] = ['data', 'backup.gz', 'copy'].map((name) => join(folder, name));
     const first = await start('--data', data);
@@ -81,7 +81,7 @@ describe('a proposal in a real server', { concurrency: true, timeout: 600_000 },
     assert.deepEqual(changes, ['ec2:CreateSubnet']);
   });
 
-  it('is taken over by another node of a cluster', { skip: ETCD.skip }, async (t) => {
+  it('another node of a cluster takes over a running proposal', { skip: ETCD.skip }, async (t) => {
     const { changes, start, killAtNextChange } = await startCloud(t);
     const database = await ETCD.start();
     t.after(() => database.stop());

@@ -22,7 +22,7 @@ const serve = async (t: TestContext, listener: RequestListener) => `http://${awa
 describe('requestJson', () => {
   const signal = never();
 
-  it('sends JSON and forms', async (t) => {
+  it('requestJson sends JSON and form bodies', async (t) => {
     const url = await serve(t, (request, response) => {
       void text(request).then((body) => response.end(JSON.stringify([request.headers['content-type'], body])));
     });
@@ -42,24 +42,24 @@ describe('requestJson', () => {
     ['a huge body', (_, r) => r.end(Buffer.alloc(33 << 20)), { failure: 'denied', message: /more than/ }],
   ];
   for (const [name, listener, expected] of rows) {
-    it(`classifies ${name}`, async (t) => {
+    it(`requestJson classifies the failure: ${name}`, async (t) => {
       await assert.rejects(requestJson(`${await serve(t, listener)}/path?secret`, { signal }), expected);
     });
   }
 
-  it('lets the provider explain an error', async (t) => {
+  it('requestJson lets the provider explain an error response', async (t) => {
     const url = await serve(t, (_, response) => response.writeHead(403).end('"rate"'));
     const explain = (_: number, body: unknown) => ({ failure: 'throttled' as const, message: String(body) });
     await assert.rejects(requestJson(url, { signal, explain }), { failure: 'throttled', message: /403: rate$/ });
   });
 
-  it('ends with the reason of its signal', async (t) => {
+  it('requestJson rejects with the reason of its abort signal', async (t) => {
     const controller = new AbortController();
     const url = await serve(t, () => controller.abort('cancelled'));
     await assert.rejects(requestJson(url, { signal: controller.signal }), (reason) => reason === 'cancelled');
   });
 
-  it('trusts a CA only if it is named', async (t) => {
+  it('requestJson trusts a private CA only if it is configured', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-ca-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const files = makeCertificates(folder);

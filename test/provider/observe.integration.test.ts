@@ -30,7 +30,7 @@ describe('ippool observe', () => {
     return Object.fromEntries(found.map(({ resource, status }) => [resource.id, status]));
   };
 
-  it('reports leases, changes nothing the second time, and marks those that have gone', async () => {
+  it('"ippool observe" reports leases, is idempotent, and marks the leases that have gone', async () => {
     const [first, second] = ['0 52:54:00:00:00:01 10.0.0.1 a *\n', '0 52:54:00:00:00:02 10.0.0.2 * *\n'];
     write('leases', first + second);
     assert.match(await observe('--name dhcp leases --dry-run'), /"complete": true/);
@@ -45,12 +45,12 @@ describe('ippool observe', () => {
     assert.deepEqual(await statusesOf('dhcp'), { '10.0.0.1': 'active', '10.0.0.2': 'stale' });
   });
 
-  it('reports an export of phpIPAM', async () => {
+  it('"ippool observe" reports a phpIPAM export', async () => {
     write('addresses.csv', 'Section,IP Address,Subnet\r\nOffice,10.1.0.7,10.1.0.0/24\r\n');
     assert.match(await observe('--name phpipam addresses.csv'), /3 new/);
   });
 
-  it('reads a provider here, and makes nothing stale that it could not read', async (t) => {
+  it('"ippool observe" reads a provider locally, and marks nothing stale that it could not read', async (t) => {
     const fake = await FakeProxmox.start();
     t.after(() => fake.close());
     for (const [name, text] of Object.entries(fake.secrets)) write(name, text);
@@ -80,7 +80,7 @@ describe('ippool observe', () => {
     ['--name a --type libvirt leases', /--type cannot be combined with files/],
     ['--name a --type libvirt --set url=x', /settings\.url is unknown/],
   ] as const) {
-    it(`refuses ${words}`, async () => {
+    it(`"ippool observe" refuses ${words}`, async () => {
       assert.match(await observe(words, 2), message);
     });
   }

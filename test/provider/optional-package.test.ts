@@ -6,12 +6,12 @@ import { describe, it } from 'node:test';
 import { loadOptional } from '../../src/provider/optional-package.ts';
 
 describe('an optional package', () => {
-  it('that is missing gives the line that installs it', () => {
+  it('the error for a missing optional package gives the command that installs it', () => {
     const message = /^@ippool\/none is not installed: run npm install one two /;
     assert.throws(() => loadOptional('@ippool/none', 'one two'), { failure: 'denied', message });
   });
 
-  it('that fails to load is not called missing', (t) => {
+  it('an optional package that fails to load is not reported as missing', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-package-'));
     t.after(() => rmSync(folder, { recursive: true }));
     writeFileSync(join(folder, 'index.js'), 'throw new Error();');

@@ -54,7 +54,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       }
     };
 
-    it('is created without a call, from settings that its type describes', () => {
+    it('a provider is created without any call, from the settings that its type describes', () => {
       const context = testContext(site);
       assert.equal(create(context).name, site.type.name);
       assert.deepEqual(context.attempts, []);
@@ -62,13 +62,13 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       assertNoSecret(site.settings);
     });
 
-    it('says who it is', async () => {
+    it('validating a provider returns its identity, without any secret', async () => {
       const identity = await create().validate(never());
       assert.match(identity, /\S/);
       assertNoSecret(identity);
     });
 
-    it('has each account once, with a key and regions', async () => {
+    it('a provider lists each account once, with a key and regions', async () => {
       const accounts = await collect(create().accounts(never()));
       assert.equal(new Set(accounts.map(({ key }) => key)).size, accounts.length);
       for (const { key, regions } of accounts) {
@@ -77,7 +77,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       }
     });
 
-    it('has what it declares, and nothing else', async () => {
+    it('a provider offers exactly the capabilities that it declares', async () => {
       const provider = create();
       const kinds = kindsOf(provider);
       assert.equal(provider.listVms !== undefined, kinds.includes('vm'));
@@ -88,7 +88,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       }
     });
 
-    it('finds what was seeded, in canonical text', async () => {
+    it('a provider finds the seeded resources, in canonical form', async () => {
       const found = await readSite(create());
       for (const { account, region, resources } of site.expected) {
         const location = found.find((each) => each.account === account && each.region === region);
@@ -104,11 +104,11 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       assertNoSecret(found);
     });
 
-    it('reads the same twice', async () => {
+    it('a provider returns the same resources when it is read twice', async () => {
       assert.deepEqual(await readSite(create()), await readSite(create()));
     });
 
-    it('lists completely, through its context, without having asked for accounts', async () => {
+    it('a provider lists everything through its context, without first being asked for accounts', async () => {
       for (const [kind, at] of listings()) {
         const context = testContext(site);
         const pages = await pagesOf(create(context), kind, at);
@@ -123,7 +123,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
     });
 
     if (gaps.paging === undefined) {
-      it('continues behind a checkpoint in a new instance', async () => {
+      it('a new provider instance continues a listing after a checkpoint', async () => {
         let continued = 0;
         for (const [kind, at] of listings()) {
           const pages = await pagesOf(create(), kind, at);
@@ -140,7 +140,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       });
     }
 
-    it('ends with the reason of its signal', async () => {
+    it('a provider rejects with the reason of its abort signal', async () => {
       const reason = new Error('cancelled');
       const isReason = (error: unknown) => error === reason;
       await assert.rejects(create().validate(AbortSignal.abort(reason)), isReason);
@@ -159,7 +159,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
     });
 
     for (const fault of FAULTS.filter((each) => gaps[each] === undefined)) {
-      it(`classifies a failure as ${fault}, shows no secret, and recovers`, async () => {
+      it(`a provider classifies a failure as ${fault}, shows no secret, and recovers`, async () => {
         assert.ok(site.fail, `the site has no way to fail: add one, or the gap ${fault}`);
         const isClassified = (error: unknown) => {
           assert.ok(error instanceof ProviderError, inspect(error));

@@ -77,7 +77,7 @@ const SITES = {
 
 describe('HTTPS_PROXY', () => {
   for (const [name, start] of Object.entries(SITES)) {
-    it(`leads to ${name}, unless NO_PROXY has its address`, async (t) => {
+    it(`HTTPS_PROXY is used to reach ${name}, unless NO_PROXY has its address`, async (t) => {
       const [proxy, validate] = [await startProxy(t), await start(t)];
       await validate({ HTTPS_PROXY: proxy.url, NO_PROXY: 'example.com, 127.0.0.0/8' });
       assert.equal(proxy.tunnels.length, 0);
@@ -85,7 +85,7 @@ describe('HTTPS_PROXY', () => {
       assert.ok(proxy.tunnels.length > 0);
     });
 
-    it(`is named when it refuses a tunnel to ${name}, without its password`, async (t) => {
+    it(`a proxy that refuses a tunnel to ${name} is named in the error, without its password`, async (t) => {
       const [proxy, validate] = [await startProxy(t), await start(t)];
       for (const [status, failure] of [
         [404, 'denied'],
@@ -99,7 +99,7 @@ describe('HTTPS_PROXY', () => {
     });
   }
 
-  it('compares the certificate with the address of the target, not with that of the proxy', async (t) => {
+  it("through a proxy, the certificate is checked against the target's address, not the proxy's", async (t) => {
     const [proxy, fake] = [await startProxy(t), await FakeProxmox.start()];
     t.after(() => fake.close());
     const settings = { ...fake.settings, url: fake.settings.url.replace('127.0.0.1', '127.0.0.9') };
@@ -107,7 +107,7 @@ describe('HTTPS_PROXY', () => {
     await assert.rejects(PROXMOX.create(settings, context).validate(never()), { message: /not trusted/ });
   });
 
-  it('is used for Google Cloud and OpenStack', async (t) => {
+  it('HTTPS_PROXY is used for Google Cloud and OpenStack', async (t) => {
     const [proxy, { url }] = [await startProxy(t), await providerOfFake(t)];
     proxy.refusal = 403;
     const secure = url.replace('http', 'https');

@@ -23,7 +23,7 @@ const CLOUDS: readonly [name: string, open: () => Promise<WritableSite>, firstFr
 
 describe('a realized network in the built server', { timeout: 600_000 }, () => {
   for (const [name, open, firstFree] of CLOUDS) {
-    it(`gets a subnet, gives out none of the cloud's addresses, and takes the subnet with it: ${name}`, async (t) => {
+    it(`a network gets a cloud subnet, avoids the cloud's addresses, and is deleted with it: ${name}`, async (t) => {
       const site = await open();
       const folder = mkdtempSync(join(tmpdir(), 'ippool-realize-'));
       const secrets = join(folder, 'secrets');

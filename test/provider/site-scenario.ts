@@ -106,7 +106,7 @@ export function describeScenario(
       );
     }
 
-    it('is discovered, and nothing enters the plan', () =>
+    it("discovering a site of 50 networks adds nothing to ippool's own networks", () =>
       inEveryRun(
         (run) => run.begin(planned).then(() => run.sync()),
         [
@@ -115,12 +115,12 @@ export function describeScenario(
         ],
       ));
 
-    it('is linked where it was planned, and imported elsewhere', async () => {
+    it("a discovered site's networks are linked where they were planned, and imported otherwise", async () => {
       await inEveryRun((run) => run.remedy('link').then(() => run.remedy('import')), []);
       await assertPlanIsSite();
     });
 
-    it("is changed behind ippool's back, and shown as drift", async () => {
+    it('changes made to a site outside ippool are shown as drift', async () => {
       await site.remove(removed);
       await site.put(changes.map(([subnet]) => subnet));
       subnets.delete(removed.number);
@@ -128,7 +128,7 @@ export function describeScenario(
       await inEveryRun((run) => run.sync(), [`missing ${removed.cidr}`, ...changes.map(([, drift]) => drift)]);
     });
 
-    it('is corrected, whatever has befallen the run', async () => {
+    it("a site's drift is corrected, whatever faults interrupt the run", async () => {
       await inEveryRun(async (run) => {
         for (const remedy of ['correct', 'import', 'adopt']) await run.remedy(remedy);
       }, []);

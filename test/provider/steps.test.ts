@@ -15,7 +15,7 @@ const step = (name: string, tokens: readonly string[]): ListingStep<ObservedVm> 
 const STEPS = [step('a', ['x:y']), step('ab', []), step('c', ['z'])];
 
 describe('a listing in steps', () => {
-  it('continues behind each of its checkpoints', async () => {
+  it('a multi-step listing continues after each of its checkpoints', async () => {
     const pages = await collect(pagesOf(STEPS, undefined));
     assert.deepEqual(
       pages.map(({ resources, checkpoint }) => [resources[0]?.id, checkpoint]),
@@ -32,11 +32,11 @@ describe('a listing in steps', () => {
     }
   });
 
-  it('takes the checkpoint of an unknown step for gone', async () => {
+  it('a multi-step listing reports the checkpoint of an unknown step as gone', async () => {
     await assert.rejects(collect(pagesOf(STEPS, 'b:')), { failure: 'gone' });
   });
 
-  it('has one empty page if it has no step', async () => {
+  it('a listing without any steps has one empty page', async () => {
     assert.deepEqual(await collect(pagesOf([], undefined)), [{ resources: [] }]);
   });
 });

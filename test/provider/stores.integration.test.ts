@@ -43,7 +43,7 @@ async function assertSynced(client: Client): Promise<readonly DiscoveredResource
 
 // Side by side, because a killed node stays registered for 15 seconds.
 describe('a sync in a real server', { concurrency: true, timeout: 600_000 }, () => {
-  it('continues after kill -9, and its result survives snapshots, a backup, and a restore', async (t) => {
+  it('a sync continues after kill -9, and its result survives snapshots, a backup, and a restore', async (t) => {
     const { folder, start } = tools(t);
     const [data = '', backup = '', copy = ''] = ['data', 'backup.gz', 'copy'].map((name) => join(folder, name));
     const first = await start('--data', data, '--compact-bytes', '65536');
@@ -61,7 +61,7 @@ describe('a sync in a real server', { concurrency: true, timeout: 600_000 }, () 
   });
 
   for (const { name, skip, start: startDatabase } of [ETCD, POSTGRES]) {
-    it(`runs on one node with --${name}, is taken over by another, and moves to a folder`, { skip }, async (t) => {
+    it(`with --${name}, a sync runs on one node, fails over, and moves to a data folder`, { skip }, async (t) => {
       const { folder, start } = tools(t);
       const database = await startDatabase();
       t.after(() => database.stop());

@@ -65,7 +65,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       return { action, subnet, target: targetOf(action, subnet) };
     }
 
-    it('declares its actions, and describes their calls without a request', () => {
+    it("a provider's writer declares its actions, and describes their calls without a request", () => {
       const { writer, context } = connect();
       const kinds = ['create_subnet', 'delete_subnet'];
       if (gaps.tags === undefined) kinds.push('tag_subnet');
@@ -79,7 +79,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       assert.deepEqual(context.attempts, []);
     });
 
-    it('changes nothing by inspecting', async () => {
+    it("a provider's writer changes nothing when it inspects a subnet", async () => {
       const [action, earlier] = [creation(), await listed()];
       const { subnet, next } = await read(action);
       assert.equal(subnet, undefined);
@@ -87,7 +87,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       assert.deepEqual(await listed(), earlier);
     });
 
-    it('creates a subnet with its mark, as a listing reports it, and with what it said would be reserved', async () => {
+    it('a writer creates a tagged subnet that matches the listing and the predicted reserved IPs', async () => {
       const { action, subnet } = await created();
       assertCanonical(subnet);
       assert.deepEqual(subnet.cidrs, [action.cidr]);
@@ -101,12 +101,12 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       );
     });
 
-    it('reports a subnet of somebody else that has the CIDR of a creation', async () => {
+    it("a writer reports somebody else's subnet that has the CIDR which it is to create", async () => {
       const { action, subnet } = await created();
       assert.deepEqual((await read({ ...action, name: 'other', mark: randomUUID() })).subnet, subnet);
     });
 
-    it('deletes one subnet, and then finds none', async () => {
+    it("a provider's writer deletes one subnet, and then no longer finds it", async () => {
       const [{ subnet, target }, other] = [await created(), await created()];
       const deletion = { kind: 'delete_subnet', ...target } as const;
       const found = await read(deletion);
@@ -116,14 +116,14 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       assert.deepEqual([ids.includes(subnet.id), ids.includes(other.subnet.id)], [false, true]);
     });
 
-    it('reports the mark that a subnet has, and not the one that a deletion expects', async () => {
+    it("a writer reports a subnet's actual ownership tag, not the one that a deletion expects", async () => {
       const { action, target } = await created();
       const { subnet } = await read({ kind: 'delete_subnet', ...target, mark: randomUUID() });
       assert.equal(subnet?.tags?.[MARK_TAG], action.mark);
     });
 
     if (gaps.occupied === undefined) {
-      it('says what uses a subnet', async () => {
+      it("a provider's writer reports what uses a subnet", async () => {
         assert.ok(site.occupy, 'the site has no way to occupy a subnet: add one, or the gap occupied');
         const { subnet, target } = await created();
         const deletion = { kind: 'delete_subnet', ...target } as const;
@@ -138,7 +138,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
     }
 
     if (gaps.tags === undefined) {
-      it('sets and removes tags, and keeps the others and the mark', async () => {
+      it('a writer sets and removes tags, and keeps the other tags and the ownership tag', async () => {
         const { subnet, target } = await created();
         const tagged = await complete({ kind: 'tag_subnet', ...target, tags: { env: 'prod' }, untags: ['tier'] });
         const kept = Object.entries(subnet.tags ?? {}).filter(([tag]) => tag !== 'tier');
@@ -147,7 +147,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
     }
 
     if (gaps.ranges === undefined) {
-      it('adds and removes ranges, and keeps the others', async () => {
+      it('a writer adds and removes ranges of a subnet, and keeps the other ranges', async () => {
         const { action, target } = await created();
         const a = site.onlyRange ?? site.cidr(++used);
         const others = site.onlyRange === undefined ? [site.cidr(++used)] : [];
@@ -159,7 +159,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       });
     }
 
-    it('sends nothing with a signal that is aborted', async () => {
+    it("a provider's writer sends nothing if its signal is already aborted", async () => {
       const [action, reason] = [creation(), new Error('cancelled')];
       await assert.rejects(connect().writer.inspect(action, AbortSignal.abort(reason)), (error) => error === reason);
       const { next } = await read(action);
@@ -169,7 +169,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
     });
 
     for (const fault of FAULTS.filter((each) => gaps[each] === undefined)) {
-      it(`classifies a failed call as ${fault}, shows no secret, and recovers`, async () => {
+      it(`a provider's writer classifies a failed call as ${fault}, shows no secret, and recovers`, async () => {
         assert.ok(site.fail, `the site has no way to fail: add one, or the gap ${fault}`);
         const action = creation();
         const { next } = await read(action);

@@ -15,7 +15,7 @@ import { EVERYTHING, IRELAND, providerOfFake, SHOP } from './site.ts';
 
 describe('failures of AWS', () => {
   for (const fault of ['throttled', 'transient', 'cut'] as const) {
-    it(`change nothing if every third response is ${fault}, and the SDK repeats none`, async (t) => {
+    it(`reading AWS gives the same result if every third response is ${fault}, with no SDK retries`, async (t) => {
       const { provider, fake, context } = await providerOfFake(t, EVERYTHING);
       const undisturbed = await readSite(provider);
       context.attempts.length = 0;
@@ -36,7 +36,7 @@ describe('failures of AWS', () => {
     ['a 502 without XML', page(502, 'Bad Gateway'), 'transient'],
   ] as const;
   for (const [name, reply, expected] of rows) {
-    it(`take ${name} for ${expected}, and never for an empty list`, async (t) => {
+    it(`AWS: ${name} is classified as ${expected}, and never as an empty list`, async (t) => {
       const { provider, fake } = await providerOfFake(t);
       fake.intercept = ({ action }) => (action.startsWith('ec2:') ? reply : undefined);
       for (const kind of ['network', 'subnet', 'address'] as const) {
@@ -45,7 +45,7 @@ describe('failures of AWS', () => {
     });
   }
 
-  it('name the action that the policy lacks', async (t) => {
+  it('an AWS permission error names the action that the policy lacks', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     fake.intercept = ({ action }) => (action === 'ec2:DescribeVpcs' ? 'denied' : undefined);
     await assert.rejects(provider.validate(never()), {
@@ -54,7 +54,7 @@ describe('failures of AWS', () => {
     });
   });
 
-  it('keep the reason of a service control policy, and advise to name the regions', async (t) => {
+  it('an AWS error keeps the reason of a service control policy, and advises naming the regions', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     const text =
       `You are not authorized to perform this operation. User: arn:aws:sts::1:assumed-role/${'r'.repeat(250)} is not authorized ` +
@@ -65,14 +65,14 @@ describe('failures of AWS', () => {
     await assert.rejects(pagesOf(provider, 'network', IRELAND), { failure: 'denied', message });
   });
 
-  it('take a checkpoint that has expired for gone', async (t) => {
+  it('an expired AWS checkpoint is reported as gone', async (t) => {
     const { provider } = await providerOfFake(t);
     for (const checkpoint of ['subnets:expired', 'pools:']) {
       await assert.rejects(pagesOf(provider, 'subnet', IRELAND, checkpoint), { failure: 'gone' });
     }
   });
 
-  it('are repeated with the time of AWS if the clocks differ', async (t) => {
+  it("an AWS call is retried with AWS's time if the clocks differ", async (t) => {
     const { provider, fake, context } = await providerOfFake(t);
     const expired = failure('ec2', new Refusal(400, 'RequestExpired'));
     const replies = [{ ...expired, headers: { date: new Date(Date.now() + 3_600_000).toUTCString() } }];
@@ -86,7 +86,7 @@ describe('failures of AWS', () => {
 });
 
 describe('credentials of AWS', () => {
-  it('come from a secret, and another key takes effect at once', async (t) => {
+  it('AWS credentials come from a secret, and a new key takes effect at once', async (t) => {
     const secrets = { key: JSON.stringify(KEY) };
     const { provider } = await providerOfFake(t, { credentials: 'key' }, { secrets });
     delete process.env.AWS_ACCESS_KEY_ID;
@@ -103,13 +103,13 @@ describe('credentials of AWS', () => {
     'is quoted by AWS': JSON.stringify({ ...KEY, AccessKeyId: 'OTHER', SessionToken: 'top-secret' }),
   };
   for (const [name, key] of Object.entries(secrets)) {
-    it(`are not shown if the secret ${name}`, async (t) => {
+    it(`AWS credentials are not shown if the secret ${name}`, async (t) => {
       const { provider } = await providerOfFake(t, { credentials: 'key' }, { secrets: { key } });
       await assert.rejects(provider.validate(never()), { failure: 'denied', message: /^(?!.*top-secret)/ });
     });
   }
 
-  it('are asked for if there are none', async (t) => {
+  it('the error asks for AWS credentials if there are none', async (t) => {
     const { provider } = await providerOfFake(t);
     delete process.env.AWS_ACCESS_KEY_ID;
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /AWS_ACCESS_KEY_ID/ });
@@ -117,7 +117,7 @@ describe('credentials of AWS', () => {
 });
 
 describe('endpoints of AWS', () => {
-  it('get one connection for all accounts and regions, and not one for each client', async (t) => {
+  it('all AWS accounts and regions share one connection to an endpoint', async (t) => {
     const { provider, fake } = await providerOfFake(t, EVERYTHING);
     const sockets = new Set();
     const counting = await serve((request, body) => {
@@ -130,7 +130,7 @@ describe('endpoints of AWS', () => {
     assert.equal(sockets.size, 1);
   });
 
-  it('follow AWS_ENDPOINT_URL_EC2, and are trusted by AWS_CA_BUNDLE', async (t) => {
+  it('the AWS provider follows AWS_ENDPOINT_URL_EC2, and trusts AWS_CA_BUNDLE', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     const folder = mkdtempSync(join(tmpdir(), 'ippool-aws-'));
     t.after(() => rmSync(folder, { recursive: true }));
@@ -159,7 +159,7 @@ describe('settings of AWS', () => {
     ['queue', { queue: `https://sqs.eu-west-1.amazonaws.com.example.com/${SHOP}/q` }],
   ];
   for (const [field, settings] of rows) {
-    it(`refuse ${JSON.stringify(settings)}`, () => {
+    it(`the AWS provider refuses the settings ${JSON.stringify(settings)}`, () => {
       const expected = { code: 'invalid_request', details: { field: `settings.${field}` } };
       assert.throws(() => AWS.create(settings, testContext()), expected);
     });

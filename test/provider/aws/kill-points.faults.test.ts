@@ -51,7 +51,7 @@ function assertOnce(log: readonly Arrival[], cidrs: readonly string[]): void {
 
 // With runKillPoints, the first entry of a log is the creation of somebody else's subnet.
 describe('AWS, with a node that is killed at every point', () => {
-  it('gets one CreateSubnet for each subnet, and deletes only those: in a fake that throttles and lags', async (t) => {
+  it('despite kills, a throttling, lagging AWS gets one CreateSubnet per subnet, and no wrong delete', async (t) => {
     const site = await writableAws();
     const { log, close } = await tap((change) => change % 3 === 1);
     t.after(() => close().then(site.close));
@@ -63,14 +63,14 @@ describe('AWS, with a node that is killed at every point', () => {
     assertOnce(log.slice(1), cidrs);
   });
 
-  it('does so for realized networks', async (t) => {
+  it('despite kills, AWS creates and deletes the subnet of each network exactly once', async (t) => {
     const site = await writableAws();
     const { log, close } = await tap((change) => change % 3 === 1);
     t.after(() => close().then(site.close));
     assertOnce(log, await runRealizations(site, 4));
   });
 
-  it('does both in moto', { skip: missingMoto() }, async (t) => {
+  it('despite kills, moto creates and deletes each subnet exactly once', { skip: missingMoto() }, async (t) => {
     const site = await writableMoto();
     const { log, close } = await tap((change) => change % 2 === 1);
     t.after(() => close().then(site.close));

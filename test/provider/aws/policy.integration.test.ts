@@ -18,7 +18,7 @@ function statementsOf(file: string): Statement[] {
 const actionsOf = (file: string) => statementsOf(file).flatMap(({ Action }) => Action);
 
 describe('policies for AWS', () => {
-  it('list exactly the calls that the provider makes', async (t) => {
+  it('the AWS read policy lists exactly the calls that the provider makes', async (t) => {
     const { provider, fake, calls } = await providerOfFake(t, EVERYTHING);
     fake.messages = ['{}'];
     await provider.validate(never());
@@ -38,7 +38,7 @@ describe('policies for AWS', () => {
     );
   });
 
-  it('add exactly the calls that the writer makes', async (t) => {
+  it('the AWS write policy adds exactly the calls that the writer makes', async (t) => {
     const site = await writableAws();
     t.after(site.close);
     await changeEverything(site);
@@ -47,7 +47,7 @@ describe('policies for AWS', () => {
     assert.deepEqual(new Set(needed.map(({ action }) => action)), new Set(actionsOf('aws-write-policy.json')));
   });
 
-  it('allow nothing but its creation on a subnet without the mark', () => {
+  it("without ippool's ownership tag, the AWS write policy allows only CreateSubnet", () => {
     const unconditional = statementsOf('aws-write-policy.json').filter(
       ({ Condition }) =>
         Condition?.Null?.['aws:ResourceTag/ippool'] !== 'false' && !Condition?.StringEquals?.['ec2:CreateAction'],

@@ -88,19 +88,19 @@ describeProvider('a fake of AWS', async () => {
 });
 
 describe('resources of AWS', () => {
-  it('are without what has failed, has been removed, or has no addresses yet', async (t) => {
+  it('AWS listings omit resources that have failed, were removed, or have no addresses yet', async (t) => {
     const { provider } = await providerOfFake(t, EVERYTHING);
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'network', IRELAND)), NETWORKS);
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'subnet', IRELAND)), SUBNETS);
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'address', IRELAND)), ADDRESSES);
   });
 
-  it('include pools only on request', async (t) => {
+  it('AWS listings include pools only on request', async (t) => {
     const { provider } = await providerOfFake(t);
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'network', IRELAND)), NETWORKS.slice(1));
   });
 
-  it('of a shared VPC belong to its owner, and interfaces to theirs', async (t) => {
+  it("a shared AWS VPC belongs to its owner's account, and each interface to its own account", async (t) => {
     const { provider } = await providerOfFake(t, { accounts: `${HOME},${SHOP}`, ...ROLE });
     const at = { ...IRELAND, account: `aws:${SHOP}` };
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'network', at)), []);
@@ -111,7 +111,7 @@ describe('resources of AWS', () => {
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'address', IRELAND)), ADDRESSES);
   });
 
-  it('of an account that is not read are reported by the owner of the VPC', async (t) => {
+  it('the interfaces of an unread AWS account are reported through the owner of the VPC', async (t) => {
     const { provider } = await providerOfFake(t);
     const addresses = resourcesOf(await pagesOf(provider, 'address', IRELAND));
     assert.deepEqual(
@@ -124,13 +124,13 @@ describe('resources of AWS', () => {
 describe('accounts of AWS', () => {
   const regions = ['eu-west-1', 'us-east-1'];
 
-  it('are that of the credentials by default', async (t) => {
+  it('by default, the AWS provider reads the account of its credentials', async (t) => {
     const { provider } = await providerOfFake(t);
     assert.deepEqual(await collect(provider.accounts(never())), [{ key: `aws:${HOME}`, regions }]);
     assert.equal(await provider.validate(never()), `arn:aws:iam::${HOME}:user/ippool`);
   });
 
-  it('are the active members of the organization, each with the regions that it has enabled', async (t) => {
+  it("the AWS accounts are the organization's active members, each with its enabled regions", async (t) => {
     const { provider } = await providerOfFake(t, EVERYTHING);
     assert.deepEqual(await collect(provider.accounts(never())), [
       { key: `aws:${HOME}`, name: 'home', regions },
@@ -138,13 +138,13 @@ describe('accounts of AWS', () => {
     ]);
   });
 
-  it('need no call if the settings name them and their regions', async (t) => {
+  it('listing AWS accounts needs no call if the settings name them and their regions', async (t) => {
     const { provider, calls } = await providerOfFake(t, { accounts: SHOP, regions: 'eu-west-1, eu-west-1', ...ROLE });
     assert.deepEqual(await collect(provider.accounts(never())), [{ key: `aws:${SHOP}`, regions: ['eu-west-1'] }]);
     assert.deepEqual(calls, []);
   });
 
-  it('lose no region, and do not hinder others, if their role is refused', async (t) => {
+  it('an AWS account whose role is refused keeps all its regions, and does not hinder others', async (t) => {
     const { provider } = await providerOfFake(t, { ...ROLE, accounts: `${SHOP},${HOME}`, external_id: 'wrong' });
     assert.deepEqual(await collect(provider.accounts(never())), [
       { key: `aws:${SHOP}`, regions: ['ap-east-1', 'eu-west-1', 'me-south-1', 'us-east-1'] },
@@ -156,7 +156,7 @@ describe('accounts of AWS', () => {
     });
   });
 
-  it('keep their role for half an hour, also with one call at a time', async (t) => {
+  it('the AWS provider keeps an assumed role for half an hour, also with one call at a time', async (t) => {
     let time = 0;
     const { provider, calls } = await providerOfFake(t, EVERYTHING, { now: () => time, limits: { concurrency: 1 } });
     const assumedAt = async (minutes: number) => {
@@ -169,7 +169,7 @@ describe('accounts of AWS', () => {
 });
 
 describe('changes in AWS', () => {
-  it('name each account once, and are deleted together with what is no event', async (t) => {
+  it('AWS change notices name each account once, and are deleted along with invalid messages', async (t) => {
     const { provider, fake } = await providerOfFake(t, { queue: QUEUE });
     const event = (account: unknown, id: string) => JSON.stringify({ id, source: 'aws.ec2', account });
     fake.messages = [event(SHOP, '1'), 'no JSON', 'null', event(7, '2'), event(HOME, '3'), event(SHOP, '4')];

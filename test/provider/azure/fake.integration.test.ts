@@ -44,13 +44,13 @@ function withoutDefaults(all: readonly object[]): unknown {
 }
 
 describe("the fake of Azure, for Microsoft's client", () => {
-  it('has pages and members as its model describes them', async (t) => {
+  it("the fake Azure has the pages and fields that Microsoft's client expects", async (t) => {
     const { client, fake } = await open(t);
     assert.deepEqual(withoutDefaults(await collect(client.virtualNetworks.listAll())), flatten(fake.networks));
     assert.deepEqual(withoutDefaults(await collect(client.networkInterfaces.listAll())), flatten(fake.interfaces));
   });
 
-  it('creates and deletes a subnet through operations, and passes on their errors', async (t) => {
+  it('the fake Azure creates and deletes a subnet through operations, and passes on their errors', async (t) => {
     const site = await open(t);
     const { client, fake, provider } = site;
     const creation = creationIn(site, 1);

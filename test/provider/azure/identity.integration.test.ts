@@ -35,7 +35,7 @@ async function open(t: TestContext, identity: string, metadata: Parameters<typeo
 
 describe('the identity of a server in Azure', () => {
   // One test, because the library keeps the first metadata service for the life of the process.
-  it('comes from the metadata service, once one is assigned', async (t) => {
+  it('an Azure managed identity comes from the metadata service, once it is assigned', async (t) => {
     let isAssigned = false;
     const resources: unknown[] = [];
     const { provider, fake } = await open(t, 'managed', ({ url = '', headers }) => {
@@ -52,7 +52,7 @@ describe('the identity of a server in Azure', () => {
     assert.deepEqual(resources, [fake.origin]);
   });
 
-  it('is exchanged for the token of a Kubernetes service account', async (t) => {
+  it('an Azure workload identity is obtained with the token of a Kubernetes service account', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-identity-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const file = join(folder, 'token');
@@ -67,12 +67,12 @@ describe('the identity of a server in Azure', () => {
     assert.equal(await provider.validate(never()), `workload identity ${PRINCIPAL.clientId}`);
   });
 
-  it('names the variables that a workload identity lacks', async (t) => {
+  it('the error names the variables that an Azure workload identity lacks', async (t) => {
     const { provider } = await open(t, 'workload', () => json(404, {}));
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /AZURE_FEDERATED_TOKEN_FILE/ });
   });
 
-  it('cannot be combined with a secret', () => {
+  it('an Azure server identity cannot be combined with a secret', () => {
     const settings = { subscriptions: SUBSCRIPTION, regions: 'westeurope', identity: 'managed', credentials: 'x' };
     assert.throws(() => AZURE.create(settings, testContext()), { details: { field: 'settings.identity' } });
   });

@@ -42,12 +42,12 @@ const SITE: Located[] = [
 describeProvider('a fake of Azure', async () => ({ ...(await openSite()), expected: SITE }));
 
 describe('listings of Azure', () => {
-  it('have each resource in its region, and nothing that has no address yet', async (t) => {
+  it('Azure listings have each resource in its region, and omit those without an address yet', async (t) => {
     const { provider } = await providerOfFake(t);
     assert.deepEqual(await readSite(provider), SITE);
   });
 
-  it('have every address of a block that an interface has', async (t) => {
+  it('Azure listings have every address of a block that is assigned to an interface', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     fake.interfaces[0]!.properties.ipConfigurations = [{ properties: { privateIPAddress: '10.1.1.16/28' } }];
     assert.deepEqual(
@@ -56,7 +56,7 @@ describe('listings of Azure', () => {
     );
   });
 
-  it('are refused for a region that does not exist, if the role may list regions', async (t) => {
+  it('an Azure listing is refused for a nonexistent region, if the role may list regions', async (t) => {
     const { fake, ...site } = await providerOfFake(t);
     const provider = AZURE.create({ ...site.settings, regions: 'westeurop' }, testContext(site));
     const refusal = { failure: 'denied', message: /no region westeurop: correct settings.regions/ };
@@ -66,7 +66,7 @@ describe('listings of Azure', () => {
     await provider.validate(never());
   });
 
-  it('follow no link to another origin, neither from a page nor from a checkpoint', async (t) => {
+  it('Azure listings follow no link to another origin, from a page or from a checkpoint', async (t) => {
     const [{ provider, fake }, other] = [await providerOfFake(t), await providerOfFake(t)];
     fake.origin = other.fake.origin;
     const refusal = { failure: 'denied', message: /points outside/ };
@@ -74,7 +74,7 @@ describe('listings of Azure', () => {
     await assert.rejects(pagesOf(provider, 'network', EUROPE, `virtualNetworks:${fake.origin}/`), refusal);
   });
 
-  it('do not take the response of something else for an empty list, or for a deleted subscription', async (t) => {
+  it('Azure listings do not mistake a foreign response for an empty list or a deleted subscription', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     await provider.validate(never());
     for (const status of [200, 404]) {
@@ -85,7 +85,7 @@ describe('listings of Azure', () => {
 });
 
 describe('tokens of Azure', () => {
-  it('are kept until shortly before they expire, or until one is refused', async (t) => {
+  it('the Azure provider keeps a token until shortly before it expires, or until it is refused', async (t) => {
     let now = 0;
     const { provider, fake, calls } = await providerOfFake(t, { now: () => now });
     const issuedBy = async (minutes: number) => {
@@ -99,7 +99,7 @@ describe('tokens of Azure', () => {
     assert.equal(await issuedBy(57), 3);
   });
 
-  it('come from the secret as it is now, which is never shown and never sent without TLS', async (t) => {
+  it('Azure tokens come from the current secret, which is never shown or sent without TLS', async (t) => {
     const { provider, secrets, fake } = await providerOfFake(t);
     assert.equal(await provider.validate(never()), `service principal ${PRINCIPAL.clientId}`);
     secrets.principal = secrets.principal.replace(PRINCIPAL.clientSecret, 'outdated');
@@ -115,7 +115,7 @@ describe('tokens of Azure', () => {
 describe('settings of Azure', () => {
   const valid = { subscriptions: SUBSCRIPTION, regions: 'westeurope', credentials: 'principal' };
   for (const name of Object.keys(valid)) {
-    it(`need ${name}, which cannot be a path`, () => {
+    it(`the Azure settings need ${name}, which cannot be a path`, () => {
       const others = Object.fromEntries(Object.entries(valid).filter(([each]) => each !== name));
       for (const settings of [others, { ...others, [name]: '../x' }]) {
         assert.throws(() => AZURE.create(settings, testContext()), { details: { field: `settings.${name}` } });

@@ -21,7 +21,7 @@ async function open(t: TestContext) {
 }
 
 describe('the writer of Azure', () => {
-  it('does not replace a subnet that has the name of a creation', async (t) => {
+  it('the Azure writer does not replace an existing subnet of the same name', async (t) => {
     const { writer, fake, creation } = await open(t);
     const { properties } = fake.networks[2]!;
     const before = structuredClone(properties.subnets!);
@@ -30,7 +30,7 @@ describe('the writer of Azure', () => {
     assert.deepEqual(properties.subnets!.slice(0, -1), before);
   });
 
-  it('turns implicit internet access off, unless a setting keeps it', async (t) => {
+  it('the Azure writer turns implicit internet access off, unless a setting keeps it', async (t) => {
     const { writer, fake, creation, ...site } = await open(t);
     const access = () => Reflect.get(fake.networks[2]!.properties.subnets!.at(-1)!.properties, 'defaultOutboundAccess');
     await carryOut(writer, creation);
@@ -40,13 +40,13 @@ describe('the writer of Azure', () => {
     assert.equal(access(), true);
   });
 
-  it('refuses a name that Azure recognizes only without the mark', async (t) => {
+  it('the Azure writer refuses special names like GatewaySubnet, which its ownership mark would break', async (t) => {
     const { writer, creation } = await open(t);
     for (const name of ['GatewaySubnet', 'azurebastionsubnet', 'AzureFirewallSubnet', 'RouteServerSubnet'])
       assert.throws(() => writer.callsOf({ ...creation, name }), { details: { field: 'name' } });
   });
 
-  it('reports a creation as pending after a lost response, and another one as throttled meanwhile', async (t) => {
+  it('the Azure writer reports a creation as pending after a lost response, and a second as throttled', async (t) => {
     const { writer, inspect, fake, creation } = await open(t);
     const { next } = await inspect(creation);
     fake.intercept = () => 'cut';
@@ -59,7 +59,7 @@ describe('the writer of Azure', () => {
     assert.deepEqual((await carryOut(writer, creation)).sent, []);
   });
 
-  it('passes on the error of an operation, and can delete what that has left', async (t) => {
+  it("the Azure writer passes on an operation's error, and can delete what the operation left", async (t) => {
     const { writer, inspect, fake, creation } = await open(t);
     fake.failure = { code: 'InternalServerError', message: 'It has gone wrong' };
     const failure = { failure: 'transient', message: /InternalServerError: It has gone wrong/, requestId: /^request-/ };
@@ -69,13 +69,13 @@ describe('the writer of Azure', () => {
     assert.equal((await carryOut(writer, { kind: 'delete_subnet', ...target })).sent.length, 1);
   });
 
-  it('does not follow an operation to another origin', async (t) => {
+  it('the Azure writer does not follow an operation to another origin', async (t) => {
     const [{ writer, fake, creation }, other] = [await open(t), await open(t)];
     fake.origin = other.fake.origin;
     await assert.rejects(carryOut(writer, creation), { failure: 'transient', message: /points outside/ });
   });
 
-  it('counts interfaces and services as users, and finds no subnet in a network that is deleted', async (t) => {
+  it('the Azure writer counts interfaces and services as users, and finds no subnet in a deleted network', async (t) => {
     const { inspect, creation } = await open(t);
     const deletion = (id: string) => inspect({ kind: 'delete_subnet', ...targetOf(creation, { id }) });
     assert.equal((await deletion('shop-(eu)/main/web')).usedBy, '1 IP configuration');
@@ -83,12 +83,12 @@ describe('the writer of Azure', () => {
     assert.deepEqual(await deletion('shop-(eu)/deleted/web'), {});
   });
 
-  it('changes no network in another region than that of the action', async (t) => {
+  it('the Azure writer changes no network outside the region of the action', async (t) => {
     const { inspect, creation } = await open(t);
     await assert.rejects(inspect({ ...creation, region: 'eastus' }), { failure: 'denied', message: /in westeurope/ });
   });
 
-  it('refuses what Azure would, and what the provider does not read, with the field and without a request', async (t) => {
+  it('the Azure writer refuses an invalid or out-of-scope action without a request, and names the field', async (t) => {
     const { writer, inspect, calls, creation } = await open(t);
     const deletion = (id: string) => ({ kind: 'delete_subnet', ...targetOf(creation, { id }) }) as const;
     const rows: [string, ProviderAction][] = [
@@ -114,7 +114,7 @@ describe('the writer of Azure', () => {
     assert.deepEqual(calls, []);
   });
 
-  it('uses exactly the permissions of the two roles', async (t) => {
+  it('the Azure provider uses exactly the permissions of its two roles', async (t) => {
     const { provider, writer, calls, creation } = await open(t);
     const actionsOf = (file: string) => {
       const text = readFileSync(new URL(`../../../config/providers/${file}`, import.meta.url), 'utf8');
@@ -131,7 +131,7 @@ describe('the writer of Azure', () => {
     assert.deepEqual(used(), new Set([...reading, ...actionsOf('azure-write-role.json')]));
   });
 
-  it('gets one PUT for each subnet, and deletes only those, with a node that is killed at every point', async (t) => {
+  it('despite kills at every point, Azure gets one PUT per subnet, and only those are deleted', async (t) => {
     const site = await providerOfFake(t);
     const arrived: string[] = [];
     let changes = 0;
@@ -152,7 +152,7 @@ describe('the writer of Azure', () => {
     );
   });
 
-  it('does so for realized networks', async (t) => {
+  it('despite kills, Azure creates and deletes the subnet of each network exactly once', async (t) => {
     const site = await providerOfFake(t);
     const cidrs = await runRealizations(site, 4);
     assert.deepEqual(

@@ -65,7 +65,7 @@ describeProvider(
 );
 
 describe('faults of a fake site', () => {
-  it('shows changes late', async () => {
+  it('the fake cloud can show changes late', async () => {
     const { site, ids } = seeded({ lag: 1 });
     site.put(AT, subnet(6));
     site.remove(AT, 'subnet', 's1');
@@ -73,19 +73,19 @@ describe('faults of a fake site', () => {
     assert.deepEqual(await ids(), ['s2', 's3', 's4', 's5', 's6']);
   });
 
-  it('has a half-created subnet, which the provider leaves out', async () => {
+  it('the fake cloud can have a half-created subnet, which the provider leaves out', async () => {
     const { site, ids } = seeded();
     site.put(AT, { kind: 'subnet', id: 's0', network: 'n', cidrs: [] });
     assert.deepEqual(await ids(), ['s1', 's2', 's3', 's4', 's5']);
   });
 
-  it('says that a listing is partial', async () => {
+  it('the fake cloud can report a listing as partial', async () => {
     const { provider, ids } = seeded({ unreadable: ['s2'] });
     assert.deepEqual(await ids(), ['s1', 's3', 's4', 's5']);
     assert.equal((await pagesOf(provider, 'subnet', AT))[0]?.isPartial, true);
   });
 
-  it('refuses the first request of a clock that differs', async () => {
+  it('the fake cloud can refuse the first request because of clock skew', async () => {
     const { provider, context } = seeded({ skewMs: -900_000 });
     await provider.validate(never());
     assert.deepEqual(
@@ -94,7 +94,7 @@ describe('faults of a fake site', () => {
     );
   });
 
-  it('lets a checkpoint expire', async () => {
+  it('the fake cloud can let a checkpoint expire', async () => {
     let now = 0;
     const { provider } = seeded({}, () => now);
     const [first] = await pagesOf(provider, 'subnet', AT);
@@ -102,7 +102,7 @@ describe('faults of a fake site', () => {
     await assert.rejects(pagesOf(provider, 'subnet', AT, first?.checkpoint), { failure: 'gone' });
   });
 
-  it('gives notice of changes', async () => {
+  it('the fake cloud sends notices of changes', async () => {
     const { site, provider } = seeded();
     assert.deepEqual(await provider.waitForChanges?.(never()), [AT.account]);
     const next = provider.waitForChanges?.(never());
@@ -110,7 +110,7 @@ describe('faults of a fake site', () => {
     assert.deepEqual(await next, ['onprem:other']);
   });
 
-  it('refuses a setting out of its bounds', () => {
+  it('the fake cloud refuses a setting that is out of bounds', () => {
     const expected = { code: 'invalid_request', details: { field: 'settings.accounts' } };
     assert.throws(() => FAKE.create({ accounts: '201' }, testContext()), expected);
   });

@@ -27,13 +27,13 @@ async function creating(faults: WriteFaults, place: { parent?: string } = { pare
 }
 
 describe('the control plane of a fake site', () => {
-  it('loses a response', async () => {
+  it('the fake cloud can lose the response to a change', async () => {
     const { send, effects } = await creating({ fate: () => 'lost_response' });
     await assert.rejects(send(), { failure: 'transient' });
     assert.deepEqual(effects(), [true]);
   });
 
-  it('lets a request arrive late', async () => {
+  it('the fake cloud can let a request arrive late', async () => {
     const { clock, send, isShown } = await creating({ fate: () => ({ lateMs: 5000 }) });
     await assert.rejects(send(), { failure: 'transient' });
     clock.now = 4999;
@@ -42,7 +42,7 @@ describe('the control plane of a fake site', () => {
     assert.equal(await isShown(), true);
   });
 
-  it('refuses a conflict with a subnet that reads do not show yet', async () => {
+  it('the fake cloud refuses a conflict with a subnet that reads do not show yet', async () => {
     const { clock, send, isShown, effects } = await creating({ staleMs: () => 5000 });
     await send();
     assert.equal(await isShown(), false);
@@ -52,7 +52,7 @@ describe('the control plane of a fake site', () => {
     assert.deepEqual(effects(), [true, false]);
   });
 
-  it('creates a subnet without a parent twice, whatever the token', async () => {
+  it('the fake cloud creates a subnet without a parent twice, whatever the idempotency token', async () => {
     const { send, effects } = await creating({}, {});
     await send();
     await send();

@@ -13,7 +13,7 @@ const GLOBAL = { account: 'gcp:host-net', region: '' };
 
 describe('failures of Google Cloud', () => {
   for (const fault of ['throttled', 'transient', 'cut'] as const) {
-    it(`change nothing if every third response is ${fault}`, async (t) => {
+    it(`reading Google Cloud gives the same result if every third response is ${fault}`, async (t) => {
       const { provider, fake, context } = await providerOfFake(t);
       const undisturbed = await readSite(provider);
       let requests = 0;
@@ -30,20 +30,20 @@ describe('failures of Google Cloud', () => {
     ['a 404 of something else', 404, 'Not Found', 'denied'],
   ] as const;
   for (const [name, status, body, failure] of rows) {
-    it(`take ${name} for ${failure}, and never for an empty list`, async (t) => {
+    it(`Google Cloud: ${name} is classified as ${failure}, and never as an empty list`, async (t) => {
       const { provider, fake } = await providerOfFake(t);
       fake.intercept = () => ({ status, headers: {}, body });
       await assert.rejects(pagesOf(provider, 'network', GLOBAL), { failure });
     });
   }
 
-  it('name the permission that the role lacks', async (t) => {
+  it('a Google Cloud permission error names the permission that the role lacks', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     fake.intercept = () => 'denied';
     await assert.rejects(provider.validate(never()), { message: /403: Required 'compute.networks.list' permission/ });
   });
 
-  it('take a checkpoint that has expired for gone', async (t) => {
+  it('an expired Google Cloud checkpoint is reported as gone', async (t) => {
     const { provider } = await providerOfFake(t);
     await assert.rejects(pagesOf(provider, 'network', GLOBAL, 'networks:expired'), { failure: 'gone' });
   });
@@ -52,12 +52,12 @@ describe('failures of Google Cloud', () => {
 describe('credentials of Google Cloud', () => {
   const WITH_KEY = { projects: 'shop', credentials: 'key' };
 
-  it('come from the metadata server', async (t) => {
+  it('Google Cloud credentials come from the metadata server', async (t) => {
     const { provider } = await providerOfFake(t);
     assert.equal(await provider.validate(never()), EMAIL);
   });
 
-  it('come from a secret, and another key takes effect at once', async (t) => {
+  it('Google Cloud credentials come from a secret, and a new key takes effect at once', async (t) => {
     const secrets = { key: JSON.stringify({ ...KEY_FILE, client_email: 'key@example.com' }) };
     const { provider } = await providerOfFake(t, WITH_KEY, { secrets });
     assert.equal(await provider.validate(never()), 'key@example.com');
@@ -72,14 +72,14 @@ describe('credentials of Google Cloud', () => {
     'names a file to send': JSON.stringify({ type: 'external_account', credential_source: { file: '/top-secret' } }),
   };
   for (const [name, key] of Object.entries(secrets)) {
-    it(`are refused, and not shown, if the secret ${name}`, async (t) => {
+    it(`Google Cloud credentials are refused, and not shown, if the secret ${name}`, async (t) => {
       const { provider, calls } = await providerOfFake(t, WITH_KEY, { secrets: { key } });
       await assert.rejects(provider.validate(never()), { failure: 'denied', message: /^(?!.*top-secret)/ });
       assert.deepEqual(calls, []);
     });
   }
 
-  it('are asked for if there are none, and found as soon as there are', async (t) => {
+  it('the error asks for missing Google Cloud credentials, which are used as soon as they exist', async (t) => {
     const { provider } = await providerOfFake(t);
     process.env.GOOGLE_APPLICATION_CREDENTIALS = '/nonexistent';
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /GOOGLE_APPLICATION_CREDENTIALS/ });
@@ -87,7 +87,7 @@ describe('credentials of Google Cloud', () => {
     assert.equal(await provider.validate(never()), EMAIL);
   });
 
-  it('are tried again while the metadata server is overloaded', async (t) => {
+  it('fetching Google Cloud credentials is retried while the metadata server is overloaded', async (t) => {
     const { provider } = await providerOfFake(t, { projects: 'shop' }, { limits: { attempts: 1 } });
     const overloaded = await serve(() => ({ status: 503, headers: { 'metadata-flavor': 'Google' }, body: '' }));
     t.after(() => overloaded.close());
@@ -105,7 +105,7 @@ describe('settings of Google Cloud', () => {
     ['subscription', { projects: 'shop', subscription: 'projects/shop/topics/ippool:publish?' }],
   ];
   for (const [field, settings] of rows) {
-    it(`refuse ${JSON.stringify(settings)}`, () => {
+    it(`the Google Cloud provider refuses the settings ${JSON.stringify(settings)}`, () => {
       const expected = { code: 'invalid_request', details: { field: `settings.${field}` } };
       assert.throws(() => GCP.create(settings, testContext()), expected);
     });

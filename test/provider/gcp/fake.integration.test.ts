@@ -40,14 +40,14 @@ async function readWith(client: string): Promise<Found> {
 }
 
 describe('the fake of Google Cloud', () => {
-  it('stores only what the protocol describes', () => {
+  it('the fake Google Cloud stores only what the protocol describes', () => {
     const fake = new FakeGoogle();
     assert.throws(() => fake.set('shop/global/subnetworks', []), /no list/);
     assert.throws(() => fake.set('shop/global/networks', [{ ipv4Range: '10.0.0.0/8' }]), /no field ipv4Range/);
     assert.throws(() => fake.set('shop/zones/z/instances', [{ id: 1 }]), /no uint64/);
   });
 
-  it('refuses routes, parameters, and fields that the protocol lacks, and requests without a token', async (t) => {
+  it('the fake Google Cloud refuses unknown routes, parameters, and fields, and a missing token', async (t) => {
     const { url } = await providerOfFake(t);
     const statusOf = async (path: string, token = TOKEN) => {
       const response = await fetch(`${url}/compute/v1/projects/shop/${path}`, {
@@ -71,7 +71,7 @@ describe('the fake of Google Cloud', () => {
   const found = new Map<string, Promise<Found>>();
   const foundBy = (client: string) => found.get(client) ?? found.set(client, readWith(client)).get(client)!;
 
-  it("lets Google's library create, patch, and delete, and shows it the error of an operation", { skip }, async () => {
+  it("Google's library can create, patch, and delete in the fake, and sees operation errors", { skip }, async () => {
     const { outcomes, changed, left } = (await foundBy('library')).changes!;
     assert.deepEqual([outcomes, left], [['DONE', 'INVALID_USAGE', 'DONE', 'DONE'], []]);
     const { cidrs, tags } = translateGcpSubnet(changed)!;
@@ -79,7 +79,7 @@ describe('the fake of Google Cloud', () => {
   });
 
   for (const client of hasGcloud ? ['library', 'gcloud'] : ['library']) {
-    it(`shows Google's ${client} what it shows the provider`, { skip }, async (t) => {
+    it(`the fake shows Google's ${client} the same data as the provider`, { skip }, async (t) => {
       const { networks, subnetworks, addresses, instances } = await foundBy(client);
       const { provider } = await providerOfFake(t);
       const ours = async (kind: 'network' | 'subnet' | 'address', project: string, region: string) =>

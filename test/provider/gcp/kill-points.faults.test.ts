@@ -6,7 +6,7 @@ import { runRealizations } from '../realization-run.ts';
 import { isChange, writableGoogle } from './writable.ts';
 
 describe('Google Cloud, with a node that is killed at every point', () => {
-  it('gets one insertion for each subnetwork, and deletes only those, in a fake that throttles', async (t) => {
+  it('despite kills, a throttling Google Cloud gets one insert per subnetwork, and no wrong delete', async (t) => {
     const site = await writableGoogle();
     t.after(site.close);
     const arrived: string[] = [];
@@ -28,7 +28,7 @@ describe('Google Cloud, with a node that is killed at every point', () => {
     );
   });
 
-  it('does so for realized networks', async (t) => {
+  it('despite kills, Google Cloud creates and deletes the subnet of each network exactly once', async (t) => {
     const site = await writableGoogle();
     t.after(site.close);
     const cidrs = await runRealizations(site, 2);

@@ -73,7 +73,7 @@ describeProvider('a fake of Google Cloud', async () => {
 });
 
 describe('resources of Google Cloud', () => {
-  it('are without what has no address yet, and in one location each', async (t) => {
+  it('Google Cloud listings have each resource in one location, and omit those without an address', async (t) => {
     const { provider } = await providerOfFake(t);
     assert.deepEqual(
       (await readSite(provider)).filter(({ resources }) => resources.length > 0),
@@ -84,7 +84,7 @@ describe('resources of Google Cloud', () => {
   const [HOST, region] = [{ ...SHOP, account: 'gcp:host-net' }, 'host-net/regions/europe-west1'];
   const [network, subnetwork] = [`${LINK}host-net/global/networks/main`, `${LINK}${region}/subnetworks/web`];
 
-  it('include regional ranges: as addresses inside a subnetwork, and as a reserved subnet outside', async (t) => {
+  it('a Google Cloud regional range is listed as addresses in a subnetwork, or as a reserved subnet', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     fake.set(`${region}/addresses`, [
       { name: 'run', address: '10.0.1.16', prefixLength: 28, purpose: 'SERVERLESS', subnetwork },
@@ -99,14 +99,14 @@ describe('resources of Google Cloud', () => {
     assert.deepEqual([first, subnetworks.length], [{ kind: 'subnet', ...range }, 2]);
   });
 
-  it('include every address of an alias range in the primary range', async (t) => {
+  it('Google Cloud listings include every address of an alias range in the primary range', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     const nic = { name: 'nic0', network, subnetwork, aliasIpRanges: [{ ipCidrRange: '10.0.1.32/30' }] };
     fake.set('host-net/zones/europe-west1-b/instances', [{ id: '3', name: 'alias', networkInterfaces: [nic] }]);
     assert.equal(resourcesOf(await pagesOf(provider, 'address', HOST)).length, 4);
   });
 
-  it('are reserved if they are subnetworks in which no VM can be', async (t) => {
+  it('Google Cloud subnetworks that cannot contain VMs are marked as reserved', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     const ordinary = ['PRIVATE', 'PRIVATE_RFC_1918'];
     const special = ['GLOBAL_MANAGED_PROXY', 'PRIVATE_NAT', 'PRIVATE_SERVICE_CONNECT', 'REGIONAL_MANAGED_PROXY'];
@@ -126,20 +126,20 @@ describe('resources of Google Cloud', () => {
     );
   });
 
-  it('are read again after a minute if a quota is exhausted', async (t) => {
+  it('Google Cloud resources are read again after a minute if a quota is exhausted', async (t) => {
     const { fake, context } = await providerOfFake(t);
     const once = GCP.create(EVERYTHING, { ...context, call: (_, signal, send) => send(signal) });
     fake.intercept = () => 'throttled';
     await assert.rejects(pagesOf(once, 'subnet', HOST), { failure: 'throttled', retryAfterMs: 60_000 });
   });
 
-  it('have no network for a static address if the host project may not be read', async (t) => {
+  it('a Google Cloud static address has no network if the host project cannot be read', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     fake.intercept = ({ path }) => (path.startsWith('host-net/') ? 'denied' : undefined);
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'address', SHOP)).at(-1), DB);
   });
 
-  it('are not listed completely while a zone is down', async (t) => {
+  it('a Google Cloud listing is partial while a zone is down', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     fake.intercept = ({ path }) => (path.includes('europe-west1-c') ? 'transient' : undefined);
     await assert.rejects(pagesOf(provider, 'address', SHOP), { failure: 'transient' });
@@ -147,7 +147,7 @@ describe('resources of Google Cloud', () => {
 });
 
 describe('projects of Google Cloud', () => {
-  it('have all regions, also if the first project has been deleted', async (t) => {
+  it('Google Cloud projects get all regions, even if the first project has been deleted', async (t) => {
     const { provider } = await providerOfFake(t, { projects: 'deleted,shop' });
     const regions = ['', 'europe-west1', 'us-east1'];
     assert.deepEqual(await collect(provider.accounts(never())), [
@@ -157,7 +157,7 @@ describe('projects of Google Cloud', () => {
     await assert.rejects(provider.validate(never()), { failure: 'gone' });
   });
 
-  it('have the regions of the settings, and say if one does not exist', async (t) => {
+  it('Google Cloud projects get the configured regions, and a nonexistent region is reported', async (t) => {
     const { provider } = await providerOfFake(t, { projects: 'shop', regions: 'mars-north1' });
     assert.deepEqual((await collect(provider.accounts(never())))[0]?.regions, ['', 'mars-north1']);
     await assert.rejects(pagesOf(provider, 'address', { ...SHOP, region: 'mars-north1' }), { failure: 'denied' });
@@ -165,7 +165,7 @@ describe('projects of Google Cloud', () => {
 });
 
 describe('changes in Google Cloud', () => {
-  it('name each project once, and are acknowledged together with what is no entry of a log', async (t) => {
+  it('Google Cloud change notices name each project once, and are acknowledged with invalid messages', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     const entry = (project_id: unknown, insertId: string) =>
       JSON.stringify({ insertId, resource: { labels: { project_id } } });
@@ -175,7 +175,7 @@ describe('changes in Google Cloud', () => {
     assert.deepEqual(await provider.waitForChanges?.(never()), []);
   });
 
-  it('are none after 20 seconds without a response', async (t) => {
+  it('waiting for Google Cloud changes returns none after 20 seconds without a response', async (t) => {
     const { provider, fake, context } = await providerOfFake(t);
     await provider.validate(never());
     t.mock.timers.enable({ apis: ['setTimeout'] });
@@ -189,7 +189,7 @@ describe('changes in Google Cloud', () => {
 });
 
 describe('the role for Google Cloud', () => {
-  it('lists exactly the permissions that the provider uses', async (t) => {
+  it('the Google Cloud role lists exactly the permissions that the provider uses', async (t) => {
     const { provider, calls } = await providerOfFake(t);
     await provider.validate(never());
     await readSite(provider);

@@ -31,7 +31,7 @@ async function open(t: TestContext, settings = {}) {
 }
 
 describe('operations of Google Cloud', () => {
-  it('are pending after a wait that has failed, and begun once for one token', async (t) => {
+  it('a Google Cloud operation is pending after a failed wait, and starts once for one token', async (t) => {
     const { inspect, fake, creation } = await open(t);
     const [{ next }, token] = [await inspect(creation), randomUUID()];
     fake.subnetworks.isHeld = true;
@@ -46,7 +46,7 @@ describe('operations of Google Cloud', () => {
     assert.deepEqual((await inspect(creation)).subnet?.reserved, ['10.0.1.0', '10.0.1.1', '10.0.1.254', '10.0.1.255']);
   });
 
-  it('pass on the error with which they end, also to an attempt after a lost response', async (t) => {
+  it("a Google Cloud operation's error is passed on, also to a retry after a lost response", async (t) => {
     const { inspect, create, fake, creation } = await open(t);
     await create();
     const action = { ...creation, name: 'inner', cidr: '10.0.1.0/25', mark: randomUUID() };
@@ -64,7 +64,7 @@ describe('operations of Google Cloud', () => {
     ['an internal error', { name: 'operation-1', status: 'DONE', error: {}, httpErrorStatusCode: 503 }],
     ['a response of something else', { status: 'DONE' }],
   ] as const) {
-    it(`may have had an effect after ${what}`, async (t) => {
+    it(`a Google Cloud operation may have had an effect after ${what}`, async (t) => {
       const { inspect, fake, creation } = await open(t);
       const { next } = await inspect(creation);
       fake.intercept = () => json(200, body);
@@ -75,7 +75,7 @@ describe('operations of Google Cloud', () => {
 
 describe('the writer of Google Cloud', () => {
   for (const settings of [{}, { credentials: 'key' }]) {
-    it(`has a token that can write only while it sends, with ${JSON.stringify(settings)}`, async (t) => {
+    it(`the Google Cloud writer uses a write token only while it sends, with ${JSON.stringify(settings)}`, async (t) => {
       const { create, calls } = await open(t, settings);
       await create();
       const writing = calls.filter(({ canWrite }) => canWrite).map(({ permission }) => permission);
@@ -83,14 +83,14 @@ describe('the writer of Google Cloud', () => {
     });
   }
 
-  it('does not take a subnetwork with the name of a creation for its own', async (t) => {
+  it('the Google Cloud writer does not adopt an existing subnetwork of the same name', async (t) => {
     const { writer, create, creation } = await open(t);
     await create();
     const other = { ...creation, cidr: '10.0.2.0/24', mark: randomUUID() };
     await assert.rejects(carryOut(writer, other), { failure: 'denied', message: /already exists/ });
   });
 
-  it('loses no range that somebody adds between its reading and its patch', async (t) => {
+  it('the Google Cloud writer loses no range that somebody adds between its read and its patch', async (t) => {
     const { writer, inspect, create } = await open(t);
     const range = { kind: 'add_range', ...(await create()), cidr: '10.4.0.0/16', name: 'pods' } as const;
     const { next } = await inspect(range);
@@ -99,7 +99,7 @@ describe('the writer of Google Cloud', () => {
     assert.deepEqual((await carryOut(writer, range)).subnet?.cidrs, ['10.0.1.0/24', '10.4.0.0/16', '10.5.0.0/16']);
   });
 
-  it('counts what uses a subnetwork or a range, in every project', async (t) => {
+  it('the Google Cloud writer counts the users of a subnetwork or a range in every project', async (t) => {
     const { writer, inspect, create, fake } = await open(t);
     const target = await create();
     const range = { ...target, cidr: '10.4.0.0/16' };
@@ -114,7 +114,7 @@ describe('the writer of Google Cloud', () => {
     await assert.rejects(inspect({ kind: 'remove_range', ...target }), { failure: 'denied', message: /primary/ });
   });
 
-  it('does not take the response of something else for a subnetwork that is deleted', async (t) => {
+  it('the Google Cloud writer does not mistake a foreign response for a deleted subnetwork', async (t) => {
     const { inspect, create, fake } = await open(t);
     const deletion = { kind: 'delete_subnet', ...(await create()) } as const;
     for (const status of [200, 404]) {
@@ -123,7 +123,7 @@ describe('the writer of Google Cloud', () => {
     }
   });
 
-  it('refuses what Google would, and what the provider does not read, with the field and without a request', async (t) => {
+  it('the Google Cloud writer refuses an invalid or out-of-scope action unsent, and names the field', async (t) => {
     const { writer, inspect, calls, creation } = await open(t);
     const target = targetOf(creation, { id: 'w1' });
     const rows: [string, ProviderAction][] = [
@@ -147,7 +147,7 @@ describe('the writer of Google Cloud', () => {
     assert.deepEqual(calls, []);
   });
 
-  it('uses exactly the permissions that its role adds to the one for reading', async (t) => {
+  it('the Google Cloud writer uses exactly the permissions that its role adds to the read role', async (t) => {
     const { writer, create, calls } = await open(t);
     const target = await create();
     await carryOut(writer, { kind: 'add_range', ...target, cidr: '10.4.0.0/16', name: 'pods' });

@@ -92,18 +92,18 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     { paging: 'libvirt has none', throttled: 'libvirt never throttles', denied: 'root is denied nothing' },
   );
 
-  it('finds exactly what is there, with 11 processes', async () => {
+  it('the libvirt provider finds exactly what a real libvirtd has, using 11 processes', async () => {
     const counting = context();
     assert.deepEqual(await readSite(LIBVIRT.create({}, counting)), [{ ...AT, resources: SEEDED }]);
     assert.equal(counting.attempts.length, 11);
   });
 
-  it('has a connection that can change nothing', async () => {
+  it("the libvirt provider's connection is read-only", async () => {
     const changing = new Virsh('qemu:///system', context()).run('undefine', `undefine ${DB}`, never());
     await assert.rejects(changing, /read only/);
   });
 
-  it('keeps the id of a subnet that is renumbered', async (t) => {
+  it('the libvirt provider keeps the id of a subnet that is renumbered', async (t) => {
     t.after(() => libvirtd.virsh('net-undefine moving'));
     for (const third of [1, 2]) {
       await libvirtd.define(networkXml(3, 'moving', `<ip address="10.3.${third}.1" prefix="24"/>`));
@@ -112,7 +112,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     }
   });
 
-  it('marks a list as partial if a domain is deleted while it is read', async () => {
+  it('the libvirt provider marks a list as partial if a domain is deleted while it is read', async () => {
     await libvirtd.define(domainXml(10, 'brief'));
     const real = context();
     const call: TestContext['call'] = async (operation, signal, send) => {
@@ -124,7 +124,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     ]);
   });
 
-  it('reads more objects than one process takes', async () => {
+  it('the libvirt provider reads more objects than fit into one virsh process', async () => {
     const counting = context();
     const uuids = [...Array<string>(500).fill(LAB), OLD];
     const { outputs } = await new Virsh('qemu:///system', counting).each('net-name', uuids, never());
@@ -132,7 +132,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     assert.equal(counting.attempts.length, 2);
   });
 
-  it('reads the test driver, which has a running domain, the default network, and no leases', async () => {
+  it("reads libvirt's test driver, which has a running domain, the default network, and no leases", async () => {
     const provider = LIBVIRT.create({ uri: 'test:///default' }, context());
     const [site] = await readSite(provider);
     assert.deepEqual(
@@ -146,7 +146,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     assert.deepEqual(await pagesOf(provider, 'address', AT), [{ resources: [], isPartial: true }]);
   });
 
-  it('lets SSH ask nothing, and is denied by a host that it does not know', async () => {
+  it('libvirt over SSH never prompts, and is denied access to an unknown host', async () => {
     // A fake of ssh, which libvirt calls.
     libvirtd.chroot.write(
       'ssh',
@@ -161,7 +161,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     );
   });
 
-  it('is denied without a client certificate for TLS', async () => {
+  it('libvirt over TLS is denied without a client certificate', async () => {
     const provider = LIBVIRT.create({ uri: 'qemu+tls://127.0.0.1/system' }, context());
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /cacert\.pem/ });
   });

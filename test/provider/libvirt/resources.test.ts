@@ -4,7 +4,7 @@ import { parseDomain, parseNetworkXml } from '../../../src/provider/libvirt/defi
 import { translateLibvirtAddresses } from '../../../src/provider/libvirt/resources.ts';
 
 describe('the resources of libvirt', () => {
-  it('include the addresses that the definition of a container has', () => {
+  it("libvirt resources include the addresses in a container's definition", () => {
     const network = parseNetworkXml(
       `<network><name>lab</name><uuid>n</uuid><ip address='10.1.0.1' prefix='24'/></network>`,
     );
@@ -19,7 +19,7 @@ describe('the resources of libvirt', () => {
     ]);
   });
 
-  it('are not taken from a definition that is cut off', () => {
+  it('no libvirt resource is taken from a truncated definition', () => {
     assert.throws(() => parseDomain('<domain><name>box</name>'), { failure: 'transient' });
   });
 });

@@ -6,7 +6,7 @@ import { never } from '../reading.ts';
 
 describe('the settings of libvirt', () => {
   for (const uri of ['lxc:///system', 'qemu+ssh://ippool@kvm-1.example:2222/system', 'qemu+tls://[fd00::1]/system']) {
-    it(`permit ${uri}`, () => {
+    it(`the libvirt provider accepts the URI ${uri}`, () => {
       assert.equal(LIBVIRT.create({ uri }, testContext()).name, 'libvirt');
     });
   }
@@ -30,7 +30,7 @@ describe('the settings of libvirt', () => {
     'an-alias',
     '',
   ]) {
-    it(`refuse ${JSON.stringify(uri)}`, () => {
+    it(`the libvirt provider refuses the URI ${JSON.stringify(uri)}`, () => {
       assert.throws(() => LIBVIRT.create({ uri }, testContext()), {
         code: 'invalid_request',
         details: { field: 'settings.uri' },
@@ -38,7 +38,7 @@ describe('the settings of libvirt', () => {
     });
   }
 
-  it('name the package of virsh if that is missing', async () => {
+  it('the error names the package to install if virsh is missing', async () => {
     const provider = LIBVIRT.create({}, testContext({ environment: { PATH: '/nonexistent' } }));
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /install libvirt-clients/ });
   });

@@ -9,7 +9,7 @@ import { testContext } from '../context.ts';
 import { never } from '../reading.ts';
 
 // libvirt refuses so only on a host that has learned routes from a router, so a script stands in for virsh.
-it('takes a host that is not set up for IPv6 forwarding for a certain refusal', async (t) => {
+it("libvirt's error about IPv6 forwarding on the host counts as a definite refusal", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-virsh-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const reason = 'internal error: Check the host setup: interface eth0 needs accept_ra set to 2';

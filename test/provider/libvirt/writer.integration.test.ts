@@ -33,7 +33,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     requestIds: 'libvirt has none',
   });
 
-  it('gives the bridge its gateway, now and at the next boot, hands out no address, and leaves no file', async () => {
+  it('a new libvirt bridge gets its gateway, also after a boot, hands out no address, and leaves no file', async () => {
     const action = { ...creationIn(site, 101), gateway: '10.8.101.254' };
     await created(action);
     assert.match(await libvirtd.chroot.run('ip address'), /inet 10\.8\.101\.254\/24 .*virbr/);
@@ -45,7 +45,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     );
   });
 
-  it('defines a network in each mode and family, and deletes one that has never started', async () => {
+  it('the libvirt writer defines networks of each mode and family, and deletes one that never started', async () => {
     for (const [forward, cidr, expected] of [
       [undefined, '10.8.102.0/24', /<forward mode='route'/],
       ['nat', '10.8.102.0/24', /<forward mode='nat'/],
@@ -60,7 +60,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     }
   });
 
-  it('keeps any text in a tag, and changes nothing else in the definition', async () => {
+  it('the libvirt writer keeps any text in a tag, and changes nothing else in the definition', async () => {
     const tags = { '"/><x': `</tags></metadata><forward mode='nat'/>&amp; ü 🙂 $&` };
     const action = { ...creationIn(site, 103), tags };
     const { target } = await created(action);
@@ -72,7 +72,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal(await virsh('net-dumpxml --inactive w103'), earlier);
   });
 
-  it('never redefines a network of somebody else, even one that has appeared since it looked', async () => {
+  it("the libvirt writer never redefines somebody else's network, even one that has just appeared", async () => {
     const action = creationIn(site, 104);
     const { next = assert.fail() } = await read(action);
     await libvirtd.define(networkXml(204, 'w104', '<ip address="10.9.0.1" prefix="24"/>'));
@@ -85,7 +85,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal(await virsh('net-dumpxml w104'), earlier);
   });
 
-  it('is denied a start if the host has the prefix already, and leaves the network marked', async () => {
+  it('starting a libvirt network is denied if the host has its prefix, and the network stays tagged', async () => {
     await libvirtd.chroot.run(
       'ip link add taken type bridge; ip address add 10.8.105.9/24 dev taken; ip link set taken up',
     );
@@ -94,7 +94,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal((await read(action)).subnet?.tags?.ippool, action.mark);
   });
 
-  it('counts a domain on its bridge, one that only runs with it, and one that will start with it', async () => {
+  it("a libvirt network's users include domains on its bridge, in the live or the stored definition", async () => {
     const { target } = await created(creationIn(site, 106));
     const bridge = /virbr\d+/.exec(await virsh('net-info w106'))?.[0];
     const nic = '<interface type="network"><source network="w106"/></interface>';
@@ -109,7 +109,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal((await read({ kind: 'delete_subnet', ...target })).usedBy, '3 domains');
   });
 
-  it('does not count a network with several prefixes as empty', async () => {
+  it('the libvirt writer does not count a network with several prefixes as empty', async () => {
     await libvirtd.define(
       networkXml(207, 'two', '<ip address="10.9.1.1" prefix="24"/><ip address="10.9.2.1" prefix="24"/>'),
     );
@@ -117,11 +117,11 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal((await read({ kind: 'delete_subnet', ...target })).usedBy, 'other prefixes of its network');
   });
 
-  it('realizes networks, at whichever commit the service dies', async () => {
+  it('networks are created in libvirt, at whichever commit the service dies', async () => {
     await runRealizations(site, 2);
   });
 
-  it('refuses what could become an option, a command, a path, or another mark', async () => {
+  it('the libvirt writer refuses text that could become an option, command, path, or ownership tag', async () => {
     const creation = creationIn(site, 108);
     const target = targetOf(creation, { id: `${creation.mark}/ipv4-1` });
     for (const [field, action] of [

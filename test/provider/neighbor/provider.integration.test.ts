@@ -57,11 +57,11 @@ describe('the neighbor table of a real kernel', { skip: missingChroot('neighbor'
     },
   );
 
-  it('has who has responded, and not who is silent, link-local, or entered by hand', async () => {
+  it('the neighbor provider lists devices that responded, but no silent, link-local, or manual entries', async () => {
     assert.deepEqual(await readSite(create()), [{ ...AT, resources: SEEDED }]);
   });
 
-  it('reads only the interfaces that are set', async () => {
+  it('the neighbor provider reads only the configured interfaces', async () => {
     assert.deepEqual(await readSite(create({ interfaces: 'idle' })), [
       { ...AT, resources: [{ kind: 'network', id: 'idle', name: 'idle', cidrs: [] }] },
     ]);
@@ -71,7 +71,7 @@ describe('the neighbor table of a real kernel', { skip: missingChroot('neighbor'
     });
   });
 
-  it('makes nothing stale that the kernel has forgotten, and its sync succeeds', async () => {
+  it('a neighbor sync succeeds, and does not mark entries stale that the kernel has forgotten', async () => {
     const site = await startSite({ providerAccess: { environment: wire.environment } });
     await site.post('/providers', { name: 'wire', type: 'neighbor', interval_seconds: 0 });
     for (let round = 0; round < 2; round++) {
@@ -89,7 +89,7 @@ describe('the neighbor table of a real kernel', { skip: missingChroot('neighbor'
     );
   });
 
-  it('shows that an address responds with another MAC', async () => {
+  it('the neighbor provider shows that an address responds with another MAC', async () => {
     await wire.runOnOther('ip link set wire address 02:00:00:00:00:03');
     await wire.chroot.run('ip neighbor flush dev wire');
     await wire.ping('10.1.0.2');
@@ -99,7 +99,7 @@ describe('the neighbor table of a real kernel', { skip: missingChroot('neighbor'
 });
 
 describe('the neighbor table', () => {
-  it('has no entry that has been stale for more than an hour', () => {
+  it('the neighbor provider omits entries that have been stale for more than an hour', () => {
     const entry = { dev: 'wire', state: ['STALE'], confirmed: 90_000 };
     const neighbors = [
       { ...entry, dst: '10.1.0.2', updated: 3600 },
@@ -111,7 +111,7 @@ describe('the neighbor table', () => {
     );
   });
 
-  it('refuses what is no name of an interface', () => {
+  it('the neighbor provider refuses an invalid interface name', () => {
     for (const interfaces of ['', 'br0,', 'br0 br1']) {
       assert.throws(() => NEIGHBOR.create({ interfaces }, testContext()), { code: 'invalid_request' });
     }

@@ -24,7 +24,7 @@ describe('the credentials of OpenStack', () => {
     [`'a "b" $c\\'`, 'a "b" $c\\'],
     [String.raw`"a \"b\" \$c"`, 'a "b" $c'],
   ]) {
-    it(`are read from an openrc file with CRLF and the password ${written}`, async () => {
+    it(`OpenStack credentials are read from an openrc file with CRLF and the password ${written}`, async () => {
       assert.deepEqual(await read(`${OPENRC}OS_PASSWORD=${written}\n`.replaceAll('\n', '\r\n')), {
         url: 'https://cloud.example:5000/v3',
         identity: {
@@ -39,11 +39,11 @@ describe('the credentials of OpenStack', () => {
     });
   }
 
-  it('never complete a secret from the environment', async () => {
+  it('OpenStack credentials in a secret are never completed from the environment', async () => {
     await assert.rejects(read(OPENRC), { failure: 'denied', message: /secret openrc has no value for OS_PASSWORD/ });
   });
 
-  it('name an application credential by its name and user', async () => {
+  it('an OpenStack application credential can be identified by its name and user', async () => {
     const { identity } = await read(
       `${OPENRC}OS_USER_ID=u\nOS_APPLICATION_CREDENTIAL_NAME=n\nOS_APPLICATION_CREDENTIAL_SECRET=s`,
     );
@@ -51,7 +51,7 @@ describe('the credentials of OpenStack', () => {
     assert.deepEqual(identity, { methods: ['application_credential'], application_credential });
   });
 
-  it('include the file that OS_CACERT names', async () => {
+  it('OpenStack credentials include the CA file that OS_CACERT names', async () => {
     const withCa = (file: string) => read(`${OPENRC}OS_PASSWORD=x\nOS_CACERT='${file}'`);
     assert.match((await withCa(fileURLToPath(import.meta.url))).ca ?? '', /^import assert/);
     await assert.rejects(withCa('/nonexistent'), { failure: 'denied', message: /OS_CACERT/ });

@@ -35,11 +35,11 @@ async function projectsOf(t: TestContext, role: string): Promise<string[]> {
 }
 
 describe('the projects of Keystone', () => {
-  it('are without those that are disabled, which give no token', async (t) => {
+  it('disabled Keystone projects, which issue no token, are left out', async (t) => {
     assert.deepEqual(await projectsOf(t, 'reader'), ['p0', 'p2']);
   });
 
-  it('are those of all pages for an administrator, whose token also reads a disabled one', async (t) => {
+  it('an administrator gets all pages of Keystone projects, and can also read a disabled one', async (t) => {
     assert.deepEqual(
       await projectsOf(t, 'admin'),
       PROJECTS.map(({ id }) => id),

@@ -49,7 +49,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     },
   }));
 
-  it('shows an administrator every project, with exactly what it has', async () => {
+  it('the Neutron provider shows an administrator every project, with exactly what it has', async () => {
     const context = as('operator', 'admin');
     const empty = { account: `openstack:${site.adminProject}`, region: 'One', resources: [] };
     assert.deepEqual(
@@ -59,7 +59,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     assert.equal(tokensOf(context), 1);
   });
 
-  it('shows a reader each project in which it has a role, and what others share as a sample', async () => {
+  it('Neutron shows a reader each project in which it has a role, and shared resources as a sample', async () => {
     const provider = NEUTRON.create({}, as('reader', 'shop'));
     const accounts = await collect(provider.accounts(never()));
     assert.deepEqual(
@@ -83,7 +83,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     }
   });
 
-  it("lists the addresses that unread projects and no project have in a project's networks", async (t) => {
+  it("Neutron lists a network's addresses that belong to unread projects or to no project", async (t) => {
     const { id: network_id } = seeded.infra.resources.find(({ name }) => name === 'shared')!;
     const device_owner = 'network:router_interface_distributed';
     const fixed_ips = [{ ip_address: '10.0.0.7' }];
@@ -100,7 +100,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     assert.deepEqual(await ipsOf({}), own);
   });
 
-  it('accepts an application credential in an openrc file, which is bound to its project', async () => {
+  it('Neutron accepts a project-bound application credential in an openrc file', async () => {
     const { token } = await site.logIn('reader', 'lab');
     const id = await site.create(
       `${site.keystone}/users/${reader}`,
@@ -118,7 +118,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     await assert.rejects(create(openrc('unknown')).validate(never()), { failure: 'denied' });
   });
 
-  it('is denied with a wrong password, project, region, or interface', async () => {
+  it('access to Neutron is denied with a wrong password, project, region, or interface', async () => {
     for (const [settings, variables, message] of [
       [{}, { OS_PASSWORD: 'wrong' }, /401: check/],
       [{ projects: 'shop,admin' }, {}, /project admin is not visible/],
@@ -130,7 +130,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     }
   });
 
-  it('replaces a token before it expires, whatever the time is on this machine', async () => {
+  it('replaces a Keystone token before it expires, whatever the local clock says', async () => {
     let minutes = 0;
     const context = { ...as('reader', 'lab'), now: () => minutes * 60_000 };
     const provider = NEUTRON.create({}, context);
@@ -142,7 +142,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     assert.deepEqual(counts, [1, 1, 2]);
   });
 
-  it('replaces a token that is refused, but only once', async (t) => {
+  it('replaces a refused Keystone token, but only once', async (t) => {
     t.after(() => (proxy.refuse = undefined));
     const context = as('reader', 'lab');
     const provider = NEUTRON.create({}, context);
@@ -155,14 +155,14 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     assert.equal(tokensOf(context), 3);
   });
 
-  it('reports a checkpoint as gone if its network has been deleted', async () => {
+  it('the Neutron provider reports a checkpoint as gone if its network has been deleted', async () => {
     const id = await site.create(site.neutron, 'network', { project_id: seeded.projects.lab });
     await site.send('DELETE', `${site.neutron}/networks/${id}`);
     const provider = NEUTRON.create({}, as('reader', 'lab'));
     await assert.rejects(pagesOf(provider, 'network', seeded.lab, `networks:${id}`), { failure: 'gone' });
   });
 
-  it('does not take an empty response for an empty list', async (t) => {
+  it('the Neutron provider does not mistake an empty response for an empty list', async (t) => {
     t.after(() => (proxy.refuse = undefined));
     proxy.refuse = () => 200;
     await assert.rejects(networksOf(NEUTRON.create({}, as('reader', 'lab')), seeded.lab), { failure: 'denied' });

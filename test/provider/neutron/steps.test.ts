@@ -29,7 +29,7 @@ const COLLECTIONS: Record<string, Record<string, unknown>[]> = {
   ],
 };
 
-it("lists every address in a project's networks once, except those that another listed project has", async () => {
+it("lists each address in a Neutron project's networks once, unless another listed project has it", async () => {
   const all = (name: string, filter: NeutronFilter) =>
     COLLECTIONS[name]!.filter((item) =>
       Object.entries(filter).every(([key, values]) => values.includes(String(item[key]))),

@@ -43,7 +43,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
     const createPort = (fixed: object, members = {}) =>
       openStack.create(openStack.neutron, 'port', { network_id: site.place.parent, fixed_ips: [fixed], ...members });
 
-    it('leaves the addresses to ippool: Neutron picks none, and takes the one that a port asks for', async () => {
+    it("in ippool's subnets, Neutron picks no address, and accepts the one that a port asks for", async () => {
       for (const [cidr, gateway, ip_address] of [
         ['10.8.1.0/24', '10.8.1.254', '10.8.1.1'],
         ['fd00:8::/64', 'fd00:8::1', 'fd00:8::2'],
@@ -56,7 +56,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       }
     });
 
-    it('leaves the addresses to Neutron if a setting says so, and deletes a subnet that only has its DHCP port', async () => {
+    it('a setting lets Neutron assign addresses, and a subnet with only its DHCP port can be deleted', async () => {
       const action = creationIn(site, 2);
       const subnet = await complete(action, { ...site, settings: { allocator: 'neutron' } });
       assert.equal((await show(subnet.id)).enable_dhcp, true);
@@ -67,7 +67,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       await assert.rejects(show(subnet.id), /404/);
     });
 
-    it('has the mark after the first call, and is refused the same call again, with the id of the request', async () => {
+    it('a Neutron subnet is tagged by the first call, and a repeat is refused with the request ID', async () => {
       const action = creationIn(site, 3);
       const { next = assert.fail() } = await read(action);
       assert.match((await next.send('', never())).requestId ?? '', /^req-/);
@@ -75,7 +75,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       await assert.rejects(next.send('', never()), { failure: 'denied', message: /overlaps/, requestId: /^req-/ });
     });
 
-    it('sends once with a token that is refused, and the next time with a new one', async () => {
+    it('the Neutron writer sends once with a refused token, and the next time with a new token', async () => {
       const context = testContext(site);
       const { next = assert.fail() } = await writerOf(site, context).inspect(creationIn(site, 4), never());
       const methods: string[] = [];
@@ -86,7 +86,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       assert.equal(context.attempts.filter(({ operation }) => operation === 'tokens').length, 2);
     });
 
-    it('keeps the text of tags that it does not name', async () => {
+    it('the Neutron writer keeps the text of tags that the action does not name', async () => {
       const action = creationIn(site, 5);
       await sendNext(site, action);
       const { subnet = assert.fail() } = await read(action);
@@ -97,7 +97,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       assert.deepEqual(((await show(subnet.id)).tags as string[]).sort(), ['a=', 'b=1', 'b=2', 'c=3', 'new']);
     });
 
-    it('acts for the project of the account, and only where the credentials and the settings reach', async () => {
+    it("the Neutron writer acts for the account's project, and only within its credentials and settings", async () => {
       const admin = { ...site, environment: openStack.variablesOf('operator', 'admin') };
       const action = creationIn(site, 6);
       const subnet = await complete(action, admin);
@@ -114,7 +114,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
         await assert.rejects(read(refused, as), { failure: 'denied', message });
     });
 
-    it('needs no more than the access rules in config/providers, which protect networks', async () => {
+    it('the Neutron writer needs only the access rules in config/providers, which protect networks', async () => {
       const { token } = await openStack.logIn('writing', 'writing');
       const users = await openStack.send('GET', `${openStack.keystone}/users?name=writing`);
       const [user] = ((await users.json()) as { users: { id: string }[] }).users;
@@ -143,7 +143,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       await assert.rejects(deleting, { message: /responded with 401/ });
     });
 
-    it('creates and deletes each subnet with one request, at whichever point the executor is killed', async () => {
+    it('Neutron gets one request to create or delete each subnet, wherever the executor is killed', async () => {
       const killed = await writableNeutron(openStack, proxy, 'killed');
       const methods: string[] = [];
       const begin = () => (proxy.refuse = (_, method) => void methods.push(method));
@@ -155,7 +155,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       for (const call of ['create_subnet', 'update_subnet']) assert.ok(points.includes(`create_subnet: after ${call}`));
     });
 
-    it('does so for realized networks', async () => {
+    it('despite kills, Neutron creates and deletes the subnet of each network exactly once', async () => {
       const realized = await writableNeutron(openStack, proxy, 'realized');
       const methods: string[] = [];
       proxy.refuse = (_, method) => void methods.push(method);
@@ -166,7 +166,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       );
     });
 
-    it('refuses what Neutron would, or what would change a path', async () => {
+    it('the Neutron writer refuses input that Neutron would reject, or that would change a path', async () => {
       const creation = creationIn(site, 7);
       for (const [field, action] of [
         ['account', { ...creation, account: 'aws:1' }],

@@ -28,7 +28,7 @@ describe('the executor, with a fake of Proxmox VE', () => {
     return node.finish(await node.propose(creationIn(site, 1)), 240_000);
   }
 
-  it('sends each request once, at whichever point it is killed', async () => {
+  it('the executor sends each Proxmox request once, at whichever point it is killed', async () => {
     const { cidrs } = await runKillPoints(site, {
       begin: () => fake.changes.splice(0),
       kinds: [],
@@ -40,7 +40,7 @@ describe('the executor, with a fake of Proxmox VE', () => {
     );
   });
 
-  it('does so for realized networks', async () => {
+  it('despite kills, Proxmox creates and deletes the subnet of each network exactly once', async () => {
     fake.changes.splice(0);
     const cidrs = await runRealizations(site, 2);
     assert.deepEqual(
@@ -49,12 +49,12 @@ describe('the executor, with a fake of Proxmox VE', () => {
     );
   });
 
-  it('leaves nothing pending if the apply is refused', async () => {
+  it('leaves nothing pending in Proxmox if the SDN apply is refused', async () => {
     fake.intercept = (_, method) => (method === 'PUT' ? new Refusal(403, 'Permission check failed') : undefined);
     assert.deepEqual([(await create())?.status, fake.vnets.size], ['failed', 0]);
   });
 
-  it('names the subnet and the task if the apply fails', async () => {
+  it('names the subnet and the Proxmox task if the SDN apply fails', async () => {
     fake.sdn.outcome = 'no quorum';
     const { status, subnet, reason = '' } = (await create()) ?? {};
     assert.deepEqual([status, subnet], ['half_done', 'z1-10.8.1.0-24']);

@@ -94,26 +94,26 @@ describe('Proxmox VE, against a fake', () => {
   };
   const OF_WEB = ['100/net0/10.1.0.5', '100/net10/fd00::a'];
 
-  it('finds exactly what is applied and configured', async () => {
+  it('the Proxmox provider finds exactly what is applied and configured', async () => {
     assert.deepEqual(await readSite(create()), [{ ...AT, resources: SEEDED }]);
     assert.equal(await create().validate(never()), 'ippool@pve!read');
   });
 
-  it('has partial lists of guests and addresses while a node is offline', async () => {
+  it('Proxmox lists of guests and addresses are partial while a node is offline', async () => {
     fake.nodes.set('pve2', 'offline');
     assert.deepEqual(await list('vm'), ['100', '102', 'partial']);
     assert.deepEqual(await list('address'), [...OF_WEB, 'partial']);
     assert.deepEqual(await list('network'), ['empty', 'lab']);
   });
 
-  it('tries only one guest of a node that has just failed', async () => {
+  it('the Proxmox provider tries only one guest of a node that has just failed', async () => {
     fake.nodes.set('pve2', 'failed');
     fake.guests.set(103, { type: 'lxc', node: 'pve2', config: {} });
     assert.deepEqual(await list('address'), [...OF_WEB, 'partial']);
     assert.equal(context.attempts.filter(({ outcome }) => outcome === 'transient').length, 4);
   });
 
-  it('has a partial list if a guest migrates while it is read, and reads the others of its node', async () => {
+  it("a Proxmox list is partial if a guest migrates during the read, but has the node's other guests", async () => {
     fake.guests.set(103, { type: 'lxc', node: 'pve2', config: { net0: 'ip=10.1.0.7/24' } });
     fake.intercept = (path) => {
       if (path.includes('/101/')) fake.guests.set(101, { type: 'lxc', node: 'pve1', config: {} });
@@ -122,13 +122,13 @@ describe('Proxmox VE, against a fake', () => {
     assert.deepEqual(await list('address'), [...OF_WEB, '103/net0/10.1.0.7', 'partial']);
   });
 
-  it('has a partial list of subnets while the deletion of a vnet is not applied', async () => {
+  it('the Proxmox subnet list is partial while the deletion of a vnet is not applied', async () => {
     fake.vnets.set('lab', { zone: 'z1', subnets: [], pending: 'deleted' });
     assert.deepEqual(await list('subnet'), ['partial']);
   });
 
   for (const privileges of [{}, { 'VM.Audit': 0, 'SDN.Audit': 0 }] as const) {
-    it(`does not believe the empty lists of a token with the privileges ${JSON.stringify(privileges)}`, async () => {
+    it(`distrusts empty Proxmox lists for a token with the privileges ${JSON.stringify(privileges)}`, async () => {
       fake.privileges = privileges;
       for (const kind of ['network', 'subnet', 'vm', 'address'] as const)
         assert.deepEqual(await list(kind), ['partial']);
@@ -136,13 +136,13 @@ describe('Proxmox VE, against a fake', () => {
     });
   }
 
-  it('reads guests where SDN is not installed', async () => {
+  it('reads Proxmox guests even if SDN is not installed', async () => {
     fake.hasSdn = false;
     assert.deepEqual(await list('subnet'), []);
     assert.equal((await list('address')).length, 4);
   });
 
-  it('sends nothing to a server that it does not trust, and no secret that is not a token', async () => {
+  it('sends nothing to an untrusted Proxmox server, and no secret that is not a token', async () => {
     fake.intercept = () => assert.fail('a request has arrived');
     const { url, token, ca } = fake.settings;
     await assert.rejects(PROXMOX.create({ url, token }, context).validate(never()), {
@@ -155,7 +155,7 @@ describe('Proxmox VE, against a fake', () => {
     });
   });
 
-  it('refuses settings that are missing, in the clear, or a secret themselves', () => {
+  it('refuses Proxmox settings that are missing, unencrypted, or contain a secret', () => {
     for (const [name, value] of [
       ['url', 'http://pve:8006'],
       ['url', 'https://root:password@pve:8006'],
@@ -169,7 +169,7 @@ describe('Proxmox VE, against a fake', () => {
     assert.throws(() => PROXMOX.create({ url: fake.settings.url }, context), { details: { field: 'settings.token' } });
   });
 
-  it('reads the addresses that the IPAM of Proxmox has given out, without the gateways', async () => {
+  it("reads the addresses that Proxmox's IPAM has given out, without the gateways", async () => {
     fake.sdn.allocator = { ipam: 'pve', dhcp: 'dnsmasq' };
     const lease = { ip: '10.1.0.2', hostname: 'dyn' };
     fake.sdn.leases.push({ ...lease, vnet: 'lab', subnet: '10.1.0.0/24', mac: 'BC:24:11:00:00:09', vmid: 104 });
@@ -181,7 +181,7 @@ describe('Proxmox VE, against a fake', () => {
     assert.equal((await list('address')).at(-1), 'partial');
   });
 
-  it('reads the reason of an error from the status line if the body has none', async () => {
+  it('reads the reason for a Proxmox error from the status line if the body has none', async () => {
     fake.hasMessages = false;
     fake.vnets.set('lab', { zone: 'z1', subnets: [], pending: 'deleted' });
     assert.deepEqual(await list('subnet'), ['partial']);

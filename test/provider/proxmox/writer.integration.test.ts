@@ -40,7 +40,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
   const read = (action: ProviderAction) => writerOf(site).inspect(action, never());
   const complete = (action: ProviderAction) => carryOut(writerOf(site), action);
 
-  it('creates and deletes with one request for each call, and reports the UPID of the apply', async () => {
+  it('the Proxmox writer sends one request for each call, and reports the UPID of the apply', async () => {
     const { sent } = await complete(creation);
     assert.deepEqual(sent.at(-1), { operation: 'ApplySdn', requestId: fake.sdn.tasks[0]?.upid });
     await complete(deletion);
@@ -52,7 +52,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.equal(fake.vnets.size, 0);
   });
 
-  it('creates no subnet in a zone where Proxmox allocates, unless its IPAM is ippool', async () => {
+  it("creates no subnet in a zone where Proxmox allocates, unless the zone's IPAM is ippool", async () => {
     for (const ipam of ['pve', 'netbox1']) {
       fake.sdn.allocator = { ipam, dhcp: 'dnsmasq' };
       await assert.rejects(read(creation), { failure: 'denied', message: /zone z1 .* DHCP/ });
@@ -63,14 +63,14 @@ describe('the writer of Proxmox VE, against a fake', () => {
     });
   });
 
-  it('knows from the status line alone that a change had no effect', async () => {
+  it('the Proxmox writer knows from the status line alone that a change had no effect', async () => {
     fake.hasMessages = false;
     await assert.rejects(complete({ ...creation, zone: 'vlans' }), { failure: 'denied', message: /missing vlan tag/ });
     site.fail('throttled');
     await assert.rejects(complete(creation), { failure: 'throttled' });
   });
 
-  it('keeps the id of the vnet of a mark, and the form of its alias', async () => {
+  it('the Proxmox writer keeps deriving the same vnet ID and alias from an ownership tag', async () => {
     const mark = '00000000-0000-4000-8000-000000000001';
     const tags = { vlan: '42', team: 'a=b', plain: '' };
     const action = { ...creation, mark, tags, zone: 'vlans', cidr: 'fd00:8::/64' };
@@ -82,7 +82,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.equal(fake.vnets.size, 0);
   });
 
-  it('lists nothing that is only pending, and takes that back without an apply, whatever others have pending', async () => {
+  it('a pending Proxmox subnet is not listed, and is undone without an apply, whatever else is pending', async () => {
     for (const calls of [1, 2]) {
       for (let at = 0; at < calls; at++) await sendNext(site, creation);
       assert.equal((await read(creation)).subnet?.tags?.ippool, creation.mark);
@@ -103,7 +103,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
       fake.vnets.set('lab', { zone: 'z1', subnets: [{ cidr: '10.9.0.0/24', pending: 'new' }] }),
   };
   for (const [name, change] of Object.entries(CHANGES)) {
-    it(`neither begins nor applies while somebody else has changed the ${name}`, async () => {
+    it(`the Proxmox writer neither begins nor applies while somebody else has changed the ${name}`, async () => {
       const assertWaits = async (action: ProviderAction) => {
         const { isPending, waitsFor, next } = await read(action);
         assert.deepEqual([isPending, waitsFor?.split(': ')[1], next], [true, name, undefined]);
@@ -122,7 +122,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     });
   }
 
-  it('does not apply a change of its vnet by somebody else together with a tag', async () => {
+  it("tagging a Proxmox vnet does not apply somebody else's pending change to it", async () => {
     await complete(creation);
     const tagging = { ...deletion, kind: 'tag_subnet', tags: { env: 'prod' } } as const;
     await assert.rejects(read({ ...tagging, tags: { env: 'x'.repeat(200) } }), { failure: 'denied', message: /256/ });
@@ -132,14 +132,14 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.match((await read(tagging)).waitsFor ?? '', new RegExp(`: vnet ${vnet}$`));
   });
 
-  it('works without fabrics, but not with a token that sees a part of SDN', async () => {
+  it('the Proxmox writer works without fabrics, but not with a token that sees only part of SDN', async () => {
     fake.sdn.hasFabrics = false;
     await complete(creation);
     fake.privileges = { ...fake.privileges, 'SDN.Audit': 0 };
     await assert.rejects(read(deletion), { failure: 'denied', message: /SDN\.Audit/ });
   });
 
-  it('waits for the task of the apply, and then for the nodes that are online', async () => {
+  it('the Proxmox writer waits for the apply task, and then for the nodes that are online', async () => {
     fake.sdn.outcome = undefined;
     fake.nodes.set('pve2', 'online').set('pve3', 'offline');
     fake.sdn.statuses.set('pve2', 'error').set('pve3', 'pending');
@@ -152,7 +152,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.deepEqual(Object.keys(await read(creation)), ['subnet']);
   });
 
-  it('reports an apply that fails, with its UPID, until a later one succeeds', async () => {
+  it('the Proxmox writer reports a failed apply with its UPID, until a later apply succeeds', async () => {
     fake.sdn.outcome = 'cluster not ready - no quorum?';
     for (const action of [creation, deletion]) {
       for (let at = 0; at < 3; at++) await sendNext(site, action);
@@ -165,7 +165,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.deepEqual(await read(deletion), {});
   });
 
-  it('counts templates and pending interfaces as users, and what it cannot read', async () => {
+  it('templates, pending interfaces, and offline nodes count as users of a Proxmox subnet', async () => {
     await complete(creation);
     const net1 = `virtio,bridge=${vnet}`;
     fake.guests.set(100, { type: 'qemu', node: 'pve1', config: { template: 1, net1 } });
@@ -178,7 +178,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.match((await read(deletion)).usedBy ?? '', /a node is down/);
   });
 
-  it('does not take a subnet that somebody adds to its vnet for its own', async () => {
+  it('the Proxmox writer does not adopt a subnet that somebody else adds to its vnet', async () => {
     await complete(creation);
     fake.vnets.get(vnet)?.subnets.push({ cidr: '10.9.0.0/24' });
     assert.deepEqual(
@@ -188,7 +188,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.equal((await read(deletion)).usedBy, 'other subnets of its vnet');
   });
 
-  it('neither fills nor deletes a vnet without its mark', async () => {
+  it("the Proxmox writer neither fills nor deletes a vnet without ippool's ownership tag", async () => {
     fake.vnets.set(vnet, { zone: 'z1', alias: 'theirs', subnets: [{ cidr: creation.cidr }] });
     await assert.rejects(read(creation), { failure: 'denied', message: /mark/ });
     assert.equal((await read(deletion)).subnet?.tags, undefined);
@@ -196,7 +196,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.deepEqual(fake.vnets.get(vnet)?.subnets, []);
   });
 
-  it('tells from the text of a 500 whether a call may have had an effect', async () => {
+  it('the Proxmox writer tells from the text of a 500 whether a call may have had an effect', async () => {
     for (const [message, failure] of [
       ['cluster not ready - no quorum?', 'throttled'],
       ['create sdn vnet object failed: invalid lock token provided!', 'throttled'],
@@ -213,7 +213,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.equal(fake.changes.length, 5);
   });
 
-  it('refuses what Proxmox would, or what would change a path or the mark', async () => {
+  it('the Proxmox writer refuses invalid input, and input that would change a path or the ownership tag', async () => {
     for (const [field, action] of [
       ['zone', { ...creation, zone: '../x' }],
       ['parent', { ...creation, parent: 'lab' }],
