@@ -10,12 +10,12 @@ function parsed(text: string) {
 }
 
 describe('bench options', () => {
-  it('runs each named suite once, or all except the cluster if none is named', () => {
+  it('the benchmark runs each named suite once, or all except the cluster if none is named', () => {
     assert.deepEqual(parsed('').suites, ['http', 'durable', 'scale', 'restart', 'bulk']);
     assert.deepEqual(parsed('cluster --quick http cluster').suites, ['cluster', 'http']);
   });
 
-  it('takes the flags', () => {
+  it('the benchmark parses its flags', () => {
     const text =
       '--rounds 3 --seconds 0.5 --connections 1,64 --callers 8 --kills 2 --allocations 1000000 --folder a --out b --json';
     const { rounds, seconds, connections, callers, kills, allocations, folder, out, format } = parsed(text);
@@ -28,13 +28,13 @@ describe('bench options', () => {
     );
   });
 
-  it('leaves the connections to the suites', () => assert.equal(parsed('').connections, undefined));
+  it('the benchmark sets no default connection count', () => assert.equal(parsed('').connections, undefined));
 
-  it('measures the start of a cluster at two sizes, unless one is given', () => {
+  it('the benchmark measures the start of a cluster at two sizes, unless a size is given', () => {
     assert.deepEqual([parsed('').held, parsed('--allocations 500').held], [[200_000, 1_000_000], [500]]);
   });
 
-  it('is quick', () => {
+  it('bench --quick runs one short round, unless --rounds is given', () => {
     const { rounds, seconds, kills } = parsed('--quick');
     assert.deepEqual({ rounds, seconds, kills }, { rounds: 1, seconds: 0.1, kills: 1 });
     assert.equal(parsed('--quick --rounds 2').rounds, 2);
@@ -54,10 +54,10 @@ describe('bench options', () => {
     ['htp', /htp: no suite; there are http, /],
     ['constructor', /constructor: no suite/],
   ] as const) {
-    it(`refuses ${text}`, () => assert.throws(() => parsed(text), named));
+    it(`the benchmark refuses ${text}`, () => assert.throws(() => parsed(text), named));
   }
 
-  it('explains itself, and names every suite', () => {
+  it("the benchmark's help explains its usage, and names every suite", () => {
     assert.equal(parseOptions(['--help']), undefined);
     for (const name of SUITE_NAMES) assert.match(USAGE, new RegExp(`^  ${name} `, 'm'));
   });

@@ -205,7 +205,7 @@ describe('bench', { concurrency: 2 }, () => {
     return readFileSync(join(out, `${suite}.md`), 'utf8');
   }
 
-  it('prints every table with a figure in every cell, writes them, and leaves no other files', async () => {
+  it('the benchmark prints and saves every table with a figure in every cell, and leaves no other files', async () => {
     const { code, stdout, stderr } = await bench('--quick', '--markdown', '--folder', folder, '--out', out);
     assert.equal(code, 0, stderr);
     assert.match(stdout, /fdatasync of a 4 KiB append: \d/);
@@ -226,40 +226,40 @@ describe('bench', { concurrency: 2 }, () => {
     assert.deepEqual(readdirSync(folder), []);
   });
 
-  it('carves, and lists a tree', async () => {
+  it('the benchmark measures carving networks and listing a tree', async () => {
     const report = await reportOf('tree');
     for (const table of TREE) assertTable(report, table);
   });
 
-  it('plans, applies under load, and reads a year', async () => {
+  it('the benchmark measures planning, applying a plan under load, and reading a year of data', async () => {
     const report = await reportOf('plan');
     const [, added, withoutRoom, , , failed] = rowsOf(report, 'Applying a plan')[0] ?? [];
     assert.deepEqual([added, withoutRoom, failed], ['4', '0', '0']);
   });
 
-  it('syncs, allocates meanwhile, and compares', async () => {
+  it('the benchmark measures a provider sync, allocation during the sync, and the diff', async () => {
     const report = await reportOf('discovery');
     assertTable(report, { heading: 'Syncing 2 accounts', rows: ['first', 'unchanged'], columns: 6 });
     assertTable(report, { heading: 'Allocating during', rows: ['without', 'during', 'during ÷ without'], columns: 5 });
     assertTable(report, { heading: 'The diff', rows: ['nothing is linked', 'everything is linked'], columns: 4 });
   });
 
-  it('measures the cost of holds', async () => {
+  it('the benchmark measures the cost of holds', async () => {
     const report = await reportOf('holds');
     assertTable(report, { heading: "The service's CPU", rows: ['add', 'restart', 'remove'], columns: 4 });
   });
 
-  it('measures imports of two sizes', async () => {
+  it('the benchmark measures imports of two sizes', async () => {
     const report = await reportOf('import');
     assertTable(report, { heading: 'CPU time of an import', rows: ['CSV', 'RVTools'], columns: 3 });
   });
 
-  it('measures the costs that must not grow', async () => {
+  it('the benchmark measures the costs that must not grow', async () => {
     const report = await reportOf('growth');
     assert.equal(report.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 7, report);
   });
 
-  it('searches the history of a data folder, and measures its growth', async () => {
+  it('the benchmark searches the history of a data folder, and measures its growth', async () => {
     const size = ['--quick', '--allocations', '500', '--only', 'journal|disk'];
     const { code, stdout, stderr } = await bench('history', ...size, '--markdown');
     assert.equal(code, 0, stderr);
@@ -274,12 +274,12 @@ describe('bench', { concurrency: 2 }, () => {
     assert.equal(sizes.length, 4);
   });
 
-  it('measures the cost of sightings', async () => {
+  it('the benchmark measures the cost of sightings', async () => {
     const report = await reportOf('sightings');
     assertTable(report, { heading: "The service's CPU", rows: ['its own guests', 'every address'], columns: 3 });
   });
 
-  it('measures what a change costs dnsmasq', { skip: missingHost() }, async () => {
+  it('the benchmark measures what a change costs dnsmasq', { skip: missingHost() }, async () => {
     const { code, stdout, stderr } = await bench('dnsmasq', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.match(stdout, /a first start( +\| +\d[^|]*){4}\|/);
@@ -290,7 +290,7 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(stdout, { heading: 'DNS during', rows, columns: 5, names: 2 });
   });
 
-  it('compares the CNI plugin with host-local', async () => {
+  it('the benchmark compares the CNI plugin with host-local', async () => {
     const { code, stdout, stderr } = await bench('cni', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     const rows = rowsOf(stdout, 'CPU time of one CNI ADD');
@@ -301,7 +301,7 @@ describe('bench', { concurrency: 2 }, () => {
     for (const cell of rows.flat()) assert.match(cell, /^-?\d/);
   });
 
-  it('compares the cost of requests with another build', async () => {
+  it('the benchmark compares the cost of requests with another build', async () => {
     const root = fileURLToPath(new URL('../..', import.meta.url));
     const { code, stdout, stderr } = await bench('compare', '--against', root, '--quick', '--markdown');
     assert.equal(code, 0, stderr);
@@ -313,7 +313,7 @@ describe('bench', { concurrency: 2 }, () => {
     { part: 'server', heading: 'A server after 500 days', counts: ['metric series', 'files on disk'], skip: false },
     { part: 'agent', heading: 'An agent after', counts: ['files on disk'], skip: missingHypervisor() },
   ]) {
-    it(`ages the ${part}, and none of its counts grows`, { skip }, async () => {
+    it(`a soak of the ${part} finds no growing count`, { skip }, async () => {
       const { code, stdout, stderr } = await bench('soak', '--only', part, '--quick', '--markdown');
       assert.equal(code, 0, stdout + stderr);
       const steady = rowsOf(stdout, heading).flatMap((row) => (row.at(-1) === 'ok' ? row[0] : []));
@@ -321,7 +321,7 @@ describe('bench', { concurrency: 2 }, () => {
     });
   }
 
-  it('names an invalid argument', async () => {
+  it('the benchmark names an invalid argument', async () => {
     const { code, stdout, stderr } = await bench('--rounds', 'many');
     assert.equal(code, 2);
     assert.equal(stdout, '');
@@ -331,7 +331,7 @@ describe('bench', { concurrency: 2 }, () => {
   // The remaining suites take minutes of CPU time even with --quick, so they run only at full size.
   if (sized(true, false)) return;
 
-  it('measures a cluster', { skip: missingEtcd() }, async () => {
+  it('the benchmark measures a cluster', { skip: missingEtcd() }, async () => {
     const results = mkdtempSync(join(tmpdir(), 'bench-out-'));
     const { code, stdout, stderr } = await bench('cluster', '--quick', '--markdown', '--out', results);
     assert.equal(code, 0, stderr);
@@ -342,32 +342,32 @@ describe('bench', { concurrency: 2 }, () => {
     rmSync(results, { recursive: true });
   });
 
-  it('measures nodes on PostgreSQL', { skip: missingPostgres() }, async () => {
+  it('the benchmark measures nodes on PostgreSQL', { skip: missingPostgres() }, async () => {
     const { code, stdout, stderr } = await bench('postgres', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     for (const table of POSTGRES) assertTable(stdout, table);
   });
 
-  it('replaces VMs of a cluster', { skip: missingEtcd() }, async () => {
+  it('the benchmark measures replacing VMs in a cluster', { skip: missingEtcd() }, async () => {
     const { code, stdout, stderr } = await bench('churn', '--quick', '--allocations', '200', '--markdown');
     assert.equal(code, 0, stderr);
     for (const table of CHURN) assertTable(stdout, table);
     assert.match(stdout, /Failed requests: 0\./);
   });
 
-  it('measures the console in a browser', async () => {
+  it('the benchmark measures the console in a browser', async () => {
     const { code, stdout, stderr } = await bench('console', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     for (const table of CONSOLE) assertTable(stdout, table);
   });
 
-  it('measures the memory of a server and an agent', async () => {
+  it('the benchmark measures the memory of a server and an agent', async () => {
     const { code, stdout, stderr } = await bench('memory', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assertTable(stdout, { heading: 'Resident memory', rows: ['agent', 'server', 'server, restarted'], columns: 4 });
   });
 
-  it('measures every row of the footprint', async () => {
+  it('the benchmark measures every row of the footprint table', async () => {
     const { code, stdout, stderr } = await bench('footprint', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     const rows = rowsOf(stdout, 'Footprint on Node.js 24');
@@ -378,7 +378,7 @@ describe('bench', { concurrency: 2 }, () => {
     }
   });
 
-  it('starts VMs through the hook, and every first DISCOVER is answered', { skip: missingHost() }, async () => {
+  it('the hook benchmark gets every first DISCOVER of its VMs answered', { skip: missingHost() }, async () => {
     const { code, stdout, stderr } = await bench('boot', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     const rows = ['first start of a VM', 'later start', 'first start, all four calls', 'first start, with 20 leases'];
@@ -386,13 +386,13 @@ describe('bench', { concurrency: 2 }, () => {
     assert.deepEqual(rowsOf(stdout, 'A storm of starts')[0]?.slice(0, 4), ['20', '0', '20', '20']);
   });
 
-  it('measures an idle Proxmox node', { skip: missingHypervisor() }, async () => {
+  it('the benchmark measures an idle Proxmox node', { skip: missingHypervisor() }, async () => {
     const { code, stdout, stderr } = await bench('proxmox', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.equal(rowsOf(stdout, 'The agent of a Proxmox node').length, 2);
   });
 
-  it('connects a fleet of agents', async () => {
+  it('the benchmark connects a fleet of agents', async () => {
     const { code, stdout, stderr } = await bench('fleet', '--quick', '--allocations', '100', '--markdown');
     assert.equal(code, 0, stderr);
     const rows = rowsOf(stdout, 'Connecting 4 agents');
@@ -402,13 +402,13 @@ describe('bench', { concurrency: 2 }, () => {
       assertTable(stdout, { heading, rows: ['10 hosts, ms', '11 hosts, ms', '11 hosts ÷ 10'], columns: 2 });
   });
 
-  it('measures the cost of the port filter', async () => {
+  it('the benchmark measures the cost of the port filter', async () => {
     const { code, stdout, stderr } = await bench('filter', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.match(stdout, /IPv6 packet with enforce.*\d/);
   });
 
-  it('compares the products with one process for each call', { skip: missingChroot('libvirt') }, async () => {
+  it('the benchmark compares products, with one process per call', { skip: missingChroot('libvirt') }, async () => {
     const { code, stdout, stderr } = await bench('peers', '--only', 'calls', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.deepEqual(stdout.match(/^Left out: .*/gm), null);
@@ -420,7 +420,7 @@ describe('bench', { concurrency: 2 }, () => {
     for (const row of rows) for (const cell of row.slice(3)) assert.match(cell, /^\d/, row.join(' | '));
   });
 
-  it('measures how long each operation holds up a hook', async () => {
+  it('the benchmark measures how long each operation holds up a hook', async () => {
     const { code, stdout, stderr } = await bench('isolation', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.equal(rowsOf(stdout, 'The cost of 200 empty networks').at(-1)?.[1], 'yes');
@@ -440,7 +440,7 @@ describe('bench', { concurrency: 2 }, () => {
     for (const [name, ...cells] of sizes) for (const cell of cells) assert.match(cell, /^\d/, name);
   });
 
-  it('counts the instructions of an allocation', async () => {
+  it('the benchmark counts the instructions of an allocation', async () => {
     const { code, stdout, stderr } = await bench('instructions', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     const rows = rowsOf(stdout, 'Instructions of a durable allocation');

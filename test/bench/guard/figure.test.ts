@@ -17,19 +17,19 @@ async function after(...attempts: readonly Attempt[]): Promise<{ figures: Figure
 // The true costs are 1.6 and 1; a busy machine adds to either.
 const VERDICTS: readonly [string, readonly Attempt[], number, boolean, number][] = [
   ['ends after one attempt that is within the limit', [[[1.6, 1]]], 1, true, 1.6],
-  ['takes the limit itself for within', [[[2.5, 1]]], 1, true, 2.5],
-  ['goes on after a disturbed attempt', [[[4, 1]], [[1.6, 1]]], 2, true, 1.6],
-  ['goes on to the last', [...Array<Attempt>(ATTEMPTS - 1).fill([[4, 1]]), [[1.6, 1]]], ATTEMPTS, true, 1.6],
-  ['ends after the last', [[[3.2, 1]]], ATTEMPTS, false, 3.2],
+  ['accepts a ratio that equals the limit', [[[2.5, 1]]], 1, true, 2.5],
+  ['measures again after a disturbed attempt', [[[4, 1]], [[1.6, 1]]], 2, true, 1.6],
+  ['can pass at its last attempt', [...Array<Attempt>(ATTEMPTS - 1).fill([[4, 1]]), [[1.6, 1]]], ATTEMPTS, true, 1.6],
+  ['fails after its last attempt', [[[3.2, 1]]], ATTEMPTS, false, 3.2],
   ['keeps the lowest cost of an earlier attempt', [[[3, 1]], [[9, 1]]], ATTEMPTS, false, 3],
-  ['does not take the lowest ratio: the other was disturbed', [[[3.2, 1]], [[3.2, 2]]], ATTEMPTS, false, 3.2],
-  ['fails what is not a number', [[[Number.NaN, 1]]], ATTEMPTS, false, Number.NaN],
-  ['fails what costs nothing beside nothing', [[[0, 0]]], ATTEMPTS, false, Number.NaN],
+  ['ignores a low ratio from a disturbed baseline', [[[3.2, 1]], [[3.2, 2]]], ATTEMPTS, false, 3.2],
+  ['fails if a cost is not a number', [[[Number.NaN, 1]]], ATTEMPTS, false, Number.NaN],
+  ['fails if the cost and the baseline are zero', [[[0, 0]]], ATTEMPTS, false, Number.NaN],
 ];
 
 describe('bench.guard', () => {
   for (const [what, attempts, made, within, ratio] of VERDICTS) {
-    it(what, async () => {
+    it(`a cost guard ${what}`, async () => {
       const result = await after(...attempts);
       assert.equal(result.made, made);
       assert.deepEqual(result.figures.map(isWithin), [within]);
@@ -37,7 +37,7 @@ describe('bench.guard', () => {
     });
   }
 
-  it('repeats while one of several figures is above its limit, and judges each one separately', async () => {
+  it('a cost guard repeats while any figure is above its limit, and judges each figure separately', async () => {
     const disturbed = [
       [1.6, 1],
       [4, 1],

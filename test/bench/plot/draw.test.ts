@@ -53,7 +53,7 @@ function assertWellFormed(svg: string): void {
 
 describe('plot.draw', () => {
   for (const plot of [BARS, LINES, { ...BARS, kind: 'steps' as const }, { ...BARS, series: [] }]) {
-    it(`is a self-contained, well-formed picture without NaN: ${plot.kind}, ${plot.series.length} series`, () => {
+    it(`a plot is a self-contained, well-formed picture without NaN: ${plot.kind}, ${plot.series.length} series`, () => {
       const svg = draw(plot);
       assertWellFormed(svg);
       assert.doesNotMatch(svg, /NaN|Infinity|undefined|href|url\(/);
@@ -62,13 +62,13 @@ describe('plot.draw', () => {
     });
   }
 
-  it('draws a bar twice as high for twice the value, on the same baseline', () => {
+  it('a plot draws a bar twice as high for twice the value, on the same baseline', () => {
     const [, , first, second] = elements(draw(BARS), 'rect'); // behind the background and the legend
     assert.equal(Number(second?.height), 2 * Number(first?.height));
     assert.equal(Number(first?.y) + Number(first?.height), Number(second?.y) + Number(second?.height));
   });
 
-  it('draws a whisker from the lowest to the highest value, and none if they are equal', () => {
+  it('a plot draws a whisker from the lowest to the highest value, and none if they are equal', () => {
     const svg = draw(BARS);
     const [, , bar] = elements(svg, 'rect');
     const whiskers = elements(svg, 'path');
@@ -78,7 +78,7 @@ describe('plot.draw', () => {
     assert.equal(floor - Number(high), 4 * (floor - Number(low))); // 100 and 25
   });
 
-  it('puts equal factors at equal distances on logarithmic axes', () => {
+  it('a plot puts equal factors at equal distances on logarithmic axes', () => {
     const [first, second, third] = elements(draw(LINES), 'circle').map(({ cx, cy }) => [Number(cx), Number(cy)]);
     for (const i of [0, 1]) {
       const steps = [second![i]! - first![i]!, third![i]! - second![i]!];
@@ -87,7 +87,7 @@ describe('plot.draw', () => {
     }
   });
 
-  it('omits missing values', () => {
+  it('a plot omits missing values', () => {
     const nothing = { ...BARS, series: [{ name: 'raw', points: [{ x: '1', y: spread(Number.NaN) }] }] };
     const svg = draw(nothing);
     assert.doesNotMatch(svg, /NaN/);
@@ -98,14 +98,14 @@ describe('plot.draw', () => {
 describe('plot axis', () => {
   const textsOf = ({ ticks }: { ticks: readonly { text: string }[] }) => ticks.map(({ text }) => text);
 
-  it('has round ticks around all values', () => {
+  it("a plot's axis has round ticks around all values", () => {
     assert.deepEqual(textsOf(linearRange([0, 1000], true)), ['0', '200', '400', '600', '800', '1,000']);
     assert.deepEqual(textsOf(linearRange([-5, 8], false)), ['-5', '-2.5', '0', '2.5', '5', '7.5', '10']);
     assert.deepEqual(textsOf(logRange([0.3, 4])), ['0.2', '0.5', '1', '2', '5']);
     assert.deepEqual(textsOf(logRange([1, 10_000])), ['1', '10', '100', '1,000', '10,000']);
   });
 
-  it('works for a single value, and for zero', () => {
+  it("a plot's axis works for a single value, and for zero", () => {
     for (const values of [[0], [7], [0.001]]) {
       for (const range of [linearRange(values, true), logRange(values)]) {
         assert.ok(range.ticks.length >= 2, String(values));

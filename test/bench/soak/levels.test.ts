@@ -10,15 +10,15 @@ function verdictsOf(size: 'quick' | 'full', readingOf: (period: number) => Readi
 describe('the verdicts of a soak', () => {
   const leak = (period: number): Reading => ({ heap: 50 + period, openFiles: 50 + period });
 
-  it('reports a slow leak', () => {
+  it('the soak test reports a slow leak', () => {
     assert.deepEqual(verdictsOf('full', leak), ['GROWS', 'GROWS']);
   });
 
-  it('checks only counts in a quick run', () => {
+  it('a quick soak test checks only counts', () => {
     assert.deepEqual(verdictsOf('quick', leak), ['not checked', 'GROWS']);
   });
 
-  it('allows growth only up to the period in which a limit is reached', () => {
+  it('the soak test allows growth only until the period in which a limit is reached', () => {
     const reading = (period: number): Reading => ({ files: Math.min(period, 8), disk: period });
     assert.deepEqual(verdictsOf('full', reading, { files: 8, disk: 8 }), ['ok', 'GROWS']);
   });
