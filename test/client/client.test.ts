@@ -24,7 +24,7 @@ async function refusal(call: Promise<unknown>): Promise<ApiError> {
 }
 
 describe('client.ip', () => {
-  it('allocates, finds, counts, and releases', async () => {
+  it('the client allocates, finds, counts, and releases addresses', async () => {
     const given = await client.ip.allocate({ vm_id: 'vm-1', hostname: 'web-1' });
     assert.equal((await client.ip.get('vm-1')).ip, given.ip);
     assert.equal((await client.ip.stats()).allocated, 1);
@@ -36,7 +36,7 @@ describe('client.ip', () => {
 });
 
 describe('client.networks', () => {
-  it('adds, finds by name and CIDR, updates, and removes', async () => {
+  it('the client adds networks, finds them by name and CIDR, and updates and removes them', async () => {
     const added = await client.networks.add({ cidr: '10.21.0.0/29', name: 'small', tags: ['a'] });
     assert.equal((await client.networks.get('10.21.0.0/29')).id, added.id);
     assert.equal((await client.networks.update('small', { description: 'tiny' })).description, 'tiny');
@@ -67,7 +67,7 @@ describe('client.networks', () => {
 });
 
 describe('client.allocations', () => {
-  it('reads every page', async () => {
+  it('the client reads every page of a list of allocations', async () => {
     const { id } = await client.networks.add({ cidr: '10.22.0.0/24' });
     const requests = Array.from({ length: 7 }, (_, i) => ({ network: id, vm_id: `vm-${i}`, tags: ['paged'] }));
     assert.equal((await client.allocations.bulk({ requests })).created, 7);
@@ -76,7 +76,7 @@ describe('client.allocations', () => {
     assert.deepEqual(seen, ['vm-0', 'vm-1', 'vm-2', 'vm-3', 'vm-4', 'vm-5', 'vm-6']);
   });
 
-  it('allocates, updates, renews, and releases by id', async () => {
+  it('the client allocates, and then updates, renews, and releases by ID', async () => {
     const given = await client.allocations.create({ network: 'default', hostname: 'a', ttl: 60 });
     assert.equal((await client.allocations.update(given.id, { hostname: 'b' })).hostname, 'b');
     const renewed = await client.allocations.renew(given.id, { ttl: 3600 });
@@ -85,7 +85,7 @@ describe('client.allocations', () => {
     await client.allocations.release(given.id);
   });
 
-  it('returns the same allocation for an idempotency key', async () => {
+  it('the client gets the same allocation for the same idempotency key', async () => {
     const options = { idempotencyKey: 'order-1' };
     const [first, second] = [
       await client.allocations.create({ network: 'default' }, options),
@@ -96,7 +96,7 @@ describe('client.allocations', () => {
 });
 
 describe('client: records', () => {
-  it('sends the actor, which audit log and history contain', async () => {
+  it('the client sends the actor, which appears in the audit log and the history', async () => {
     const { ip } = await client.ip.allocate({ vm_id: 'vm-audited' });
     const entries = [];
     for await (const entry of client.audit({ action: 'ip_allocated', limit: 1 })) entries.push(entry);
@@ -108,7 +108,7 @@ describe('client: records', () => {
     assert.deepEqual([tenure?.ip, tenure?.allocated_by], [ip, 'operator']);
   });
 
-  it('reconciles and imports', async () => {
+  it('the client reconciles and imports', async () => {
     const report = await client.reconcile({ live: ['vm-audited'], scope: { vm_id_prefix: 'vm-aud' } });
     assert.deepEqual([report.dry_run, report.checked, report.released], [true, 1, 0]);
     const rows = { allocations: [{ ip: '10.20.0.99', vm_id: 'vm-imported' }] };
@@ -118,27 +118,27 @@ describe('client: records', () => {
     assert.equal((await client.ip.get('vm-imported')).ip, '10.20.0.99');
   });
 
-  it('gets the health of the service', async () => {
+  it('the client gets the health of the service', async () => {
     const { status, ignored_names } = await client.health();
     assert.deepEqual([status, ignored_names], ['healthy', undefined], 'every name that was sent is known');
   });
 });
 
 describe('client: errors', () => {
-  it('has the code and message of the service', async () => {
+  it("a client error has the service's code and message", async () => {
     const error = await refusal(client.allocations.create({ network: 'none' }));
     assert.deepEqual([error.status, error.code], [404, 'network_not_found']);
     assert.notEqual(error.requestId, '');
     assert.notEqual(error.message, '');
   });
 
-  it('includes errors of a proxy', async () => {
+  it('the client reports the errors of a proxy too', async () => {
     const fetch: Fetch = () => Promise.resolve(new Response('<h1>Bad gateway</h1>', { status: 502 }));
     const error = await refusal(new Client({ server: 'http://localhost', fetch }).networks.list());
     assert.deepEqual([error.status, error.code, error.details], [502, 'unknown', {}]);
   });
 
-  it('is Unreachable if there is no response, in time and in JSON', async () => {
+  it('the client throws Unreachable unless it gets a JSON response in time', async () => {
     const never: Fetch = (_, { signal }) =>
       new Promise((_resolve, reject) => signal?.addEventListener('abort', () => reject(new Error('aborted'))));
     const other: Fetch = () => Promise.resolve(new Response('hello'));
@@ -148,7 +148,7 @@ describe('client: errors', () => {
     for (const lost of [alone, slow, alien]) await assert.rejects(lost.networks.list(), Unreachable);
   });
 
-  it('follows only the path of a next link: the server may not know how it is reached', async () => {
+  it('the client follows only the path of a next link, since the server may not know its public URL', async () => {
     const urls: string[] = [];
     const fetch: Fetch = (url) => {
       urls.push(url);
@@ -185,7 +185,7 @@ describe('client: streams', () => {
     return { state, stream: new Client({ server: 'http://localhost', fetch, timeout: 50 }).allocations.stream() };
   };
 
-  it('yields the same entries as the pages', async () => {
+  it('a client stream yields the same entries as the paged list', async () => {
     const { id } = await client.networks.add({ cidr: '10.23.0.0/22' });
     const requests = Array.from({ length: sized(300, 1000) }, (_, i) => ({
       network: id,
@@ -203,7 +203,7 @@ describe('client: streams', () => {
     assert.deepEqual(await rowsOf(client.streamAudit({ limit: 3 })), audit.slice(0, 3));
   });
 
-  it('joins lines that are split between chunks', async () => {
+  it('a client stream joins lines that are split between chunks', async () => {
     const text = Buffer.from('{"vm_id":"tüte"}\n{"vm_id":"b"}\n{"vm_id":"c"}\n').toString('latin1');
     for (let size = 1; size <= text.length; size++) {
       const pieces = text.match(new RegExp(`[^]{1,${size}}`, 'g')) ?? [];
@@ -217,7 +217,7 @@ describe('client: streams', () => {
     assert.deepEqual(await rowsOf(answering([]).stream), []);
   });
 
-  it('is Unreachable if the response is interrupted, is not a stream, or stalls', async () => {
+  it('a client stream throws Unreachable if the response is interrupted, is not a stream, or stalls', async () => {
     const wrong: [name: string, pieces: (string | Error)[], type?: string][] = [
       ['an error', ['{"vm_id":"a"}\n', new TypeError('terminated')]],
       ['half a line', ['{"vm_id":"a"}\n{"vm_', 'id":"b"}']],
@@ -237,12 +237,12 @@ describe('client: streams', () => {
     await assert.rejects(rowsOf(slow.allocations.stream()), Unreachable);
   });
 
-  it('throws the error of the service', async () => {
+  it('a client stream throws the error of the service', async () => {
     const error = await refusal(rowsOf(client.allocations.stream({ network: 'none' })));
     assert.deepEqual([error.status, error.code], [404, 'network_not_found']);
   });
 
-  it('waits for the caller, and disconnects if the caller stops', async (t) => {
+  it('a client stream waits for a slow reader, and disconnects if the reader stops', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { state, stream } = answering(['{"vm_id":"a"}\n', '{"vm_id":"b"}\n', '{"vm_id":"c"}\n']);
     const seen: (string | null)[] = [];
@@ -256,7 +256,7 @@ describe('client: streams', () => {
   });
 });
 
-it('calls fetch as a plain function, as browsers require', async (t) => {
+it('the client calls fetch as a plain function, as browsers require', async (t) => {
   const send = t.mock.method(globalThis, 'fetch');
   await new Client({ server: server.url }).networks.get('default');
   assert.deepEqual(

@@ -24,19 +24,19 @@ async function start(t: TestContext) {
 }
 
 describe('client: a connection that the server closes at the moment of a request', () => {
-  it('is replaced if the request only reads', async (t) => {
+  it('the client retries a read if the server closes the connection at that moment', async (t) => {
     const { client, refused } = await start(t);
     for (let i = 0; i < 3; i++) assert.deepEqual(await client.networks.list(), []);
     assert.deepEqual([...new Set(refused)], ['GET']);
   });
 
-  it('is replaced if writing a request that only reads fails, as it does on a Unix socket', async () => {
+  it('the client retries a read if sending it fails on a closed connection, as on a Unix socket', async () => {
     const outcomes = [Promise.reject(Object.assign(new Error('write EPIPE'), { code: 'EPIPE' })), Response.json([])];
     const client = new Client({ server: 'http://ippool.test', fetch: async () => outcomes.shift()! });
     assert.deepEqual(await client.networks.list(), []);
   });
 
-  it('is Unreachable if the request makes a change, which the server may have made', async (t) => {
+  it('the client does not retry a change on a closed connection, and throws Unreachable', async (t) => {
     const { client, refused } = await start(t);
     await assert.rejects(client.ip.allocate({ vm_id: 'vm-1' }), Unreachable);
     assert.deepEqual(refused, ['POST']);

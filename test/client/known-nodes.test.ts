@@ -18,29 +18,29 @@ function after(known: KnownNode[], used: string, nodes: Record<string, string[]>
 }
 
 describe('the nodes that a client knows', () => {
-  it('grow from one URL to all nodes, without http URLs', () => {
+  it('a client learns all nodes from one URL, but no plain http URLs', () => {
     assert.deepEqual(after(given(A), A, { a: [A], b: [B], c: [C], d: ['http://d:8080'] }), [A, B, C]);
   });
 
-  it('keep a member that is down, and lose one that is removed', () => {
+  it("a client's node list keeps a member that is down, and drops a member that is removed", () => {
     assert.deepEqual(after(THREE, B, { b: [B], a: [], c: [C] }), [A, B, C]);
     assert.deepEqual(after(THREE, B, { b: [B], c: [C] }), [B, C]);
   });
 
-  it('keep a missing node if the service cannot tell whether it is down or removed', () => {
+  it("a client's node list keeps a missing node if the service cannot tell whether it was removed", () => {
     assert.deepEqual(after(THREE, B, { b: [B] }, false), [A, B, C]);
   });
 
-  it('shrink to a single server that has taken the URL of a node', () => {
+  it("a client's node list shrinks to a single server that has taken over a node's URL", () => {
     assert.deepEqual(after(THREE, B, { '': [B] }), [B]);
   });
 
-  it("keep an operator's URL that belongs to no node", () => {
+  it("a client's node list keeps an operator's URL that belongs to no node", () => {
     assert.deepEqual(after(given(PROXY), PROXY, {}), [PROXY]);
     assert.deepEqual(after(given(PROXY, A), A, { a: [A], b: [B] }), [PROXY, A, B]);
   });
 
-  it('keep the URL at which a node was reached while the node has it, also on loopback', () => {
+  it('a client keeps the URL at which it reached a node while the node has it, even on loopback', () => {
     assert.deepEqual(after(THREE, A, { a: [A], b: [PROXY, B], c: ['https://new:8080'] }), [A, B, 'https://new:8080']);
     assert.deepEqual(after([{ name: 'a', urls: [LOCAL, A] }, THREE[1]], B, { b: [B], a: [A] }), [LOCAL, B]);
   });
@@ -53,13 +53,13 @@ describe('the file with the nodes', () => {
     return join(folder, 'nodes.json');
   };
 
-  it('counts only for the URLs that it was learned from', (t) => {
+  it('the saved node list applies only to the URLs from which it was learned', (t) => {
     const path = pathFor(t);
     saveNodes(path, [A], THREE);
     assert.deepEqual([readNodes(path, [A]), readNodes(path, [PROXY])], [THREE, given(PROXY)]);
   });
 
-  it('is read in version 1', () => {
+  it('version 1 of the saved node list is still read', () => {
     assert.deepEqual(readNodes(fileURLToPath(new URL('fixture-v1/nodes.json', import.meta.url)), [PROXY, A]), [
       { urls: [PROXY] },
       { name: 'a', urls: [LOCAL, A] },
@@ -67,14 +67,14 @@ describe('the file with the nodes', () => {
     ]);
   });
 
-  it('is removed when only the given URL is left', (t) => {
+  it('the saved node list is removed when only the configured URL is left', (t) => {
     const path = pathFor(t);
     saveNodes(path, [A], THREE);
     saveNodes(path, [A], THREE.slice(0, 1));
     assert.equal(existsSync(path), false);
   });
 
-  it('is ignored if it is damaged, or from a newer release', (t) => {
+  it('the saved node list is ignored if it is damaged, or from a newer release', (t) => {
     const path = pathFor(t);
     const changes = [{ version: 2 }, { nodes: [] }, { nodes: [null] }, { nodes: [{ urls: [1] }] }, { nodes: 'a' }];
     const texts = changes.map((change) => JSON.stringify({ version: 1, given: [A], nodes: THREE, ...change }));

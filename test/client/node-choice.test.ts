@@ -27,13 +27,13 @@ function clusterOf(states: { a: State; b: State }) {
 
 describe('a command with several nodes', () => {
   for (const a of ['not ready', 'down', 'silent'] as const)
-    it(`sends nothing to a node that is ${a}`, async () => {
+    it(`a command sends nothing to a node that is ${a}`, async () => {
       const { sent, send } = clusterOf({ a, b: 'ready' });
       assert.deepEqual([await send('POST'), sent], [200, ['POST b']]);
     });
 
   for (const failure of ['not ready', 'down'] as const) {
-    it(`repeats a read on another node when its node is ${failure}`, async () => {
+    it(`a command retries a read on another node when its node is ${failure}`, async () => {
       const { states, sent, send } = clusterOf({ a: 'ready', b: 'ready' });
       await send('GET');
       states.a = failure;
@@ -41,7 +41,7 @@ describe('a command with several nodes', () => {
       assert.deepEqual(sent, ['GET a', 'GET a', 'GET b', 'POST b']);
     });
 
-    it(`stays on a node that is ${failure} once it has sent a change`, async () => {
+    it(`a command stays on a node that is ${failure} once it has sent a change`, async () => {
       const { states, sent, send } = clusterOf({ a: 'ready', b: 'ready' });
       await send('GET');
       states.a = failure;
@@ -50,14 +50,14 @@ describe('a command with several nodes', () => {
     });
   }
 
-  it('uses a node that answers if none is ready, and waits only once for the others', async () => {
+  it('a command uses any responding node if none is ready, and waits only once for the others', async () => {
     const { states, sent, probed, send } = clusterOf({ a: 'down', b: 'not ready' });
     assert.deepEqual([await send('GET'), sent, probed], [503, ['GET b'], ['a', 'b']]);
     states.a = 'ready';
     assert.equal(await send('GET'), 200);
   });
 
-  it('waits only briefly for a silent node once another has reported a lost quorum', async (t) => {
+  it('a command waits only briefly for a silent node once another has reported a lost quorum', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { sent, probed, send } = clusterOf({ a: 'alone, not ready', b: 'silent' });
     void send('GET');
@@ -67,7 +67,7 @@ describe('a command with several nodes', () => {
     assert.deepEqual(sent, ['GET a']);
   });
 
-  it("fails with the preferred node's error if none answers, and finds a node that returns", async () => {
+  it("a command fails with the preferred node's error if no node responds, and finds one that returns", async () => {
     const { states, send } = clusterOf({ a: 'down', b: 'down' });
     await assert.rejects(send('GET'), /a does not answer/);
     states.b = 'ready';

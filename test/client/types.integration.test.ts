@@ -50,9 +50,9 @@ describe('the compiler', () => {
       .getSemanticDiagnostics(program.getSourceFile(pathOf(file)))
       .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'));
 
-  it('accepts a file of the client that has no mistake', () => assert.deepEqual(errorsIn('providers.ts'), []));
+  it('a correct program that uses the client compiles', () => assert.deepEqual(errorsIn('providers.ts'), []));
 
-  for (const [mistake, file] of MISTAKES) it(`reports ${mistake}`, () => assert.notDeepEqual(errorsIn(file), []));
+  for (const [mistake, file] of MISTAKES) it(`tsc reports ${mistake}`, () => assert.notDeepEqual(errorsIn(file), []));
 
-  it('names the misspelled route', () => assert.match(errorsIn('accounts.ts').join('\n'), /acounts/));
+  it('tsc names a misspelled client route', () => assert.match(errorsIn('accounts.ts').join('\n'), /acounts/));
 });
