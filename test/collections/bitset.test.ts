@@ -39,7 +39,7 @@ class NaiveSet {
 
 describe('Bitset', () => {
   for (const size of SIZES) {
-    it(`behaves as a Set does, ${size} offsets`, () => {
+    it(`a Bitset of ${size} offsets behaves like a Set`, () => {
       fc.assert(
         fc.property(fc.array(step(size), { maxLength: 60 }), (steps) => {
           const set = new Bitset(size);
@@ -58,7 +58,7 @@ describe('Bitset', () => {
       );
     });
 
-    it(`finds the only gap in ${size} offsets, wherever it is`, () => {
+    it(`a Bitset finds the only gap in ${size} offsets, wherever it is`, () => {
       const set = new Bitset(size);
       for (const hole of edges(size)) {
         set.add(hole);
@@ -69,7 +69,7 @@ describe('Bitset', () => {
       assert.equal(set.count, 0);
     });
 
-    it(`finds every offset of a full set, ${size} offsets`, () => {
+    it(`a full Bitset of ${size} offsets finds every offset`, () => {
       const set = new Bitset(size);
       set.addRange(0, size - 1);
       assert.equal(set.count, size);
@@ -91,7 +91,7 @@ describe('Bitset', () => {
     });
   }
 
-  it('ignores what is out of bounds', () => {
+  it('a Bitset ignores offsets that are out of bounds', () => {
     const set = new Bitset(33);
     for (const offset of [-1, 33, 34, 63, 64, 2 ** 31, 2 ** 32, 2 ** 32 + 1]) {
       set.add(offset);
@@ -106,7 +106,7 @@ describe('Bitset', () => {
     assert.equal(set.next(2 ** 32), undefined);
   });
 
-  it('skips empty words on every level of a /8', () => {
+  it('a Bitset for a /8 skips empty words on every level', () => {
     const size = 2 ** 24;
     const set = new Bitset(size);
     set.addRange(0, size - 1);

@@ -28,7 +28,7 @@ const text = fc.oneof(
 );
 
 describe('bytes', () => {
-  it('return the values in the order in which they were written', () => {
+  it('the byte reader returns values in the order in which they were written', () => {
     const writer = new ByteWriter();
     fc.assert(
       fc.property(fc.array(fc.oneof(whole, text), { maxLength: 8 }), fc.nat(7), (values, start) => {
@@ -44,7 +44,7 @@ describe('bytes', () => {
     );
   });
 
-  it('compare a text, and continue after it', () => {
+  it('the byte reader compares a text in place, and continues after it', () => {
     const texts = ['', 'a', 'b', 'ab', 'ā', 'aā', 'é', 'x'.repeat(64), `${'x'.repeat(63)}y`];
     const writer = new ByteWriter();
     for (const text of texts) writer.text(text);
@@ -58,7 +58,7 @@ describe('bytes', () => {
     assert.equal(reader.at, writer.at);
   });
 
-  it('take a byte for small numbers, and one for each character of most texts', () => {
+  it('the byte encoding uses one byte for a small number, and one per character for most texts', () => {
     const writer = new ByteWriter();
     assert.deepEqual(
       [0n, 127n, 128n, -128n, -129n, 2n ** 24n - 3n, 2n ** 64n].map((value) => writer.whole(value)),

@@ -11,7 +11,7 @@ const span = fc
 const steps = fc.array(fc.record({ span, undo: fc.boolean(), which: fc.nat(50) }), { maxLength: 60, size: 'max' });
 
 describe('collections.Coverage', () => {
-  it('covers what any of the spans covers, and knows the span of the highest rank', () => {
+  it('Coverage covers the union of its spans, and finds the span with the highest rank', () => {
     fc.assert(
       fc.property(steps, fc.nat(SPACE), (all, from) => {
         const coverage = new Coverage(({ offset, last }) => Number(last - offset));

@@ -7,7 +7,7 @@ import { sized } from '../support/size.ts';
 
 describe('HashIndex', () => {
   for (const seed of [0, 12_345]) {
-    it(`behaves as a list of pairs does, seed ${seed}`, () => {
+    it(`HashIndex behaves like a list of pairs, seed ${seed}`, () => {
       // Texts of one shard and one home slot come up all the time, so that probes run into each other and around the end.
       const texts = fc.oneof(fc.constantFrom(...crowd(seed)), fc.string({ maxLength: 3 }));
       const step = fc.tuple(fc.constantFrom('add', 'add', 'delete', 'look'), texts, fc.nat());
@@ -37,7 +37,7 @@ describe('HashIndex', () => {
     });
   }
 
-  it('grows to 50,000 and shrinks to none, and loses no entry on the way', () => {
+  it('HashIndex grows to 50,000 entries and shrinks to none without losing an entry', () => {
     const name = (number: number): string => `vm-${String(number).padStart(6, '0')}`;
     const index = new HashIndex((number, text) => name(number) === text, 99);
     for (let number = 1; number <= 50_000; number++) index.add(name(number), number);
@@ -55,7 +55,7 @@ describe('HashIndex', () => {
 });
 
 describe('HashIndex with many entries for one text', () => {
-  it('keeps them out of its tables, where they would lengthen every probe', () => {
+  it('HashIndex keeps many entries for one text out of its tables, where they would slow every probe', () => {
     const index = new HashIndex((number, text) => (number === 1) === (text === 'one'), 1);
     const numbers = Array.from({ length: 100 }, (_, n) => n + 2);
     index.add('one', 1);
@@ -73,7 +73,7 @@ describe('HashIndex with many entries for one text', () => {
 });
 
 describe('HashIndex of large numbers', () => {
-  it('holds numbers up to 2^32 - 1', () => {
+  it('HashIndex holds numbers up to 2^32 - 1', () => {
     const numbers = [1, 2 ** 24, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1];
     const index = new HashIndex((number, text) => String(number) === text, 1);
     for (const number of numbers) index.add(String(number), number);

@@ -61,7 +61,7 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 for (const [name, make] of Object.entries(kinds)) {
   describe(`intervals: ${name}`, () => {
     for (const low of lows) {
-      it(`does what a sorted array does, from ${String(low)}`, () => {
+      it(`an interval table behaves like a sorted array, starting at ${String(low)}`, () => {
         fc.assert(
           fc.property(fill, fc.array(step, { maxLength: 50 }), (order, steps) => {
             const [table, model] = filled(make(low), low, order);
@@ -74,7 +74,7 @@ for (const [name, make] of Object.entries(kinds)) {
         );
       });
 
-      it(`continues behind the last one when the table changes meanwhile, from ${String(low)}`, () => {
+      it(`iterating an interval table resumes after the last item if it changes, starting at ${String(low)}`, () => {
         fc.assert(
           fc.property(fill, fc.integer({ min: -9, max: SIZE }), fc.array(step), (order, start, steps) => {
             const [table, model] = filled(make(low), low, order);
@@ -99,7 +99,7 @@ for (const [name, make] of Object.entries(kinds)) {
       });
     }
 
-    it('holds nothing outside, and finds from far below what there is', () => {
+    it('an interval table holds nothing outside its range, and finds entries from far below it', () => {
       const table = make(0n);
       assert.equal(table.next(-(2n ** 112n)), undefined);
       table.delete({ offset: 3n, last: 3n });
@@ -116,7 +116,7 @@ for (const [name, make] of Object.entries(kinds)) {
 }
 
 describe('makeIntervals', () => {
-  it('keeps up to 2^24 offsets in pages, more sorted', () => {
+  it('makeIntervals keeps up to 2^24 offsets in pages, and larger spaces in a sorted table', () => {
     const bounds = { offset: BigInt, last: BigInt };
     assert.ok(makeIntervals(0n, 2n ** 24n, bounds) instanceof PagedIntervals);
     assert.ok(makeIntervals(0n, 2n ** 24n + 1n, bounds) instanceof SortedIntervals);

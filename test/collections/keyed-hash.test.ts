@@ -6,7 +6,7 @@ const KEYS = Array.from({ length: 65_536 }, (_, index) => `vm-${String(index).pa
 
 describe('KeyedHash', () => {
   for (const seed of [0, 1, 2 ** 32, 2 ** 53 - 1]) {
-    it(`spreads keys that differ in a digit, by its low and its high bits, seed ${seed}`, () => {
+    it(`KeyedHash spreads keys that differ in one digit over its low and high bits, seed ${seed}`, () => {
       const hash = new KeyedHash(seed);
       const hashes = KEYS.map((key) => hash.of(key));
       for (const bucket of [(value: number) => value & 255, (value: number) => value >>> 24]) {
@@ -20,7 +20,7 @@ describe('KeyedHash', () => {
     });
   }
 
-  it('is HalfSipHash-1-3', () => {
+  it('KeyedHash computes HalfSipHash-1-3', () => {
     // From a second implementation, in Python, after the paper.
     assert.equal(new KeyedHash(0).of(''), 3058745107);
     assert.equal(new KeyedHash(1).of('vm-000123'), 2140393548);
@@ -28,7 +28,7 @@ describe('KeyedHash', () => {
     assert.equal(new KeyedHash(123_456_789_012_345).of('ä-server'), 2563900458);
   });
 
-  it('changes half of the bits with each bit of the seed', () => {
+  it("each bit of KeyedHash's seed changes half of the result's bits", () => {
     for (let bit = 0; bit < 53; bit++) {
       const one = new KeyedHash(0);
       const other = new KeyedHash(2 ** bit);
@@ -38,7 +38,7 @@ describe('KeyedHash', () => {
     }
   });
 
-  it('distinguishes lengths, and characters beyond one byte', () => {
+  it('KeyedHash distinguishes key lengths, and characters wider than one byte', () => {
     const hash = new KeyedHash(7);
     const keys = ['', '\0', '\0\0', '\0\0\0', 'a', 'a\0', 'ab', 'ba', 'abc', 'ä', 'Ĥ', 'H', 'x'.repeat(300)];
     assert.equal(new Set(keys.map((key) => hash.of(key))).size, keys.length);

@@ -6,7 +6,7 @@ import { NumberedIntervals } from './numbered-intervals.ts';
 const pagesOf = (low: bigint, size: bigint) => new NumberedIntervals((bounds) => new PagedIntervals(low, size, bounds));
 
 describe('Pages', () => {
-  it('yields a value of many pages once, wherever one begins to look', () => {
+  it('paged intervals yield an interval that spans many pages once, from any starting point', () => {
     const pages = pagesOf(-10n, 2n ** 16n);
     const long = { offset: 1000n, last: 40_000n };
     const after = { offset: 40_001n, last: 40_001n };
@@ -17,7 +17,7 @@ describe('Pages', () => {
     assert.deepEqual([...pages.from(40_001n)], [after]);
   });
 
-  it('leaves nothing behind of a value that a shorter one replaces', () => {
+  it('paged intervals keep no trace of an interval that a shorter one replaces', () => {
     const pages = pagesOf(0n, 10_000n);
     const short = { offset: 5n, last: 5n };
     pages.set({ offset: 5n, last: 9000n });
@@ -28,7 +28,7 @@ describe('Pages', () => {
     assert.deepEqual([...pages.from(-10n)], [short]);
   });
 
-  it('reaches both ends of 2^24 offsets, and what is alone in them', () => {
+  it('paged intervals find lone entries at both ends of 2^24 offsets', () => {
     const low = -(2n ** 23n);
     const pages = pagesOf(low, 2n ** 24n);
     const first = { offset: low, last: low };

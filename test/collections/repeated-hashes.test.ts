@@ -27,7 +27,7 @@ function finish<Result>(steps: Generator<number, Result, void>): { result: Resul
 }
 
 describe('RepeatedHashes', () => {
-  it('finds what a count of all finds, after any replacements and next to a search that has paused', () => {
+  it('RepeatedHashes agrees with a full count, after any replacements and beside a paused search', () => {
     const value = fc.oneof(fc.nat(8), fc.integer({ min: 1000, max: 1000 + 10 * LISTS }));
     const replacement = fc.tuple(fc.nat(LISTS - 1), fc.nat(10), fc.array(value, { maxLength: 3 }));
     const round = fc.tuple(fc.array(replacement, { maxLength: 14 }), fc.nat(6));
@@ -50,7 +50,7 @@ describe('RepeatedHashes', () => {
     );
   });
 
-  it('looks at all lists only for a new hash, and then once', () => {
+  it('RepeatedHashes scans all lists only for a new hash, and only once', () => {
     const hashes = new RepeatedHashes();
     const EACH = 250;
     const valuesOf = (index: number) => Array.from({ length: EACH }, (_, n) => 1000 + EACH * index + n);
@@ -61,7 +61,7 @@ describe('RepeatedHashes', () => {
     assert.deepEqual(passes, [0, 1]);
   });
 
-  it('reports more work for hashes that it has to count, as when each VM has two addresses', () => {
+  it('RepeatedHashes reports more work for hashes that it must count, as with two addresses per VM', () => {
     const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index >> 1)));
     const { work } = finish(new RepeatedHashes().find(lists));
     assert.ok(work >= 8 * 400, `${work} hashes`);

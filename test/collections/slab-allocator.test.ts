@@ -7,7 +7,7 @@ import { sized } from '../support/size.ts';
 const BLOCK = 64 * 1024;
 
 describe('Slabs', () => {
-  it('keep what is in one slot from all others', () => {
+  it('the slab allocator keeps the contents of each slot separate from all others', () => {
     const length = fc.oneof(fc.integer({ min: 1, max: 200 }), fc.integer({ min: 1, max: 3 * BLOCK }));
     const step = fc.record({ op: fc.constantFrom('put', 'put', 'free'), length, nth: fc.nat() });
     fc.assert(
@@ -30,7 +30,7 @@ describe('Slabs', () => {
     );
   });
 
-  it('give what was freed again before they grow', () => {
+  it('the slab allocator reuses freed slots before it grows', () => {
     const slabs = new SlabAllocator();
     const slots = Array.from({ length: 10_000 }, () => put(slabs, new Uint8Array(48)));
     const { size } = slabs;
@@ -43,7 +43,7 @@ describe('Slabs', () => {
     assert.equal(slabs.size, size);
   });
 
-  it('give back blocks of which nothing is used, in whatever order that happens', () => {
+  it('the slab allocator releases empty blocks, in whatever order their slots are freed', () => {
     for (const stride of [1, 7919, 9999]) {
       const slabs = new SlabAllocator();
       const slots = Array.from({ length: 10_000 }, (_, index) => put(slabs, new Uint8Array(index % 2 ? 48 : 200)));

@@ -10,7 +10,7 @@ const offset = fc.bigInt({ min: -(2n ** 112n), max: 2n ** 112n });
 const offsets = fc.uniqueArray(offset, { maxLength: 200 });
 
 describe('Sorted', () => {
-  it('keeps offsets up to 2^112 in order, negative ones too', () => {
+  it('sorted intervals keep offsets up to 2^112 in order, including negative offsets', () => {
     fc.assert(
       fc.property(offsets, (members) => {
         const table = new SortedIntervals<Interval>(ownBounds());
@@ -26,7 +26,7 @@ describe('Sorted', () => {
     );
   });
 
-  it('finds what replaced another interval, whichever end was cut off', () => {
+  it('sorted intervals find an interval that was shortened at either end', () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 2999 }), { maxLength: 300 }), (cuts) => {
         const table = new SortedIntervals<Interval>(ownBounds());
@@ -48,7 +48,7 @@ describe('Sorted', () => {
     );
   });
 
-  it('takes out what overlaps a range, and keeps the rest', () => {
+  it('sorted intervals remove the part that overlaps a range, and keep the rest', () => {
     const index = fc.integer({ min: -1, max: 9001 });
     fc.assert(
       fc.property(fc.array(fc.tuple(index, index), { maxLength: 12 }), (ranges) => {
@@ -79,7 +79,7 @@ describe('Sorted', () => {
 
   // Wherever a chunk begins: where it began must not be remembered after its first values are gone.
   for (const way of ['delete', 'take'] as const) {
-    it(`finds a value that replaced two others by ${way}`, () => {
+    it(`sorted intervals find an interval that replaced two others by ${way}`, () => {
       for (const at of [2, 255, 256, 257, 258, 511, 512, 513, 514, 515, 1023, 1024, 1025, 1026, 1027]) {
         const table = new SortedIntervals<Interval>(ownBounds());
         for (let index = 0; index < 1300; index++) if (index !== at - 1) table.set(single(BigInt(index)));
@@ -97,7 +97,7 @@ describe('Sorted', () => {
     });
   }
 
-  it('comes through 20,000 that come in any order and go in another', () => {
+  it('sorted intervals stay correct when 20,000 are added and removed in different orders', () => {
     const table = new SortedIntervals<Interval>(ownBounds());
     for (let index = 0; index < 20_000; index++) table.set(single(BigInt((index * 7919) % 20_000)));
     assert.deepEqual(

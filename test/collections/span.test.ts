@@ -28,7 +28,7 @@ function isJoined(list: readonly Span[]): boolean {
 
 for (const base of BASES) {
   describe(`pool: spans, from ${base}`, () => {
-    it('joinSpans means the same offsets, sorted and without touching', () => {
+    it('joinSpans returns the same offsets as sorted spans that do not touch', () => {
       fc.assert(
         fc.property(spans(base), (list) => {
           const before = structuredClone(list);
@@ -41,7 +41,7 @@ for (const base of BASES) {
       );
     });
 
-    it('subtractSpans leaves what is in the one and not in the other', () => {
+    it('subtractSpans returns the offsets that are in the first list but not in the second', () => {
       fc.assert(
         fc.property(spans(base), spans(base), (list, without) => {
           const [a, b] = [joinSpans(list), joinSpans(without)];
@@ -57,7 +57,7 @@ for (const base of BASES) {
       );
     });
 
-    it('clipSpans and spanAt see what is there', () => {
+    it('clipSpans returns the offsets within a range, and spanAt finds the span around an offset', () => {
       const at = fc.nat(LENGTH + 4).map((n) => base + BigInt(n - 2));
       fc.assert(
         fc.property(spans(base), at, at, (list, first, last) => {

@@ -50,7 +50,7 @@ const step = fc.tuple(
 );
 
 describe('Runs', () => {
-  it('does what a plain list of runs does, with offsets up to 2^112', () => {
+  it('a sparse offset set behaves like a plain list of runs, with offsets up to 2^112', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const set = new SparseOffsets(LOW, SIZE);
@@ -67,7 +67,7 @@ describe('Runs', () => {
     );
   });
 
-  it('adds up 20,000 runs that come in any order, and loses them in one step', () => {
+  it('a sparse offset set counts 20,000 runs added in any order, and deletes them in one step', () => {
     const set = new SparseOffsets(0n, 2n ** 64n);
     // 7919 has no factor in common with 20,000: every multiple comes up once.
     const nth = (index: number): bigint => BigInt((index * 7919) % 20_000) * 10n;

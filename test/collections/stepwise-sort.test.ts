@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { sortStepwise } from '../../src/collections/stepwise-sort.ts';
 import { Random, SEED } from '../faults/random.ts';
 
-it(`sorts as Array does, with few comparisons in each step, seed ${SEED}`, () => {
+it(`the stepwise sort agrees with Array's sort, with few comparisons per step, seed ${SEED}`, () => {
   const random = new Random(SEED);
   for (const length of [0, 1, 64, 65, 1000, 4097]) {
     const entries = Array.from({ length }, (_, index) => ({ index, value: random.below(100) }));
