@@ -71,23 +71,23 @@ const CHANGES: readonly (readonly [string, object, object, request: string | nul
 
 describe('apiBreaks', () => {
   for (const [name, old, now, request, response] of CHANGES) {
-    it(`${request === null ? 'accepts' : 'reports'} in a request: ${name}`, () => {
+    it(`the API comparison ${request === null ? 'accepts' : 'reports'} in a request: ${name}`, () => {
       const breaks = breaksOf({ requestBody: json(old) }, { requestBody: json(now) });
       assert.deepEqual(breaks, request === null ? [] : [`body > application/json${request}`]);
     });
 
-    it(`${response === null ? 'accepts' : 'reports'} in a response: ${name}`, () => {
+    it(`the API comparison ${response === null ? 'accepts' : 'reports'} in a response: ${name}`, () => {
       const breaks = breaksOf({ responses: { 200: json(old) } }, { responses: { 200: json(now) } });
       assert.deepEqual(breaks, response === null ? [] : [`200 application/json${response}`]);
     });
   }
 
-  it('reports a removed route, and accepts a new one', () => {
+  it('the API comparison reports a removed route, and accepts a new one', () => {
     const operation = { parameters: {}, responses: {}, errors: [], headers: [] };
     assert.deepEqual(apiBreaks({ 'GET /a': operation }, { 'GET /b': operation }), ['GET /a is gone']);
   });
 
-  it('reports a parameter that is removed or newly required', () => {
+  it('the API comparison reports a parameter that is removed or newly required', () => {
     const parameters = (name: string, required = false) => ({
       parameters: [{ name, in: 'query', required, schema: text }],
     });
@@ -95,11 +95,11 @@ describe('apiBreaks', () => {
     assert.deepEqual(breaksOf({}, parameters('a', true)), ['parameters.query a became required']);
   });
 
-  it('reports a body that became required', () => {
+  it('the API comparison reports a body that became required', () => {
     assert.deepEqual(breaksOf({}, { requestBody: { ...json(text), required: true } }), ['body became required']);
   });
 
-  it('reports a removed status or header', () => {
+  it('the API comparison reports a removed status or header', () => {
     const error = json({ $ref: '#/components/schemas/Error' });
     const old = { responses: { 204: { headers: { ETag: {} } }, 409: error } };
     assert.deepEqual(breaksOf(old, { responses: { 200: {}, 404: error } }), [
@@ -109,7 +109,7 @@ describe('apiBreaks', () => {
     ]);
   });
 
-  it('refuses a schema that it cannot compare', () => {
+  it('the API comparison refuses a schema that it cannot compare', () => {
     assert.throws(() => breaksOf({}, { requestBody: json({ allOf: [] }) }), /cannot compare schemas with allOf/);
   });
 });

@@ -19,7 +19,8 @@ describe('a released format', () => {
     'a field in a new format': { ...withRow(3, 4), ...withField('next') },
     'a field in a new version of a file': withFile(3, 'server', 'token'),
   }))
-    it(`allows ${what}`, () => assert.deepEqual(formatBreaks(RELEASED, { ...RELEASED, ...change }), []));
+    it(`a released format allows ${what}`, () =>
+      assert.deepEqual(formatBreaks(RELEASED, { ...RELEASED, ...change }), []));
 
   for (const [what, change] of Object.entries({
     'a new field': withField('second'),
@@ -32,5 +33,6 @@ describe('a released format', () => {
     'a file that loses a field': withFile(2),
     'a lower version of a file': withFile(1, 'server'),
   }))
-    it(`forbids ${what}`, () => assert.equal(formatBreaks(RELEASED, { ...RELEASED, ...change }).length, 1));
+    it(`a released format forbids ${what}`, () =>
+      assert.equal(formatBreaks(RELEASED, { ...RELEASED, ...change }).length, 1));
 });

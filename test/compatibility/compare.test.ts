@@ -7,22 +7,24 @@ describe('missingFrom', () => {
   const recorded = { list: { exit: 0, flags: ['--vm', '--tag'], columns: ['IP', 'VM'] } };
   const after = (change: object) => missingFrom(recorded, { list: { ...recorded.list, ...change }, added: {} });
 
-  it('accepts new keys, new or reordered items, and columns at the end', () => {
+  it('the output comparison accepts new keys, new or reordered items, and columns at the end', () => {
     assert.deepEqual(after({ labels: [], flags: ['--tag', '--nic', '--vm'], columns: ['IP', 'VM', 'NIC'] }), []);
   });
 
-  it('reports a missing key', () => assert.deepEqual(missingFrom(recorded, {}), ['list is gone']));
+  it('missingFrom reports a missing key', () => assert.deepEqual(missingFrom(recorded, {}), ['list is gone']));
 
-  it('reports a missing item', () => assert.deepEqual(after({ flags: ['--vm'] }), ['list > flags > --tag is gone']));
+  it('missingFrom reports a missing item', () =>
+    assert.deepEqual(after({ flags: ['--vm'] }), ['list > flags > --tag is gone']));
 
-  it('reports a changed value', () => assert.deepEqual(after({ exit: 1 }), ['list > exit changed from 0 to 1']));
+  it('missingFrom reports a changed value', () =>
+    assert.deepEqual(after({ exit: 1 }), ['list > exit changed from 0 to 1']));
 
-  it('reports a list that became something else', () => {
+  it('the output comparison reports a list that became something else', () => {
     assert.deepEqual(after({ flags: {} }), ['list > flags changed from ["--vm","--tag"] to {}']);
   });
 
   for (const columns of [['IP'], ['VM', 'IP'], ['IP', 'NIC', 'VM'], ['IP', 'Owner']]) {
-    it(`reports the columns ${columns.join(', ')}`, () => {
+    it(`the output comparison reports the columns ${columns.join(', ')}`, () => {
       assert.deepEqual(after({ columns }), [`list > columns changed from ["IP","VM"] to ${JSON.stringify(columns)}`]);
     });
   }
@@ -32,21 +34,21 @@ describe('newTypes', () => {
   const between = (recorded: unknown, current: unknown) =>
     newTypes({ report: typesOf(recorded) }, { report: typesOf(current) });
 
-  it('reports a type that only one item of a list has, at any depth', () => {
+  it('the type comparison reports a type that only one item of a list has, at any depth', () => {
     assert.deepEqual(between([{ use: { total: 1 } }], [{ use: { total: 1 } }, { use: { total: '2' } }]), [
       'types > report > [].use.total may now be string',
     ]);
   });
 
-  it('reports a list that became an object', () => {
+  it('the type comparison reports a list that became an object', () => {
     assert.deepEqual(between({ tags: [] }, { tags: {} }), ['types > report > .tags may now be object']);
   });
 
-  it('accepts new fields, null, and fewer types', () => {
+  it('the type comparison accepts new fields, null, and fewer types', () => {
     assert.deepEqual(between([{ a: 1, b: null }, { a: '2' }], [{ a: 1, b: 1, c: '' }, { a: null }]), []);
   });
 
-  it('reports a request that no longer succeeds', () => {
+  it('the type comparison reports a request that no longer succeeds', () => {
     assert.deepEqual(newTypes({ report: {} }, {}), ['types > report is gone']);
   });
 });

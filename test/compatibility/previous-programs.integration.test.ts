@@ -56,22 +56,22 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
   const previous = () => cached(`release-${commit}`);
 
   describe(`release ${commit} and the current code`, { skip: missingProgram(previous) }, () => {
-    it('its command line prints the same with the current server', async () => {
+    it("an earlier release's CLI prints the same output with the current server", async () => {
       const { surface, warnings } = await extract(previous(), CURRENT);
       assert.deepEqual(warnings.match(/^ippool .*/gm), null);
       for (const part of ['output', 'types'] as const) assert.deepEqual(breaksOf(fixture, part, surface[part]), []);
     });
 
-    it('its hook script does the same with the current server', async () => {
+    it("an earlier release's hook script behaves the same with the current server", async () => {
       assert.deepEqual(breaksOf(fixture, 'hook-calls', await hookCallsOf(previous(), CURRENT)), []);
     });
 
-    it('its client works with the current server', async () => {
+    it("an earlier release's client works with the current server", async () => {
       const exported = await importExport<typeof Library>(previous(), 'ippool/client');
       await withServer(CURRENT, ['--memory'], ({ url }) => provision(new exported.Client({ server: url }), exported));
     });
 
-    it('its server keeps the marks when the current command line imports a column of labels', async () => {
+    it('an earlier server keeps internal labels when the current CLI imports a column of labels', async () => {
       await withServer(previous(), ['--memory'], async ({ url }) => {
         const { allocations } = new Client({ server: url });
         const labels = { 'ippool/nic': '0' };
@@ -83,7 +83,7 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
       });
     });
 
-    it('its server records an address outside the range for the current setup', async () => {
+    it('an earlier server records an address outside the range for the current setup command', async () => {
       await withServer(previous(), ['--memory'], async ({ url }) => {
         const client = new Client({ server: url });
         for (const [prefix, hasRanges] of [
@@ -99,7 +99,7 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
       });
     });
 
-    it('a program for its library works with the current one, which also opens its folder', async (t) => {
+    it('a program for an earlier library works with the current library, which also opens its folder', async (t) => {
       const folder = mkdtempSync(join(tmpdir(), 'ippool-library-'));
       t.after(() => rmSync(folder, { recursive: true, force: true }));
       const current = await importExport<typeof Library>(CURRENT, 'ippool');

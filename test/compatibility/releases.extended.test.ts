@@ -11,13 +11,13 @@ describe('programs written against an earlier release keep working', () => {
     current = await extract(fileURLToPath(new URL('../..', import.meta.url)));
   });
 
-  it('has a recorded release', () => assert.notDeepEqual(releases(), []));
+  it('at least one release is recorded for the compatibility tests', () => assert.notDeepEqual(releases(), []));
 
-  it('runs every command of the session', () => assert.deepEqual(current.warnings.match(/^ippool .*/gm), null));
+  it('every recorded command still runs', () => assert.deepEqual(current.warnings.match(/^ippool .*/gm), null));
 
   for (const release of releases()) {
     for (const part of PARTS) {
-      it(`${release}/${part}.yaml`, () => {
+      it(`the behavior recorded in ${release}/${part}.yaml is unbroken`, () => {
         assert.deepEqual(breaksOf(release, part, current.surface[part]), []);
       });
     }

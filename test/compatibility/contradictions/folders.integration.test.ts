@@ -95,7 +95,7 @@ const DISTINCT = ALL.filter((fixture) => ALL.find(({ records }) => records === f
 
 for (const fixture of sized(DISTINCT, ALL)) {
   describe(`the folder that ${fixture.release} wrote for ${fixture.name}`, () => {
-    it('starts with what clients were told, and keeps that through restarts and snapshots', async (t) => {
+    it('a contradictory old data folder starts with what clients were told, and keeps that afterwards', async (t) => {
       const { data } = copyOf(t, fixture);
       // Without timers, neither start continues a renumbering, which would add records.
       t.mock.timers.enable({ apis: ['setInterval'] });
@@ -109,7 +109,7 @@ for (const fixture of sized(DISTINCT, ALL)) {
       assert.doesNotMatch(await succeeds('journal', 'verify', data), /\[contradiction\]/);
     });
 
-    it('is read in the same way by verify, repair, export, and backup', async (t) => {
+    it('verify, repair, export, and backup read a contradictory old data folder in the same way', async (t) => {
       const { root, data } = copyOf(t, fixture);
       const verified = await succeeds('journal', 'verify', data);
       assert.match(verified, /^note .*\[contradiction\]/m);
@@ -130,7 +130,7 @@ for (const fixture of sized(DISTINCT, ALL)) {
       assertKept(fixture, await serving(join(root, 'restored'), stateOf));
     });
 
-    it('keeps the same when its time is set back, or another file needs a repair', async (t) => {
+    it('a contradictory old folder keeps its state after set-time, or the repair of another file', async (t) => {
       const set = copyOf(t, fixture).data;
       assert.match(await succeeds('journal', 'set-time', set, '--to', '2026-06-01T00:00:00Z'), /^done/m);
       assertKept(fixture, await serving(set, stateOf));
@@ -147,7 +147,7 @@ for (const fixture of sized(DISTINCT, ALL)) {
 const named = (name: string) => ALL.find((each) => each.name === name)!;
 
 describe('a folder with a contradiction of an earlier release', () => {
-  it('makes the server log a warning with the record and its correction', async (t) => {
+  it('the server logs a warning with each contradictory old record and its correction', async (t) => {
     const server = await startServer({ args: ['--data', copyOf(t, named('takeover-beside-delete')).data] });
     await server.stop();
     const lines = server
@@ -161,7 +161,7 @@ describe('a folder with a contradiction of an earlier release', () => {
     assert.match(corrections.join(), /^ip_allocated 10\.1\.0\.5 for lb2 /);
   });
 
-  it('is corrected again if the start that converted it crashed before it had stored the corrections', async (t) => {
+  it('an old contradiction is corrected again if the first start crashed before storing the correction', async (t) => {
     const fixture = named('takeover-beside-delete');
     const { data } = copyOf(t, fixture);
     const before = readdirSync(data);
@@ -172,13 +172,13 @@ describe('a folder with a contradiction of an earlier release', () => {
     assertKept(fixture, await serving(data, stateOf));
   });
 
-  it('has the takeover and its correction in the history', async (t) => {
+  it('the history shows an old contradictory takeover and its correction', async (t) => {
     const { data } = copyOf(t, named('takeover-beside-delete'));
     const text = await serving(data, (url) => succeeds('history', '10.1.0.5', '--server', url));
     assert.match(text, /lb2/);
   });
 
-  it('releases both addresses of an imported VM with that VM', async (t) => {
+  it('deleting an imported VM releases both addresses that an earlier release gave it', async (t) => {
     const { allocations } = await serving(copyOf(t, named('import-of-one-uuid')).data, async (url) => {
       for (const vm_id of [UUID, UUID.toUpperCase()]) await call(url, 'DELETE', `/vms/${vm_id}`);
       return stateOf(url);
@@ -190,7 +190,7 @@ describe('a folder with a contradiction of an earlier release', () => {
 describe('an address that was promised to two VMs', () => {
   const settled = { conflicts: [], findings: [] };
 
-  it('is settled by the command that ippool check suggests', async (t) => {
+  it('the command that ippool check suggests settles an address that was promised to two VMs', async (t) => {
     const { data } = copyOf(t, named('takeover-given-away'));
     await serving(data, async (url) => {
       const { code, stdout } = await ippool(['check', '--json', '--severity', 'error', '--server', url]);
@@ -202,7 +202,7 @@ describe('an address that was promised to two VMs', () => {
     assert.ok(allocations.includes('10.1.0.5 other'));
   });
 
-  it('goes to no third VM, and is settled when the promised VM gets it', async (t) => {
+  it('an address promised to two VMs goes to no third VM, and is settled when the promised VM gets it', async (t) => {
     const { data } = copyOf(t, named('takeover-given-away'));
     await serving(data, async (url) => {
       const allocate = (body: object) => call(url, 'POST', '/allocations', { network: 'web', ...body });

@@ -31,7 +31,7 @@ describe('a JSON export of an earlier release imports whole', () => {
     const isSame = textOf('export.json') === textOf('journal-export.json');
 
     for (const file of isSame ? ['export.json'] : ['export.json', 'journal-export.json']) {
-      it(`${release}/${file}, also a second time`, async (t) => {
+      it(`the JSON export ${release}/${file} imports completely, also a second time`, async (t) => {
         const dir = mkdtempSync(join(ramdir(), 'ippool-export-'));
         t.after(() => rmSync(dir, { recursive: true, force: true }));
         const [path, db] = [join(FOLDER, release, file), ['--db', join(dir, 'data'), '--json']];
@@ -59,7 +59,7 @@ describe('a CSV export of an earlier release imports whole', { skip: missingEtcd
   after(() => etcd.stop());
 
   for (const release of releases()) {
-    it(`${release}/export.csv, into the networks of a cluster`, async () => {
+    it(`${release}/export.csv imports completely into the networks of a cluster`, async () => {
       const { at, answers } = recordedOf(release, 'folder');
       await withClockAt(at, async () => {
         const service = await startService({ etcd: etcd.endpoints.join(), 'etcd-prefix': `/${release}/` });

@@ -134,7 +134,7 @@ async function assertWorksBeside(commit: string, store: readonly string[]): Prom
 
 for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9, '82748a21': 10 })) {
   describe(`release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {
-    it(`refuses a folder of format ${format}, and changes none of its files`, (t) => {
+    it(`an earlier release refuses a folder of format ${format}, and changes none of its files`, (t) => {
       const [source, dir] = [fixture(`journal/fixture-v${format}`), folder(t)];
       cpSync(source, dir, { recursive: true });
       assertExits(78, commit, 'serve', '--port', '0', '--data', dir);
@@ -145,7 +145,7 @@ for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9, '8
       assert.deepEqual(filesIn(dir), filesIn(source));
     });
 
-    it(`refuses a backup of format ${format}`, (t) => {
+    it(`an earlier release refuses a backup of format ${format}`, (t) => {
       assertExits(78, commit, 'restore', fixture(`backup/fixture-v${format}.gz`), '--db', join(folder(t), 'data'));
     });
   });
@@ -153,7 +153,7 @@ for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9, '8
 
 // Once there is a newer format, this release belongs in the list above instead.
 describe('release b32a0571, which has the current formats', { skip: missingProgram(() => mainOf('b32a0571')) }, () => {
-  it('gives the same answers on a folder of the current server, and on a backup of it', async (t) => {
+  it("release b32a0571 gives the same answers on the current server's folder, and on its backup", async (t) => {
     const dir = folder(t);
     const [data, backup, restored] = [join(dir, 'data'), join(dir, 'backup.gz'), join(dir, 'restored')];
     const current = await startServer({ args: ['--data', data] });
@@ -172,13 +172,13 @@ describe('release b32a0571, which has the current formats', { skip: missingProgr
 
 for (const commit of ['568267cc', '8ca1b2e1', '82748a21', 'b32a0571']) {
   describe(`a node of release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {
-    it('applies and honors what a current node writes to their etcd', { skip: missingEtcd() }, async (t) => {
+    it('an older node honors what a current node writes to their shared etcd', { skip: missingEtcd() }, async (t) => {
       const etcd = await startEtcd();
       t.after(() => etcd.stop());
       await assertWorksBeside(commit, ['--etcd', etcd.endpoints.join()]);
     });
 
-    it('applies and honors what a current node writes to their PostgreSQL', { skip: missingPostgres() }, async (t) => {
+    it("an older node honors a current node's writes to shared PostgreSQL", { skip: missingPostgres() }, async (t) => {
       const postgres = await Postgres.start();
       t.after(() => postgres.stop());
       await assertWorksBeside(commit, ['--postgres', postgres.url]);

@@ -40,20 +40,20 @@ describe('the data of an earlier release opens with the same answers', { skip: m
   for (const release of releases()) {
     const has = (file: string) => existsSync(join(FOLDER, release, file));
 
-    it(`${release}: a data folder`, async (t) => {
+    it(`a data folder of release ${release} opens with the same answers`, async (t) => {
       const dir = folder(t);
       unpack(release, 'folder.tar.gz', dir);
       await assertSameAnswers(recordedOf(release, 'folder'), ['--data', dir]);
     });
 
     if (has('etcd.json.gz')) {
-      it(`${release}: an external etcd`, async () => {
+      it(`an external etcd of release ${release} opens with the same answers`, async () => {
         const { url, prefix } = await filledEtcd(release);
         await assertSameAnswers(recordedOf(release, 'etcd'), ['--etcd', url, '--etcd-prefix', prefix]);
       });
     }
 
-    it(`${release}: the folder of a node with its own etcd member, and a backup of that folder`, async (t) => {
+    it(`a cluster node's folder of release ${release}, and its backup, open with the same answers`, async (t) => {
       const [dir, other, [port = 0]] = [folder(t), folder(t), await freePorts(1)];
       unpack(release, 'node.tar.gz', dir);
       await succeeds('backup', join(other, 'backup.gz'), '--node-data', dir, '--etcd-binary', etcdBinary());
@@ -63,7 +63,7 @@ describe('the data of an earlier release opens with the same answers', { skip: m
     });
 
     if (has('backup.gz')) {
-      it(`${release}: a backup`, async (t) => {
+      it(`a backup of release ${release} opens with the same answers`, async (t) => {
         const dir = join(folder(t), 'data');
         await succeeds('restore', join(FOLDER, release, 'backup.gz'), '--db', dir);
         await assertSameAnswersInProcess(recordedOf(release, 'folder'), { data: dir });
@@ -71,7 +71,7 @@ describe('the data of an earlier release opens with the same answers', { skip: m
     }
 
     if (has('postgres.sql.gz')) {
-      it(`${release}: PostgreSQL`, { skip: missingPostgres() }, async (t) => {
+      it(`PostgreSQL data of ${release} gives the same answers`, { skip: missingPostgres() }, async (t) => {
         const postgres = await Postgres.start();
         t.after(() => postgres.stop());
         // Without the commands for psql, and the names of multiranges, which PostgreSQL 13 lacks.
@@ -91,13 +91,13 @@ describe('the data of an earlier release opens with the same answers', { skip: m
       assert.deepEqual((await site.gateway.range(prefix)).entries, entries);
     }
 
-    it('to a folder', async (t) => {
+    it('migrate --from-etcd copies the legacy layout and its history to a folder, leaving etcd intact', async (t) => {
       const dir = join(folder(t), 'data');
       await migrate('--to', dir);
       await assertSameAnswersInProcess(recordedOf(LEGACY, 'etcd'), { data: dir });
     });
 
-    it('to PostgreSQL', { skip: missingPostgres() }, async (t) => {
+    it('migrate --from-etcd copies the legacy layout to PostgreSQL', { skip: missingPostgres() }, async (t) => {
       const postgres = await Postgres.start();
       t.after(() => postgres.stop());
       await migrate('--to-postgres', postgres.url);

@@ -17,7 +17,7 @@ const RELEASES = ['8ca1b2e1', '82748a21', 'b32a0571'];
 const SHEETS = Number(process.env.IPPOOL_ROUNDS ?? sized(60, 2000));
 const roots = () => RELEASES.map((commit) => cached(`release-${commit}`));
 
-it('reads whatever a release has read, and misreads nothing silently', { skip: missingProgram(roots) }, async (t) => {
+it('import reads all that a release has read, and misreads nothing', { skip: missingProgram(roots) }, async (t) => {
   const site = await startSite(t);
   const importWith = async ({ text, held, added }: Sheet, run?: Run) => {
     await site.client.networks.add({ cidr: LAN, gateway: '10.0.1.1' });

@@ -17,7 +17,7 @@ const read = (name: string) => readFileSync(pathOf(name), 'utf8').trim();
 describe('a node of version 0.4.0', () => {
   const ca = new X509Certificate(read('ca.crt'));
 
-  it('reads and writes the node secret in the same form', () => {
+  it('the node secret is read and written in the same form as in version 0.4.0', () => {
     const secret = parseNodeSecret(read('secret.txt'))!;
     assert.deepEqual(
       [secret.host, secret.token, secret.nodes, secret.fingerprint],
@@ -26,14 +26,14 @@ describe('a node of version 0.4.0', () => {
     assert.equal(formatNodeSecret(secret), read('secret.txt'));
   });
 
-  it("verifies the invitation, and decrypts the CA's key with the secret", () => {
+  it("an invitation of version 0.4.0 is verified, and its secret decrypts the CA's key", () => {
     const invitation = JSON.parse(read('invitation.json')) as SealedKey;
     assert.ok(isSealedBy(ca.publicKey, 'hv2', invitation));
     const key = unsealKey(invitation.sealed_key, parseNodeSecret(read('secret.txt'))!.password)!;
     assert.ok(ca.checkPrivateKey(createPrivateKey(key)));
   });
 
-  it('reads every field of cluster.json', () => {
+  it('every field of a cluster.json of version 0.4.0 is read', () => {
     assert.deepEqual(readClusterFile(pathOf('cluster.json')), JSON.parse(read('cluster.json')));
   });
 });
