@@ -14,7 +14,7 @@ const DANGER = /anyone who can connect to 0\.0\.0\.0 can change everything/;
 const ALL = ['--host', '0.0.0.0'];
 
 describe('a service without a token that others can reach', () => {
-  it('starts after an upgrade, and warns', async (t) => {
+  it('an exposed service without a token still starts after an upgrade, and warns', async (t) => {
     const data = join(dir, 'earlier');
     cpSync(fileURLToPath(new URL('../store/journal/fixture-v5', import.meta.url)), data, { recursive: true });
     const server = await startServer({ args: ['--data', data, ...ALL] });
@@ -22,7 +22,7 @@ describe('a service without a token that others can reach', () => {
     assert.match(server.stdout(), DANGER);
   });
 
-  it('starts only on loopback with --require-token, even with earlier data', async (t) => {
+  it('with --require-token, a service without a token starts only on loopback, even with earlier data', async (t) => {
     const data = join(dir, 'restored');
     cpSync(fileURLToPath(new URL('../store/journal/fixture-v5', import.meta.url)), data, { recursive: true });
     const args = ['--data', data, '--require-token', '--insecure-no-auth'];
@@ -33,7 +33,7 @@ describe('a service without a token that others can reach', () => {
     t.after(() => server.kill('SIGKILL'));
   });
 
-  it('does not start if it is new, unless that is demanded', async (t) => {
+  it('a new service without a token does not start exposed, unless explicitly told to', async (t) => {
     const data = ['--data', join(dir, 'new')];
     for (let times = 0; times < 2; times++) {
       const { code, stderr } = await runCli(['serve', '--port', '0', ...data, ...ALL]);
@@ -45,7 +45,7 @@ describe('a service without a token that others can reach', () => {
     assert.match(server.stdout(), DANGER);
   });
 
-  it('is none when a file has the secret of the first token', async (t) => {
+  it('a new service can start exposed if --admin-token-file provides the first token', async (t) => {
     const file = join(dir, 'secret');
     const secret = 'a'.repeat(64);
     writeFileSync(file, `${secret}\n`);
@@ -59,7 +59,7 @@ describe('a service without a token that others can reach', () => {
 });
 
 describe('a data folder that every user can change', () => {
-  it('is named in a warning at the start', async (t) => {
+  it('the server warns at startup about a data folder that every user can change', async (t) => {
     const data = mkdtempSync(join(dir, 'open-'));
     chmodSync(data, 0o777);
     const server = await startServer({ args: ['--data', data] });

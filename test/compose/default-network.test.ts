@@ -47,7 +47,7 @@ describe('a change through the API', () => {
   const change = { gateway: address('172.16.0.9'), excluded: [range('172.16.0.7')], strategy: 'random' } as const;
   const changed = { gateway: '172.16.0.9', excluded: ['172.16.0.7'], strategy: 'random' };
 
-  it('takes precedence over unchanged flags, and the log says so', () => {
+  it('a network change through the API takes precedence over unchanged flags, and the log says so', () => {
     const site = restarts();
     site.start(flags);
     site.change(change);
@@ -58,7 +58,7 @@ describe('a change through the API', () => {
     assert.deepEqual(site.start({}), { ...changed, log: [] });
   });
 
-  it('is replaced by a changed flag, and the log says so; another gateway is refused', () => {
+  it('a changed flag overrides an API change, and the log says so, but another gateway is refused', () => {
     const site = restarts();
     site.start(flags);
     site.change(change);
@@ -71,7 +71,7 @@ describe('a change through the API', () => {
 describe('--network at a later start', () => {
   const flag = (text: string, more: Partial<Config> = {}) => ({ network: cidr(text), ...more });
 
-  it('is refused if it names a part of the network, or a larger one, and the error names the command that resizes', () => {
+  it('a later --network with a smaller or larger prefix is refused, and the error suggests a resize', () => {
     for (const first of [flag('172.16.0.0/24'), {}]) {
       const site = restarts();
       site.start(first);
@@ -83,7 +83,7 @@ describe('--network at a later start', () => {
   });
 
   for (const resized of ['10.1.0.0/23', '10.1.0.0/25']) {
-    it(`may stay or follow when the API has resized a /24 to ${resized}`, () => {
+    it(`--network may name the old or the new CIDR after the API has resized a /24 to ${resized}`, () => {
       const site = restarts();
       site.start(flag('10.1.0.0/24'));
       site.change({ cidr: cidr(resized) });
@@ -93,7 +93,7 @@ describe('--network at a later start', () => {
     });
   }
 
-  it('is recorded, with a warning, if the data does not say what it was', () => {
+  it('--network is recorded, with a warning, if the data does not contain its earlier value', () => {
     const site = restarts();
     site.start(flag('10.1.0.0/24'));
     site.change({ flags: {} });
@@ -101,7 +101,7 @@ describe('--network at a later start', () => {
     assert.throws(() => site.start(flag('10.1.0.0/25')), { code: 'data_mismatch' });
   });
 
-  it('may differ between the nodes of a cluster once the network has grown', () => {
+  it('--network may differ between the nodes of a cluster once the network has grown', () => {
     const site = restarts();
     const node = (text: string) => site.start(flag(text, { etcd: ['http://127.0.0.1:1'] }));
     node('10.1.0.0/24');
@@ -113,24 +113,24 @@ describe('--network at a later start', () => {
 });
 
 describe('the network of serve', () => {
-  it('may have been enlarged since the first start', () => {
+  it('serve accepts a default network that has been enlarged since the first start', () => {
     start('10.0.0.0/23', '10.0.0.0/24').accept(ORIGIN, false);
     start('10.0.0.0/23', '10.0.0.0/23').accept(ORIGIN, false);
   });
 
-  it('cannot be replaced by another one', () => {
+  it('serve cannot replace its default network with another network', () => {
     for (const network of ['10.1.0.0/24', '10.0.0.0/22', 'fd00::/64']) {
       assert.throws(() => start('10.0.0.0/23', network).accept(ORIGIN, false), { code: 'data_mismatch' });
     }
   });
 
-  it('is sticky for a day where it is new, and stays as it is where it exists', () => {
+  it('a new default network is sticky for a day, and an existing one is left unchanged', () => {
     const [added] = start(undefined, undefined).settle(ORIGIN, true);
     assert.equal(added?.type === 'network_added' && added.sticky_seconds, 86_400);
     assert.deepEqual(start('10.0.0.0/24', undefined).settle(ORIGIN, false), []);
   });
 
-  it('is added to an empty folder; after its removal, only if --network names it', () => {
+  it('serve adds the default network to an empty folder, but after its removal only with --network', () => {
     assert.equal(start(undefined, undefined).settle(ORIGIN, true).length, 1);
     assert.equal(start(undefined, undefined).settle(ORIGIN, false).length, 0);
     assert.equal(start(undefined, '10.0.0.0/24').settle(ORIGIN, false).length, 1);
@@ -141,7 +141,7 @@ describe('the network of serve', () => {
     );
   });
 
-  it('may be a loopback network only in data that exists', () => {
+  it('the default network may be a loopback network only in existing data', () => {
     const check = (data: string) =>
       new DefaultNetwork({ ...OFFLINE, memory: false, data, network: cidr('127.0.0.0/24') }, new AddressSpace()).check(
         ORIGIN,
@@ -157,7 +157,7 @@ describe('the network of serve', () => {
     { flag: '--exclude', settings: { exclude: [range('10.0.0.1')] } },
   ];
   for (const { flag, settings } of misfits) {
-    it(`is refused with an error that names ${flag}`, () => {
+    it(`an invalid default network is refused with an error that names ${flag}`, () => {
       const network = new DefaultNetwork({ ...OFFLINE, ...settings }, new AddressSpace());
       assert.throws(
         () => network.settle(ORIGIN, true),
@@ -173,7 +173,7 @@ describe('the network of serve', () => {
 });
 
 describe('--subnet-length', () => {
-  it('creates a network without a gateway, which later starts keep', () => {
+  it('serve --subnet-length creates a network without a gateway, which later starts keep', () => {
     const site = restarts();
     for (const flags of [{ subnetLength: 30 }, { subnetLength: 30 }, {}]) {
       const { gateway, log } = site.start(flags);
@@ -183,7 +183,7 @@ describe('--subnet-length', () => {
     assert.throws(() => site.start({ subnetLength: 29 }), { code: 'data_mismatch', message });
   });
 
-  it('does not change an existing network, and names the command that does', () => {
+  it('serve --subnet-length does not change an existing network, and names the command that does', () => {
     const site = restarts();
     site.start({});
     const message = /ippool network update default --subnet-length 30 --gateway none$/;
@@ -192,7 +192,7 @@ describe('--subnet-length', () => {
     assert.deepEqual(site.start({ subnetLength: 30 }).log, []);
   });
 
-  it('is refused with a gateway, and for IPv6', () => {
+  it('serve --subnet-length is refused with a gateway, and for IPv6', () => {
     for (const [flags, message] of [
       [{ gateway: address('172.16.0.1') }, /^--gateway: /],
       [{ network: cidr('fd00::/64') }, /^--subnet-length: /],

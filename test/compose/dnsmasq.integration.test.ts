@@ -54,7 +54,7 @@ async function serve(t: TestContext, flags: Raw = {}) {
 }
 
 describe('serve --dnsmasq', () => {
-  it('has written the files when it responds, and warns that dnsmasq is not running', async (t) => {
+  it('serve --dnsmasq writes its files before it responds, and warns that dnsmasq is not running', async (t) => {
     const { send, allocate, dhcp, hosts } = await serve(t);
     const { headers } = await send('post', 'ip/allocate', { vm_id: 'a', hostname: 'web' }).expect(201);
     assert.match(String(headers.warning), /dnsmasq is not running/);
@@ -76,7 +76,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual([dhcp().length, hosts()], [100, []]);
   });
 
-  it('serves a MAC one address, and refuses it to a second VM', async (t) => {
+  it('serve --dnsmasq serves one address to a MAC, and refuses that MAC for a second VM', async (t) => {
     const { send, allocate, dhcp } = await serve(t);
     await allocate({ vm_id: 'a', nic: 'vip', mac: A, floating: true, ip: '10.0.0.2' }).expect(201);
     assert.deepEqual(dhcp(), [`${A} 10.0.0.2,2m`]);
@@ -90,7 +90,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(dhcp(), []);
   });
 
-  it('serves only the networks of its VRF that have unique MACs', async (t) => {
+  it('serve --dnsmasq serves only the networks of its VRF that have unique MACs', async (t) => {
     const { send, allocate, dhcp } = await serve(t, { 'dnsmasq-vrf': 'blue' });
     await send('patch', 'networks/default', { unique_mac: true }).expect(200);
     await send('post', 'networks', { name: 'twin', vrf: 'blue', cidr: '10.0.0.0/24', gateway: 'first' }).expect(201);
@@ -104,7 +104,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(dhcp(), [`${A} 10.0.0.4`]);
   });
 
-  it('warns of a renumbering into a network that is not served, until it is', async (t) => {
+  it('serve --dnsmasq warns of a renumbering into a network until that network is served', async (t) => {
     const { send, allocate, dhcp } = await serve(t);
     const unserved = /10.1.0.0\/24, which dnsmasq does not serve.*--unique-mac/;
     await allocate({ vm_id: 'a', mac: A }).expect(201);
@@ -119,7 +119,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(dhcp(), [`${A} 10.1.0.2`]);
   });
 
-  it('waits and warns only after a change or a repeated allocation in a served network', async (t) => {
+  it('serve --dnsmasq waits and warns only after a change or repeated allocation in a served network', async (t) => {
     const { send, allocate } = await serve(t);
     const warns = async (sent: request.Test) => {
       const { ok, text, headers } = await sent;
@@ -145,7 +145,7 @@ describe('serve --dnsmasq', () => {
     }
   });
 
-  it('tells a limited token neither paths nor other VMs', async (t) => {
+  it('serve --dnsmasq reveals neither paths nor other VMs to a limited token', async (t) => {
     const { send, allocate } = await serve(t);
     await send('patch', 'networks/default', { unique_mac: false }).expect(200);
     for (const vm_id of ['b', 'clone']) await allocate({ vm_id, mac: B }).expect(201);
@@ -165,7 +165,7 @@ describe('serve --dnsmasq', () => {
     }
   });
 
-  it('serves the old address of a renumbered VM until it is released', async (t) => {
+  it('serve --dnsmasq serves the old address of a renumbered VM until it is released', async (t) => {
     const { send, allocate, dhcp, hosts } = await serve(t);
     await allocate({ vm_id: 'a', mac: A, hostname: 'web' }).expect(201);
     await send('post', 'networks', { name: 'new', cidr: '10.1.0.0/24', gateway: 'first', unique_mac: true });
@@ -176,7 +176,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual([dhcp(), hosts()], [[`${A} 10.1.0.2`], ['10.1.0.2 web']]);
   });
 
-  it('removes an allocation that has expired', async (t) => {
+  it('serve --dnsmasq removes an allocation that has expired', async (t) => {
     const { allocate, dhcp, dir, tickUntil } = await serve(t);
     await allocate({ vm_id: 'a', mac: A, ttl: 60 }).expect(201);
     assert.deepEqual(dhcp(), [`${A} 10.0.0.2,2m`]);
@@ -186,7 +186,7 @@ describe('serve --dnsmasq', () => {
     clock.mock.restore();
   });
 
-  it('repairs its files at the start and periodically, readable under any umask, and leaves other files alone', async (t) => {
+  it('serve --dnsmasq repairs only its own files, at startup and periodically, readable under any umask', async (t) => {
     const umask = process.umask(0o077);
     t.after(() => process.umask(umask));
     const { allocate, dhcp, dir, restart, tickUntil } = await serve(t);
@@ -203,7 +203,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(modes, [0o755, 0o755, 0o644]);
   });
 
-  it('keeps an allocation whose file cannot be written, and writes it later', async (t) => {
+  it('serve --dnsmasq keeps an allocation whose file cannot be written, and writes it later', async (t) => {
     const { allocate, dhcp, dir } = await serve(t);
     rmSync(join(dir, 'dhcp'), { recursive: true });
     writeFileSync(join(dir, 'dhcp'), '');
@@ -216,7 +216,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(dhcp(), [`${A} 10.0.0.2`]);
   });
 
-  it('signals no process but a dnsmasq, and shares its folder with no other ippool', async (t) => {
+  it('serve --dnsmasq signals only a dnsmasq process, and shares its folder with no other ippool', async (t) => {
     const { allocate, dir, run } = await serve(t);
     const kill = t.mock.method(process, 'kill', () => true);
     for (const pid of [process.pid, 0, -1, '']) {
@@ -227,7 +227,7 @@ describe('serve --dnsmasq', () => {
     await assert.rejects(run('other'), { code: 'data_locked' });
   });
 
-  it('does not start with a folder that it cannot create', async () => {
+  it('serve --dnsmasq does not start with a folder that it cannot create', async () => {
     const config = loadConfig({ dnsmasq: '/dev/null/dnsmasq', port: '0', data: '/dev/null/data' }, undefined, {});
     await assert.rejects(start(config, assert.ifError), {
       code: 'usage',

@@ -15,7 +15,7 @@ async function samplesOf(hosts: Hosts): Promise<string[]> {
 }
 
 describe('the metrics of hosts', () => {
-  it('show those that are offline or out of step, and omit those that are declared dead', async () => {
+  it('host metrics show hosts that are offline or out of sync, and omit hosts declared dead', async () => {
     const { hosts, pass } = await createTestApp({ unique_mac: true });
     const report = (name: string, ...problems: string[]) =>
       hosts.report(SCOPE, { host: name }, { ...REPORT, problems });
@@ -34,7 +34,7 @@ describe('the metrics of hosts', () => {
     ]);
   });
 
-  it('show a refused machine as a host that is out of step, or offline once the registered one is silent', async () => {
+  it('host metrics show a refused machine as out of sync, or offline once the registered one is silent', async () => {
     const { hosts, pass } = await createTestApp({ unique_mac: true });
     const report = (mark: string) => hosts.report(SCOPE, { host: 'hv1', machine: [mark] }, REPORT);
     await report('dmi:11111111');

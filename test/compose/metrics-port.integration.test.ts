@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { startServer } from '../support/server.ts';
 
 describe('--metrics-port', () => {
-  it('serves metrics without a token to this machine, and nothing else', async () => {
+  it('--metrics-port serves only metrics, without a token, to this machine', async () => {
     const server = await startServer({ args: ['--memory', '--metrics-port', '0'] });
     try {
       const token = { name: 'anna', role: 'admin' };
@@ -20,7 +20,7 @@ describe('--metrics-port', () => {
     }
   });
 
-  it('names itself if the port is in use', async () => {
+  it('the error for a metrics port in use names --metrics-port', async () => {
     const server = await startServer({ args: ['--memory'] });
     try {
       const started = startServer({ args: ['--memory', '--metrics-port', new URL(server.url).port] });
@@ -30,7 +30,7 @@ describe('--metrics-port', () => {
     }
   });
 
-  it('off counts nothing', async () => {
+  it('--metrics-port off disables the metrics', async () => {
     const server = await startServer({ args: ['--memory', '--metrics-port', 'off'] });
     try {
       assert.equal((await fetch(`${server.url}/metrics`)).status, 404);

@@ -42,7 +42,7 @@ const named = (name: string, count: number) => Array.from({ length: count }, (_,
 const shuffled = (vms: readonly string[]) => vms.toSorted((a, b) => (a.at(-1) ?? '').localeCompare(b.at(-1) ?? ''));
 
 describe('a VM that stops and starts again', () => {
-  it('keeps its address when the whole host reboots, and when ippool does', async (t) => {
+  it('a stopped VM keeps its address across a reboot of the host, and a restart of ippool', async (t) => {
     const data = mkdtempSync(join(tmpdir(), 'ippool-reboot-'));
     t.after(() => rmSync(data, { recursive: true, force: true }));
     const vms = named('vm', 200); // of 253
@@ -58,7 +58,7 @@ describe('a VM that stops and starts again', () => {
     );
   });
 
-  it('keeps its address while others are deployed anew', async (t) => {
+  it('a stopped VM keeps its address while other VMs are redeployed', async (t) => {
     const { start, stop, call } = await serve(t, '--memory', '--strategy', 'lowest');
     const [old, next] = [named('old', 60), named('next', 60)];
     const before = await start(old);
@@ -73,7 +73,7 @@ describe('a VM that stops and starts again', () => {
     assert.deepEqual(await start(old), before, 'a rollback');
   });
 
-  it('yields its address when the network is exhausted, the longest gone first', async (t) => {
+  it('stopped VMs give up their addresses when the network is full, the longest stopped first', async (t) => {
     const { start, stop, call } = await serve(t, '--memory', '--network', '10.0.0.0/28');
     const vms = named('vm', 13);
     const before = await start(vms);
@@ -83,7 +83,7 @@ describe('a VM that stops and starts again', () => {
     assert.equal((await call('POST', 'ip/allocate', { vm_id: 'vm-4' })).status, 503);
   });
 
-  it('gets any address with --sticky 0, and is the only one to get it with --cooldown', async (t) => {
+  it('a restarted VM gets any address with --sticky 0, and only it gets its old one with --cooldown', async (t) => {
     const off = await serve(t, '--memory', '--sticky', '0');
     const [first] = await off.start(['a']);
     await off.stop(['a']);

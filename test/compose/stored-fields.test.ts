@@ -26,5 +26,6 @@ describe('formatOfEvent', () => {
     [9, { type: 'network_removed', kept: { events: [ROUTED] } }],
     [10, { type: 'reservation_added', kind: 'user' }],
   ] as const)
-    it(`is ${format} for ${JSON.stringify(event)}`, () => assert.equal(formatOfEvent(event), format));
+    it(`the stored format is ${format} for the event ${JSON.stringify(event)}`, () =>
+      assert.equal(formatOfEvent(event), format));
 });

@@ -6,11 +6,11 @@ import { inMemory, onJournal } from './sites.ts';
 // combined.integration.test.ts has the other stores, and combined.faults.test.ts is the long form.
 
 describe('random sequences of all features in two VRFs', () => {
-  it('agree with the model in memory', async () => {
+  it('random operations in two VRFs agree with the model in memory', async () => {
     await checkSequences(inMemory, SEED, 10);
   });
 
-  it('agree with the model on a journal', async () => {
+  it('random operations in two VRFs agree with the model on a journal', async () => {
     await checkSequences(onJournal, SEED + 10, 1);
   });
 });

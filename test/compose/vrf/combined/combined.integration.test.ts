@@ -11,11 +11,11 @@ import { type Cleanup, onCluster, onJournal } from './sites.ts';
 const ON_CLUSTERS = Number(process.env.IPPOOL_ROUNDS ?? sized(5, 200));
 
 describe('random sequences of all features in two VRFs', () => {
-  it('agree with the model on a journal, and take every kind of step', async () => {
+  it('random operations in two VRFs agree with the model on a journal, and cover every kind of step', async () => {
     assertAllStepsTaken(await checkSequences(onJournal, SEED, 80, 16));
   });
 
-  it('agree with the model on two nodes of an etcd', { skip: missingEtcd() }, async (t) => {
+  it('random operations in two VRFs agree with the model on two etcd nodes', { skip: missingEtcd() }, async (t) => {
     const site = await EtcdSite.start({ flags: ['--unsafe-no-fsync'] }); // nothing here cuts the power
     t.after(() => site.stop());
     const open = (cleanup: Cleanup) => {
@@ -25,7 +25,7 @@ describe('random sequences of all features in two VRFs', () => {
     await checkSequences(open, SEED, ON_CLUSTERS);
   });
 
-  it('agree with the model on two nodes of a PostgreSQL', { skip: missingPostgres() }, async (t) => {
+  it('random operations in two VRFs match the model on PostgreSQL nodes', { skip: missingPostgres() }, async (t) => {
     const site = await PostgresSite.start();
     t.after(() => site.stop());
     const open = (cleanup: Cleanup) => {
