@@ -13,7 +13,7 @@ describe('writing cluster.json', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-writing-'));
   after(() => rmSync(folder, { recursive: true }));
 
-  it('leaves no partial file when it is interrupted, and then succeeds', async () => {
+  it('an interrupted write of cluster.json leaves no partial file, and a retry succeeds', async () => {
     const data = join(folder, 'half');
     const members = Array.from({ length: 99 }, (_, n) => `${n + 1}:node-${n + 1}.example.com:5001`);
     const flags = ['--node-id', '2', '--raft-addr', 'node-2.example.com:5001', '--initial-members', members.join(',')];
@@ -28,7 +28,7 @@ describe('writing cluster.json', () => {
     assert.equal(readClusterFile(join(data, 'cluster.json')).node_id, 2);
   });
 
-  it('never overwrites a file, and leaves no other file', async () => {
+  it('writing cluster.json never overwrites a file, and leaves no temporary file', async () => {
     const data = join(folder, 'twice');
     const command = ['cluster', 'init', '--single-node', '--raft-addr', 'localhost:5001', '--data-dir', data];
     const codes = await Promise.all(
@@ -38,7 +38,7 @@ describe('writing cluster.json', () => {
     assert.deepEqual(readdirSync(data), ['cluster.json']);
   });
 
-  it('names the remedy for an incomplete file', () => {
+  it('the error for an incomplete cluster.json names the remedy', () => {
     const path = join(folder, 'old', 'cluster.json');
     mkdirSync(join(folder, 'old'));
     writeFileSync(path, '{"node_id": 1,');

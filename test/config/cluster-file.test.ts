@@ -8,7 +8,7 @@ const FILE = { node_id: 1, cluster_id: 100, raft_addr: 'a:5001', data_dir: 'd', 
 const read = (more: object) => checkClusterFile({ ...FILE, ...more }, (field) => `"${field}" in cluster.json`);
 
 describe('cluster.json', () => {
-  it('is what go-ipam writes, which may omit fields', () => {
+  it('a cluster.json written by go-ipam is read, even with omitted fields', () => {
     const file = read({ api_addr: '', join: false, enable_single_node: false });
     assert.deepEqual(file, { ...FILE, api_addr: '', join: false, enable_single_node: false });
     assert.deepEqual(read({}), file);
@@ -40,36 +40,36 @@ describe('cluster.json', () => {
     ['initial_members', { initial_members: { '1': 'other:5001' } }],
   ];
   for (const [field, more] of refused) {
-    it(`names ${field} when it is ${JSON.stringify(more)}`, () => {
+    it(`the error for cluster.json names ${field} if it is ${JSON.stringify(more)}`, () => {
       assert.throws(() => read(more), { code: 'usage', message: new RegExp(`^"${field}" in cluster.json`) });
     });
   }
 
-  it('may omit the node from its members when it joins', () => {
+  it("a joining node's cluster.json may omit that node from the members", () => {
     assert.deepEqual(read({ node_id: 4, raft_addr: 'd:5004', join: true }).initial_members, THREE);
   });
 
-  it('may name its nodes', () => {
+  it('cluster.json may name its nodes', () => {
     const file = read({ node_id: 'hv1', initial_members: { hv1: 'a:5001', 'hv2.example.com': 'b:5002' } });
     assert.equal(file.node_id, 'hv1');
     assert.throws(() => read({ initial_members: { '1': 'a:5001', 'b=c': 'b:5002' } }), /invalid node ID "b=c"/);
   });
 
-  it('needs no members for a single node', () => {
+  it('cluster.json needs no members for a single node', () => {
     const file = read({ initial_members: undefined, enable_single_node: true });
     assert.deepEqual(file.initial_members, { '1': 'a:5001' });
   });
 });
 
 describe('members on the command line', () => {
-  it('are parsed as in go-ipam', () => {
+  it('cluster members on the command line are parsed as in go-ipam', () => {
     assert.deepEqual(parseMembers('1:a:5001, 2:b:5002'), { '1': 'a:5001', '2': 'b:5002' });
     for (const text of ['', 'a:1', '1:a:1,1:b:1', '1=a:1', '1:']) assert.equal(parseMembers(text), undefined, text);
   });
 });
 
 describe('an address', () => {
-  it('is a host and a port', () => {
+  it('a cluster address consists of a host and a port', () => {
     assert.deepEqual(parseHostPort('node-1.example.com:5001'), { host: 'node-1.example.com', port: 5001 });
     assert.deepEqual(parseHostPort('[fd00::1]:5001'), { host: 'fd00::1', port: 5001 });
     for (const text of ['a', 'a:', ':1', 'fd00::1:5001', 'a b:1', 'a:99999'])
@@ -82,7 +82,7 @@ describe('the etcd of a node', () => {
   const beginning = { state: 'new', members: { '1': 'http://a:5001' } } as const;
   const flags = (more: object = {}) => argumentsOf({ ...settings, ...more }, beginning);
 
-  it('accepts clients from this machine only, unless client_addr is set', () => {
+  it("a node's etcd accepts clients from this machine only, unless client_addr is set", () => {
     assert.equal(memberClientAddress(settings.file), '127.0.0.1:6001');
     assert.ok(flags().includes('--listen-client-urls=http://127.0.0.1:6001'));
     assert.equal(
@@ -92,19 +92,19 @@ describe('the etcd of a node', () => {
     assert.equal(memberClientAddress(read({ client_addr: '10.0.0.1:2379' })), '10.0.0.1:2379');
   });
 
-  it('listens on the peer address, or on all addresses if that is a host name', () => {
+  it("a node's etcd listens on the peer address, or on all addresses if that is a host name", () => {
     assert.ok(flags().includes('--listen-peer-urls=http://0.0.0.0:5001'));
     assert.ok(flags().includes('--initial-advertise-peer-urls=http://a:5001'));
     const file = read({ raft_addr: 'localhost:5001', initial_members: { '1': 'localhost:5001' } });
     assert.ok(flags({ file }).includes('--listen-peer-urls=http://localhost:5001'));
   });
 
-  it('listens on all addresses with tls_auto, because its own may be missing at boot', () => {
+  it("a node's etcd listens on all addresses with tls_auto, because its own may be missing at boot", () => {
     const file = read({ raft_addr: '10.0.0.1:5001', initial_members: { '1': '10.0.0.1:5001' }, tls_auto: true });
     assert.ok(flags({ file }).includes('--listen-peer-urls=http://0.0.0.0:5001'));
   });
 
-  it('requires client certificates if it has a certificate itself', () => {
+  it("a node's etcd requires client certificates if it has a certificate itself", () => {
     const found = flags({ tls: { ca: 'ca.pem', cert: 'cert.pem', key: 'key.pem' } });
     for (const flag of ['--client-cert-auth', '--peer-client-cert-auth', '--peer-trusted-ca-file=ca.pem']) {
       assert.ok(found.includes(flag), flag);

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { loadConfig, type Raw } from '../../src/config/load.ts';
 
 describe('the setting dnsmasq', () => {
-  it('is off by default, and otherwise serves the default VRF', () => {
+  it('the dnsmasq setting is off by default, and otherwise serves the default VRF', () => {
     assert.equal(loadConfig({}, undefined, {}).dnsmasq, undefined);
     assert.deepEqual(loadConfig({}, undefined, { IPPOOL_DNSMASQ: 'dir' }).dnsmasq, { dir: 'dir', vrf: 'default' });
   });
@@ -16,7 +16,7 @@ describe('the setting dnsmasq', () => {
     [{ dnsmasq: 'a\nb' }, /must be a folder/],
   ];
   for (const [flags, message] of REFUSED) {
-    it(`refuses ${JSON.stringify(flags)}`, () => {
+    it(`the dnsmasq setting refuses ${JSON.stringify(flags)}`, () => {
       assert.throws(() => loadConfig(flags, undefined, {}), { code: 'usage', message });
     });
   }

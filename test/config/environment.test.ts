@@ -7,7 +7,7 @@ import { tableRows } from '../support/page.ts';
 const read = (env: Record<string, string>, flags = {}) => loadConfig(flags, undefined, env, 'ippool');
 
 describe('the environment of the service', () => {
-  it('may contain the links of Kubernetes and Docker, which are no ports', () => {
+  it('link variables that Kubernetes and Docker set are not mistaken for ports', () => {
     for (const name of ['IPPOOL_PORT', 'IPAM_PORT']) {
       const config = read({ [name]: 'tcp://10.96.0.5:8080' });
       assert.equal(config.port, 8080);
@@ -17,7 +17,7 @@ describe('the environment of the service', () => {
     assert.throws(() => read({ IPPOOL_PORT: 'http://10.96.0.5' }), { code: 'usage' });
   });
 
-  it('may turn on the log of requests as in Rust', () => {
+  it('the environment can turn on request logging as in the Rust ippool', () => {
     const table: readonly (readonly [string, boolean])[] = [
       ['debug', true],
       ['TRACE', true],
@@ -31,7 +31,7 @@ describe('the environment of the service', () => {
     assert.equal(read({ RUST_LOG: 'debug', IPPOOL_DEBUG: 'false' }).logLevel, 'info');
   });
 
-  it('may contain the variables of DotMac; each that ippool does not need is named with the reason', () => {
+  it("DotMac's environment variables are accepted, and each unused one is named with the reason", () => {
     const documented = tableRows('docs/migrate/dotmac.md', 'variable', 'reason').flatMap(([cell = '']) =>
       [...cell.matchAll(/`(IPAM_\w+)`/g)].map(([, name = '']) => name),
     );
@@ -45,7 +45,7 @@ describe('the environment of the service', () => {
 });
 
 describe('under the name ipam', () => {
-  it('the data folder is that of go-ipam, unless a setting names another', () => {
+  it("run as ipam, the server uses go-ipam's data folder unless a setting names another", () => {
     const folder = (program: string, flags = {}) => loadConfig(flags, undefined, {}, program).data;
     assert.equal(folder('/usr/local/bin/ipam'), './ipam-data');
     assert.equal(folder('/usr/local/bin/ippool'), './ippool-data');
@@ -54,7 +54,7 @@ describe('under the name ipam', () => {
 });
 
 describe('the names of a Kubernetes Service', () => {
-  it('are allowed unless the service listens on loopback', () => {
+  it('the host names of a Kubernetes Service are allowed unless the server listens on loopback', () => {
     const isAllowed = (host: string) => read({}, { host }).allowedHosts.includes('.svc');
     for (const host of ['0.0.0.0', '::', '10.0.0.7']) assert.equal(isAllowed(host), true, host);
     for (const host of ['127.0.0.1', '127.1.2.3', 'localhost', '::1']) assert.equal(isAllowed(host), false, host);

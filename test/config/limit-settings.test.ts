@@ -22,13 +22,13 @@ const ROWS: readonly [flags: Raw, env: NodeJS.ProcessEnv, profile: string, redis
 
 describe('the limits', () => {
   for (const [flags, env, profile, redis] of ROWS) {
-    it(`with ${JSON.stringify(flags)} and ${JSON.stringify(env)} are ${profile}, counted in ${redis ?? 'memory'}`, () => {
+    it(`rate limits with ${JSON.stringify(flags)} and ${JSON.stringify(env)} are ${profile}, counted in ${redis ?? 'memory'}`, () => {
       const { limits } = loadConfig(flags, undefined, env);
       assert.deepEqual([limits.profile, limits.redis], [profile, redis]);
     });
   }
 
-  it('are refused if a value is unknown, without its password', () => {
+  it('an unknown rate limit setting is refused without showing its password', () => {
     assert.match(refusal({ limits: 'some' }).message, /--limits "some" must be one of off, dotmac, shared/);
     assert.match(refusal({ redis: 'http://user:secret@a' }).message, /--redis "http:\/\/user:…@a" must be a URL/);
     assert.match(refusal({}, undefined, { IPAM_RATE_LIMITING_ENABLED: 'maybe' }).message, /must be true or false/);

@@ -6,11 +6,11 @@ const settings = (flags: Record<string, string>) => loadConfig(flags, undefined,
 const API = { 'oidc-issuer': 'https://login.test', 'oidc-audience': 'ippool' };
 
 describe('the OpenID Connect provider', () => {
-  it('is none by default', () => {
+  it('OpenID Connect is off by default', () => {
     assert.equal(settings({}), undefined);
   });
 
-  it('needs an issuer and an audience, and browsers a client and a URL', () => {
+  it('OpenID Connect needs an issuer and an audience, and browser sign-in needs a client and a URL', () => {
     assert.deepEqual(settings(API), {
       issuer: 'https://login.test',
       audience: 'ippool',
@@ -28,12 +28,12 @@ describe('the OpenID Connect provider', () => {
     });
   });
 
-  it('sends browsers to a name that they may use', () => {
+  it('OpenID Connect redirects browsers to a host name that the service allows', () => {
     const flags = { ...API, 'oidc-client-id': 'web', 'public-url': 'https://ippool.test:8443' };
     assert.ok(loadConfig(flags, undefined, {}).allowedHosts.includes('ippool.test'));
   });
 
-  it('has roles for groups, whose names may contain anything', () => {
+  it('OpenID Connect maps groups to roles, whatever characters the group names contain', () => {
     const roles = settings({ ...API, 'oidc-roles': 'netops=operator, cn=noc=read' })?.roles;
     assert.deepEqual(
       [...(roles ?? [])],
@@ -54,7 +54,7 @@ describe('the OpenID Connect provider', () => {
     ['a group without a role', { ...API, 'oidc-roles': 'netops' }, /group=role/],
   ];
   for (const [what, flags, message] of refused) {
-    it(`cannot be ${what}`, () => {
+    it(`the OpenID Connect settings reject ${what}`, () => {
       assert.throws(() => settings(flags), { code: 'usage', message });
     });
   }

@@ -6,7 +6,7 @@ import { fileWith, refusal } from './scratch.ts';
 describe('--postgres', () => {
   const urlOf = (postgres: string, env = {}) => loadConfig({ postgres }, undefined, env).postgres;
 
-  it('accepts several servers, IPv6, Unix sockets, and nothing but the variables of libpq', () => {
+  it("--postgres accepts several servers, IPv6, Unix sockets, or only libpq's variables", () => {
     for (const url of [
       'postgresql://',
       'postgres://db',
@@ -18,7 +18,7 @@ describe('--postgres', () => {
       assert.equal(urlOf(url), url);
   });
 
-  it('refuses what is no URL of PostgreSQL, without its password in the message', () => {
+  it('--postgres refuses an invalid URL without showing its password', () => {
     for (const postgres of [
       'mysql://db',
       'db',
@@ -33,7 +33,7 @@ describe('--postgres', () => {
     assert.doesNotMatch(message, /secret/);
   });
 
-  it('gives the modes of TLS their meaning in libpq, also from variables', () => {
+  it("PostgreSQL's TLS modes mean the same as in libpq, also when set by variables", () => {
     const ca = fileWith({});
     assert.equal(urlOf('postgresql://db?sslmode=verify-full'), 'postgresql://db?sslmode=verify-full');
     assert.match(urlOf('postgresql://db', { PGSSLMODE: 'require' })!, /\?sslmode=require&uselibpqcompat=true$/);
@@ -52,7 +52,7 @@ describe('the place of the data', () => {
     return { memory, etcd: etcd?.join(), postgres };
   };
 
-  it('is that of the source that takes precedence', () => {
+  it('the data location comes from the setting source with the highest precedence', () => {
     const etcd = 'http://127.0.0.1:2379';
     const none = { memory: false, etcd: undefined, postgres: undefined };
     assert.deepEqual(placeOf({ postgres: URL }, { IPPOOL_ETCD: etcd }), { ...none, postgres: URL });
@@ -66,7 +66,7 @@ describe('the place of the data', () => {
     );
   });
 
-  it('is DATABASE_URL only with --postgres-schema, and if nothing else names a place', () => {
+  it('DATABASE_URL is used only with --postgres-schema, and only if no other store is named', () => {
     const schema = { 'postgres-schema': 'ippool' };
     const env = { DATABASE_URL: URL };
     assert.equal(loadConfig(schema, undefined, env).postgres, URL);

@@ -11,7 +11,7 @@ if (!a || !b) throw new Error('unreachable');
 const pair = { 'tls-cert': a.cert, 'tls-key': a.key };
 
 describe('the certificate of the server', () => {
-  it('comes from flags, the environment, or a file', () => {
+  it("the server's certificate comes from flags, the environment, or a file", () => {
     const sources = [
       loadConfig({ ...pair, 'tls-client-ca': a.ca }, undefined, {}),
       loadConfig({}, undefined, { IPPOOL_TLS_CERT: a.cert, IPPOOL_TLS_KEY: a.key, IPPOOL_TLS_CLIENT_CA: a.ca }),
@@ -37,12 +37,13 @@ describe('the certificate of the server', () => {
     [{ ...pair, socket: '/run/ippool.sock' }, /--tls-cert has no effect on a Unix socket/],
   ];
   for (const [flags, reason] of refused) {
-    it(`is refused: ${String(reason)}`, () => assert.match(refusal(flags).message, reason));
+    it(`an invalid server certificate setting is refused: ${String(reason)}`, () =>
+      assert.match(refusal(flags).message, reason));
   }
 });
 
 describe('the URL of a node with a cluster file', () => {
-  it('is https if the server has a certificate', () => {
+  it("a cluster node's URL is https if the server has a certificate", () => {
     const cluster = fileWith({
       node_id: 1,
       cluster_id: 1,

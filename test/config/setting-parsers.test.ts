@@ -47,7 +47,7 @@ const BAD: Readonly<Record<string, readonly unknown[]>> = {
 };
 
 describe('loadConfig refuses', () => {
-  it('an etcd-prefix below any name that a cluster uses', () => {
+  it('loadConfig rejects an etcd-prefix below any key name that a cluster uses', () => {
     for (const name of Object.values(names)) {
       if (typeof name !== 'string' || !name.endsWith('/')) continue;
       assert.equal(refusal({ 'etcd-prefix': `/ippool/v1/${name}` }).details.field, '--etcd-prefix');
@@ -55,7 +55,7 @@ describe('loadConfig refuses', () => {
   });
 
   for (const [name, values] of Object.entries(BAD)) {
-    it(`bad values of ${name}, and names their source`, () => {
+    it(`loadConfig rejects invalid values of ${name}, and names their source`, () => {
       for (const value of values) {
         const error = refusal({ [name]: value as string | boolean });
         assert.equal(error.details.field, `--${name}`);
@@ -69,7 +69,7 @@ describe('loadConfig refuses', () => {
     });
   }
 
-  it('a single value that is set twice', () => {
+  it('loadConfig rejects a single-valued setting that is given twice', () => {
     for (const name of ['network', 'data', 'host', 'strategy']) {
       const twice = ['a', 'b'] as unknown as string; // as the flag parser returns it
       assert.equal(refusal({ [name]: twice }).details.field, `--${name}`);
@@ -78,7 +78,7 @@ describe('loadConfig refuses', () => {
     assert.equal(lists.exclude?.length, 2);
   });
 
-  it('a file that is missing, not JSON, not an object, or has an unknown key', () => {
+  it('loadConfig rejects a file that is missing, not JSON, not an object, or has an unknown key', () => {
     assert.match(refusal({}, join(dir, 'nowhere.json')).message, /nowhere\.json/);
     assert.match(refusal({}, fileWith('{"port": 1,\n')).message, /\.json/);
     for (const content of ['[]', 'null', '3', '"x"']) refusal({}, fileWith(content));

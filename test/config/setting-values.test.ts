@@ -356,7 +356,7 @@ const ROWS: readonly Row[] = [
 ];
 
 describe('setting sources', () => {
-  it('has a row in this test for every setting', () => {
+  it('every setting has a row in the precedence test', () => {
     // The binary of the node's own etcd member is read together with the cluster file: see the next test. The files of the
     // server's certificate are read together: see server-tls.test.ts; those of a provider: oidc-settings.test.ts.
     // Redis depends on the limits: limit-settings.test.ts. The VRF of dnsmasq depends on its folder: dnsmasq-settings.test.ts.
@@ -368,7 +368,7 @@ describe('setting sources', () => {
   });
 
   for (const { name, flag, env, file, read, expected } of ROWS) {
-    it(`takes ${name} from the flag, then the environment, then the file, then the default`, () => {
+    it(`loadConfig takes ${name} from the flag, then the environment, then the file, then the default`, () => {
       const path = fileWith({ [name]: file });
       const variables = { [variableOf(name)]: env };
       assert.deepEqual(read(loadConfig({ [name]: flag }, path, variables)), expected[0]);
@@ -380,7 +380,7 @@ describe('setting sources', () => {
     });
   }
 
-  it('takes etcd-binary with a cluster file: from the flag, then the environment, then the default', () => {
+  it('with a cluster file, etcd-binary comes from the flag, then the environment, then the default', () => {
     const cluster = fileWith({
       node_id: 1,
       cluster_id: 1,

@@ -11,7 +11,7 @@ const ALL = {
 const settingsOf = (flags: Raw) => loadConfig(flags, undefined, {}).siteDns;
 
 describe('the settings of a DNS server', () => {
-  it('are off by default, and otherwise have the port 53 and the default VRF', () => {
+  it('DNS updates are off by default, and otherwise use port 53 and the default VRF', () => {
     assert.equal(settingsOf({}), undefined);
     const zones = ['vm.test', '10.in-addr.arpa'];
     assert.deepEqual(settingsOf(ALL), {
@@ -24,7 +24,7 @@ describe('the settings of a DNS server', () => {
     });
   });
 
-  it('take an address with or without a port', () => {
+  it('the DNS server settings take an address with or without a port', () => {
     const read = ['10.0.0.1:54', 'fd00::53', '[fd00::1]:54'].map((text) => settingsOf({ ...ALL, 'dns-server': text }));
     assert.deepEqual(
       read.map((each) => `${each?.host} ${each?.port}`),
@@ -41,7 +41,7 @@ describe('the settings of a DNS server', () => {
     [{ ...ALL, 'dns-owner': 'a b' }, /must be 1 to 63/],
   ];
   for (const [flags, message] of REFUSED) {
-    it(`refuse ${JSON.stringify(flags)}`, () => {
+    it(`the DNS server settings refuse ${JSON.stringify(flags)}`, () => {
       assert.throws(() => settingsOf(flags), { code: 'usage', message });
     });
   }
