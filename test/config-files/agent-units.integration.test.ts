@@ -14,7 +14,7 @@ function words(unit: string, key: string): string[] {
 
 // The tests of test/libvirt verify these units, and run them with their users and capabilities.
 describe('the units of a hypervisor', { skip: missingTools({ 'systemd-analyze': 'systemd' }) }, () => {
-  it('are ready before libvirt or Proxmox starts VMs, in the order service, agent, dnsmasq', () => {
+  it('the systemd units are ready before VMs start, in the order service, agent, dnsmasq', () => {
     for (const unit of ['ippool', 'ippool-agent', 'ippool-dnsmasq@']) {
       for (const daemon of ['libvirtd.service', 'virtqemud.service', 'pve-guests.service', 'pve-ha-lrm.service'])
         assert.ok(words(unit, 'Before').includes(daemon), unit);
@@ -25,12 +25,12 @@ describe('the units of a hypervisor', { skip: missingTools({ 'systemd-analyze': 
     assert.ok(words('ippool-dnsmasq@', 'After').includes('ippool-agent.service'));
   });
 
-  it('keep running when the unit before them fails', () => {
+  it('each systemd unit of a hypervisor keeps running when the unit before it fails', () => {
     for (const unit of ['ippool-agent', 'ippool-dnsmasq@'])
       for (const key of ['Requires', 'Requisite', 'BindsTo', 'PartOf']) assert.deepEqual(words(unit, key), []);
   });
 
-  it('leave dnsmasq to the agent, so that the service stays sandboxed', () => {
+  it('the systemd units leave dnsmasq to the agent, so that the service stays sandboxed', () => {
     assert.deepEqual(words('ippool', 'DynamicUser'), ['yes']);
     assert.deepEqual(words('ippool', 'CapabilityBoundingSet'), []);
     assert.deepEqual(words('ippool', 'UMask'), ['0077']);

@@ -11,7 +11,7 @@ import { missingTools } from '../support/programs/tools.ts';
 const run = promisify(execFile);
 
 describe('the backup service and its timer', { skip: missingTools({ 'systemd-analyze': 'systemd' }) }, () => {
-  it('are valid, and sandboxed as well as the server', async (t) => {
+  it('the backup service and its timer are valid, and sandboxed as strictly as the server', async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'ippool-units-'));
     t.after(() => rm(folder, { recursive: true }));
     const [service, timer] = [join(folder, 'ippool-backup.service'), join(folder, 'ippool-backup.timer')];

@@ -68,7 +68,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
   const call = (command: string, config: object | string = configWith(), variables = {}) =>
     callPlugin(join(PLUGINS, 'ippool'), command, config, variables);
 
-  it('has all commands', async () => {
+  it('the CNI plugin implements all CNI commands', async () => {
     assert.deepEqual(call('VERSION', { cniVersion: '0.4.0' }), {
       cniVersion: '0.4.0',
       supportedVersions: ['0.3.0', '0.3.1', '0.4.0', '1.0.0', '1.1.0'],
@@ -85,7 +85,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     assert.equal(call('DEL'), undefined);
   });
 
-  it('passes any name of an interface on, so that GC recognizes it', async () => {
+  it('the CNI plugin passes on any interface name unchanged, so that GC recognizes it', async () => {
     const valid = ['nätā', '$a`b\\"'].map((ifname) => ({ containerID: 'c1', ifname }));
     for (const { ifname } of valid) assert.ok(call('ADD', configWith(), { CNI_IFNAME: ifname }).ips);
     call('GC', { ...configWith(), 'cni.dev/valid-attachments': valid });
@@ -94,7 +94,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     assert.deepEqual(await allocated(), []);
   });
 
-  it('reads its settings from ipam only', () => {
+  it('the CNI plugin reads its settings only from the ipam section', () => {
     const decoy = {
       ipam: { socket: join(folder, 'none') },
       socket: join(folder, 'none'),
@@ -113,7 +113,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
       return plugin;
     };
 
-    it(`decodes a path as Go encodes it, in ${shell}`, () => {
+    it(`the CNI plugin decodes a path as Go encodes it, in ${shell}`, () => {
       const socket = join(mkdtempSync(join(folder, 'link-')), 'R&D <"ä"> \\u0026\\');
       symlinkSync(join(folder, 'socket'), socket);
       const escape = (sign: string) => `\\u00${sign.charCodeAt(0).toString(16)}`;
@@ -121,7 +121,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
       assert.equal(callPlugin(pluginInShell(), 'STATUS', text), undefined);
     });
 
-    it(`finds its settings among any JSON, in ${shell}`, () => {
+    it(`the CNI plugin finds its settings among any JSON, in ${shell}`, () => {
       const plugin = pluginInShell();
       const words = ['ipam', 'socket', 'cniVersion', ...'"\\/{}[]:,* \n\u0101'];
       const text = fc.string({ unit: fc.constantFrom(...words), maxLength: 4 });
@@ -138,14 +138,14 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     });
   }
 
-  it('starts only awk and curl', () => {
+  it('the CNI plugin starts only awk and curl', () => {
     const PATH = mkdtempSync(join(folder, 'bin-'));
     for (const program of ['awk', 'curl']) symlinkSync(pathOf(program)!, join(PATH, program));
     assert.ok(call('ADD', JSON.stringify(configWith()), { PATH }).ips);
     assert.equal(call('DEL', JSON.stringify(configWith()), { PATH }), undefined);
   });
 
-  it('reports each failure as JSON, and allocates nothing', async () => {
+  it('the CNI plugin reports each failure as JSON, and allocates nothing', async () => {
     const away = configWith({ socket: join(folder, 'no "socket"') });
     const failures = [
       [call('LIST'), 4],
@@ -171,7 +171,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     assert.deepEqual(await allocated(), []);
   });
 
-  it('reads a token file that a Windows editor has saved', async () => {
+  it('the CNI plugin reads a token file that a Windows editor has saved', async () => {
     const token_file = join(folder, 'windows');
     const { secret } = await client.tokens.create({ name: 'windows', role: 'viewer' });
     for (const encoding of ['utf8', 'utf16le'] as const) {
@@ -180,7 +180,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     }
   });
 
-  it('lets a viewer check, but not change', async () => {
+  it('the CNI plugin lets a viewer token check, but not change', async () => {
     const token_file = join(folder, 'viewer');
     writeFileSync(token_file, `${(await client.tokens.create({ name: 'noc', role: 'viewer' })).secret}\n`);
     assert.equal(call('STATUS', configWith({ token_file })), undefined);
@@ -207,7 +207,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
   }
 
   for (const type of ['bridge', 'ptp']) {
-    it(`configures an interface under ${type}, and again after a restart`, { skip }, async () => {
+    it(`the CNI plugin configures an interface under ${type}, and again after a restart`, { skip }, async () => {
       const [first, route, second] = await onHost(
         type,
         `ip netns add ${type}
@@ -227,7 +227,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
       const options = { skip: skip || missingProgram(cnitool) };
 
       it(
-        `serves a KubeVirt pod with repeated routes through libcni and the ${type} of ${source}`,
+        `the CNI plugin serves a KubeVirt pod with repeated routes through libcni and the ${type} of ${source}`,
         options,
         async () => {
           const network = `${source}-${type}`;
@@ -258,7 +258,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     }
   }
 
-  it('gives 20 parallel ADDs 20 addresses', { skip }, async () => {
+  it('the CNI plugin gives 20 parallel ADDs 20 addresses', { skip }, async () => {
     const addresses = await onHost(
       'bridge',
       `ip link add br0 type bridge
@@ -278,7 +278,7 @@ for (const commit of ['568267cc', '8ca1b2e1', '82748a21', 'b32a0571']) {
     `the CNI plugin of release ${commit}`,
     { skip: missingTools({ curl: 'curl', awk: 'mawk' }) || missingProgram(earlier) },
     () => {
-      it('works with the current server, which finds the attachments that its own server made', async (t) => {
+      it("an earlier CNI plugin works with the current server, which finds the old server's attachments", async (t) => {
         const folder = mkdtempSync(join(tmpdir(), 'ippool-cni-'));
         const args = ['--data', join(folder, 'data')];
         let server = await startServer({ args, command: [process.execPath, earlier('dist/main.js')] });

@@ -15,11 +15,11 @@ describe('config/compose.cluster.yaml', { skip: missingTools({ 'docker-compose':
     services = await readCompose(FILE, { IPPOOL_PORT: '9000' });
   });
 
-  it('has three nodes, three etcd members, and nginx', () => {
+  it('compose.cluster.yaml has three nodes, three etcd members, and nginx', () => {
     assert.deepEqual(Object.keys(services).sort(), [...MEMBERS, ...NODES, 'nginx'].sort());
   });
 
-  it('builds the image once, in the first service that needs it', () => {
+  it('compose.cluster.yaml builds the image once, in the first service that needs it', () => {
     assert.deepEqual(
       Object.keys(services).filter((name) => services[name]?.build),
       ['ippool-1'],
@@ -29,13 +29,13 @@ describe('config/compose.cluster.yaml', { skip: missingTools({ 'docker-compose':
     for (const name of NODES.slice(1)) assert.ok(services[name]?.depends_on?.['ippool-1'], name);
   });
 
-  it('is what docker-compose finds in examples/cluster, the folder of go-ipam', () => {
+  it('docker-compose finds the cluster file in examples/cluster, where go-ipam has it', () => {
     const cwd = fileURLToPath(new URL('../../examples/cluster', import.meta.url));
     const names = execFileSync('docker-compose', ['config', '--services'], { cwd, encoding: 'utf8' });
     assert.deepEqual(names.trim().split('\n').sort(), Object.keys(services).sort());
   });
 
-  it('gives every node a unique name, and all of them the same etcd', () => {
+  it('compose.cluster.yaml gives every node a unique name, and all nodes the same etcd', () => {
     const endpoints = MEMBERS.map((name) => `http://${name}:2379`).join(',');
     for (const name of NODES) {
       const { environment } = services[name] ?? {};
@@ -45,7 +45,7 @@ describe('config/compose.cluster.yaml', { skip: missingTools({ 'docker-compose':
     }
   });
 
-  it('lists all members, with their addresses, for every member', () => {
+  it('compose.cluster.yaml gives each etcd member the addresses of all members', () => {
     const cluster = MEMBERS.map((name) => `${name}=http://${name}:2380`).join(',');
     for (const name of MEMBERS) {
       const { environment, volumes } = services[name] ?? {};
@@ -57,17 +57,17 @@ describe('config/compose.cluster.yaml', { skip: missingTools({ 'docker-compose':
     }
   });
 
-  it('lets nginx, and nobody else, name the client of a request', () => {
+  it("compose.cluster.yaml trusts only nginx to report a request's client", () => {
     const address = services.nginx?.networks?.default?.ipv4_address;
     assert.ok(address);
     for (const name of NODES) assert.equal(services[name]?.environment?.IPPOOL_TRUSTED_PROXY, address);
   });
 
-  it('says how to get an address', async () => {
+  it('compose.cluster.yaml shows how to allocate an address', async () => {
     assert.equal(await runFirstRequest(FILE), '172.16.0.2');
   });
 
-  it('can be reached from this host only: nginx, and each node for a look at it alone', () => {
+  it('compose.cluster.yaml publishes nginx and each node on this host only', () => {
     for (const [index, name] of NODES.entries()) {
       assert.deepEqual(services[name]?.ports, [`127.0.0.1:${8081 + index}:8080/tcp`]);
     }
@@ -75,12 +75,12 @@ describe('config/compose.cluster.yaml', { skip: missingTools({ 'docker-compose':
     assert.deepEqual(services.nginx?.ports, ['127.0.0.1:9000:8080/tcp']);
   });
 
-  it('stops the nodes before etcd, so that they sign off, and a new start finds their names free', () => {
+  it('compose.cluster.yaml stops the nodes before etcd, so that they deregister and free their names', () => {
     for (const name of NODES)
       for (const member of MEMBERS) assert.ok(services[name]?.depends_on?.[member], `${name} needs ${member}`);
   });
 
-  it('restricts the nodes to what they need', () => {
+  it('compose.cluster.yaml gives the nodes only the privileges that they need', () => {
     for (const name of NODES) {
       const { read_only, cap_drop, security_opt } = services[name] ?? {};
       assert.deepEqual([read_only, cap_drop, security_opt], [true, ['ALL'], ['no-new-privileges:true']]);

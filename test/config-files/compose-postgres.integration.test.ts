@@ -25,7 +25,7 @@ describe('config/compose.postgres.yaml', { skip: missing }, () => {
     services = await readCompose(FILE, { ...PASSWORDS, IPPOOL_PORT: '9000' });
   });
 
-  it('demands passwords, and opens ports on this host only', async () => {
+  it('compose.postgres.yaml requires passwords, and publishes ports on this host only', async () => {
     await assert.rejects(readCompose(FILE, { OWNER_PASSWORD: 'x' }), /SERVE_PASSWORD/);
     for (const [index, name] of NODES.entries())
       assert.deepEqual(services[name]?.ports, [`127.0.0.1:${8081 + index}:8080/tcp`]);
@@ -33,7 +33,7 @@ describe('config/compose.postgres.yaml', { skip: missing }, () => {
     assert.equal(services.postgres?.ports, undefined);
   });
 
-  it('builds the image once, in the first service that needs it', () => {
+  it('compose.postgres.yaml builds the image once, in the first service that needs it', () => {
     assert.deepEqual(
       Object.keys(services).filter((name) => services[name]?.build),
       ['tables'],
@@ -41,23 +41,23 @@ describe('config/compose.postgres.yaml', { skip: missing }, () => {
     for (const name of NODES) assert.equal(services[name]?.image, services.tables?.image);
   });
 
-  it('starts the nodes after the tables, and these after the database', () => {
+  it('compose.postgres.yaml starts the database, then creates the tables, and then starts the nodes', () => {
     const [healthy, done] = [{ condition: 'service_healthy' }, { condition: 'service_completed_successfully' }];
     for (const name of NODES) assert.deepEqual(services[name]?.depends_on, { postgres: healthy, tables: done });
     assert.deepEqual(services.tables?.depends_on, { postgres: healthy });
   });
 
-  it('lets nginx, and nobody else, name the client of a request', () => {
+  it("compose.postgres.yaml trusts only nginx to report a request's client", () => {
     const address = services.nginx?.networks?.default?.ipv4_address;
     assert.ok(address);
     for (const name of NODES) assert.equal(services[name]?.environment?.IPPOOL_TRUSTED_PROXY, address);
   });
 
-  it('says how to get an address', async () => {
+  it('compose.postgres.yaml shows how to allocate an address', async () => {
     assert.equal(await runFirstRequest(FILE), '172.16.0.2');
   });
 
-  it('runs nodes with a role that may change no table', async (t) => {
+  it('compose.postgres.yaml runs the nodes with a role that cannot change tables', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-compose-'));
     const postgres = await Postgres.start({
       access: ['host all postgres all trust', 'host all all all scram-sha-256'],

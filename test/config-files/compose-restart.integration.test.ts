@@ -15,7 +15,7 @@ describe(
   'docker compose down and up',
   { skip: missingEtcd() || missingMachine({ 'docker-compose': 'docker-compose' }) },
   () => {
-    it('keep every address of the cluster, though the containers get new ones', async (t) => {
+    it("docker compose down and up keep every allocated address, although the containers' IPs change", async (t) => {
       const { nginx: _, ...services } = await readCompose(FILE);
       const machine = await Machine.make();
       t.after(() => machine.stop());

@@ -16,16 +16,16 @@ describe('config/compose.yaml', { skip: missingTools({ 'docker-compose': 'docker
     [service, adapted] = await Promise.all([read({}), read({ IPPOOL_PORT: '9000', IPPOOL_NETWORK: '10.1.0.0/16' })]);
   });
 
-  it('says how to get an address', async () => {
+  it('compose.yaml shows how to allocate an address', async () => {
     assert.equal(await runFirstRequest(`${ROOT}config/compose.yaml`), '172.16.0.2');
   });
 
-  it('can be reached from this host only, by default', () => {
+  it('compose.yaml publishes the service on this host only, by default', () => {
     assert.deepEqual(service.ports, ['127.0.0.1:8080:8080/tcp']);
     assert.deepEqual(adapted.ports, ['127.0.0.1:9000:8080/tcp']);
   });
 
-  it('restricts ippool to what it needs', () => {
+  it('compose.yaml gives ippool only the privileges that it needs', () => {
     const { read_only, cap_drop, security_opt, privileged, cap_add, tmpfs } = service;
     assert.equal(read_only, true);
     assert.deepEqual(cap_drop, ['ALL']);
@@ -33,24 +33,24 @@ describe('config/compose.yaml', { skip: missingTools({ 'docker-compose': 'docker
     assert.deepEqual([privileged, cap_add, tmpfs], [undefined, undefined, undefined]);
   });
 
-  it('stores the data in a named volume at the path of the image', async () => {
+  it("compose.yaml stores the data in a named volume at the image's data path", async () => {
     assert.deepEqual(service.volumes, [`ippool-data:${(await dockerfile('VOLUME'))[0] ?? ''}:rw`]);
   });
 
-  it('publishes the port that the image listens on', async () => {
+  it('compose.yaml publishes the port that the image listens on', async () => {
     const [port = ''] = await dockerfile('EXPOSE');
     assert.ok(service.ports?.every((published) => published.endsWith(`:${port}/tcp`)));
   });
 
-  it('allows more than the 15 s that a stop can take', () => {
+  it('compose.yaml allows more than the 15 s that a shutdown can take', () => {
     assert.equal(service.stop_grace_period, '20s');
   });
 
-  it('is built from this folder', () => {
+  it('compose.yaml builds the image from this repository', () => {
     assert.equal(`${service.build?.context ?? ''}/`, ROOT);
   });
 
-  it('passes on the network from the environment', () => {
+  it('compose.yaml passes on the network from the environment', () => {
     assert.equal(adapted.environment?.IPPOOL_NETWORK, '10.1.0.0/16');
     assert.equal(service.environment?.IPPOOL_NETWORK, '');
   });

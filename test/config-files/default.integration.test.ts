@@ -11,7 +11,7 @@ import { startServer } from '../support/server.ts';
 const FILE = fileURLToPath(new URL('../../config/default.json', import.meta.url));
 
 describe('config/default.json', () => {
-  it('names every setting and nothing else, in the order of the reference', async () => {
+  it('default.json names every setting and nothing else, in the order of the reference', async () => {
     const keys = Object.keys(await settings()).filter((key) => !key.startsWith('//'));
     assert.deepEqual(
       keys,
@@ -19,13 +19,13 @@ describe('config/default.json', () => {
     );
   });
 
-  it('describes every setting in the comment above it', async () => {
+  it('default.json describes every setting in the comment above it', async () => {
     const keys = Object.keys(await settings());
     for (const { name } of SERVE_SETTINGS) assert.equal(keys[keys.indexOf(name) - 1], `// ${name}`);
     assert.equal(keys.length, 1 + 2 * SERVE_SETTINGS.length);
   });
 
-  it('shows the default of every setting, in its value or, where the data folder comes first, in the comment', async () => {
+  it("default.json shows every setting's default, as its value or in its comment", async () => {
     const file = await settings();
     for (const { name, kind, fallback } of SERVE_SETTINGS) {
       const value = file[name];
@@ -36,11 +36,11 @@ describe('config/default.json', () => {
     for (const name of STRATEGY_NAMES) assert.ok(String(file['// strategy']).includes(name), name);
   });
 
-  it('changes nothing: its values are the defaults', () => {
+  it('loading default.json changes nothing, because its values are the defaults', () => {
     assert.deepEqual(loadConfig({}, FILE, {}), loadConfig({}, undefined, {}));
   });
 
-  it('starts a server', async (t) => {
+  it('a server starts with default.json', async (t) => {
     const cwd = await folder(t);
     const server = await startServer({ args: ['--config', FILE], cwd });
     t.after(() => server.kill('SIGKILL'));

@@ -16,7 +16,7 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
     await rm(folder, { recursive: true, force: true });
   });
 
-  it('works as libvirt calls it: prepare, migrate, and release, with the definition on stdin', async () => {
+  it("vm-hook.sh handles libvirt's prepare, migrate, and release calls, with the XML on stdin", async () => {
     const uuid = '1c9f6a0e-6f3c-4a6e-9d0e-6f1f7d1b2c3d';
     const stdin = `<domain type='qemu' id='1'>
   <name>My VM</name>
@@ -52,7 +52,7 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
     assert.equal(await found(), undefined);
   });
 
-  it('allocates for each interface of a libvirt domain, or for none', async () => {
+  it('vm-hook.sh allocates for every interface of a libvirt domain, or for none', async () => {
     const uuid = '2c9f6a0e-6f3c-4a6e-9d0e-6f1f7d1b2c3d';
     const interfaces = (...last: number[]) =>
       last.map((byte) => `<interface type='bridge'><mac address='52:54:00:00:01:0${byte}'/></interface>`).join('');

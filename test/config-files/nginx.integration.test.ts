@@ -38,7 +38,7 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
     return { status: response.status, ip: ((await response.json()) as { ip: string }).ip };
   };
 
-  it('makes three nodes one service', async () => {
+  it('nginx.conf presents three nodes as one service', async () => {
     const vms = Array.from({ length: 30 }, (_, i) => `vm-${i}`);
     const allocated = await Promise.all(vms.map(allocate));
     assert.deepEqual(new Set(allocated.map(({ status }) => status)), new Set([201]));
@@ -56,7 +56,7 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
     assert.deepEqual([...new Set(answering)].sort(), ['a', 'b', 'c']);
   });
 
-  it('tells the nodes which client it is, whatever that claims', async () => {
+  it('nginx.conf tells the nodes the real client, whatever the client claims', async () => {
     /** How many requests the node has counted, by what is left. @param from an address of this machine other than that of nginx */
     const counted = (from: string, headers = {}) =>
       new Promise<number>((resolve, reject) => {
@@ -78,13 +78,13 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
     assert.ok((await sum('127.0.0.2', { 'X-Forwarded-For': '198.51.100.1' })) > before);
   });
 
-  it('passes on the errors of the nodes unchanged', async () => {
+  it('nginx.conf passes on the errors of the nodes unchanged', async () => {
     const response = await fetch(`${url}/api/v1/ip/nobody`);
     assert.equal(response.status, 404);
     assert.equal(((await response.json()) as { code: string }).code, 'allocation_not_found');
   });
 
-  it('continues without a killed node, and no client notices', async () => {
+  it('nginx.conf continues without a killed node, and no client notices', async () => {
     await nodes[0]?.kill('SIGKILL');
     for (let i = 0; i < 12; i++) assert.ok((await allocate(`later-${i}`)).status < 300, `later-${i}`);
   });

@@ -54,11 +54,11 @@ const withGuest = (inputs: string, { name = 'vm', source = './config/terraform' 
   }`;
 
 describe('config/terraform', { skip: missingAutomation() }, () => {
-  it('works as written in its guide', async (t) => {
+  it('the Terraform module works as written in its guide', async (t) => {
     await (await terminalWithTools(t)).follow(scriptOf('docs/guides/terraform.md'));
   });
 
-  it('survives a refused change, a release from outside, and a new ID', async (t) => {
+  it('the Terraform module survives a refused change, an external release, and a new ID', async (t) => {
     const { terminal, client, tofu, addressesOf } = await startProject(t);
     await client.networks.add({ cidr: 'fd00:1::/64', name: 'v6' });
     const declare = (id: string, nic: string) =>
@@ -89,7 +89,7 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
     assert.match(tofu('destroy -auto-approve'), /Destroy complete/);
   });
 
-  it('sets the primary NIC and the names without replacing the guest, and returns the settings', async (t) => {
+  it('Terraform sets the primary NIC and names without replacing the guest, and returns the settings', async (t) => {
     const { terminal, client, tofu } = await startProject(t);
     await client.networks.update('default', { point_to_point: true, domain: 'vm.test', ntp_servers: ['10.9.0.123'] });
     terminal.write('outputs.tf', 'output "settings" { value = module.vm.settings }');
@@ -108,7 +108,7 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
     assert.deepEqual([nics[0]?.primary, aliases, ptr], [true, ['www'], 'mail.example.org']);
   });
 
-  it('keeps the address when the replacement is created before the old instance is destroyed', async (t) => {
+  it('Terraform keeps the address if a replacement is created before the old instance is destroyed', async (t) => {
     const { terminal, client, tofu, addressesOf } = await startProject(t);
     terminal.write('main.tf', withGuest(''));
     tofu('init');
@@ -147,7 +147,7 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
   });
 
   for (const [what, inputs] of Object.entries({ 'without a VRF': '', 'with a VRF': 'vrf = "default"' })) {
-    it(`takes over the state of release 568267cc ${what}`, { skip: missingProgram(earlierModule) }, async (t) => {
+    it(`Terraform reads 568267cc's state ${what}`, { skip: missingProgram(earlierModule) }, async (t) => {
       const { terminal, client, tofu, addressesOf } = await startProject(t);
       terminal.write('main.tf', withGuest(inputs, { source: earlierModule() }));
       tofu('init');

@@ -10,7 +10,7 @@ const SCRIPT = fileURLToPath(new URL('../../scripts/3-node-cluster.sh', import.m
 
 // It runs config/three-nodes.sh. About 10 s.
 describe('scripts/3-node-cluster.sh', { skip: missingEtcd() || missingMachine() }, () => {
-  it('starts three nodes, and leaves nothing behind after Ctrl-C', async (t) => {
+  it('3-node-cluster.sh starts three nodes, and leaves nothing behind after Ctrl-C', async (t) => {
     const machine = await Machine.make([], [], RAISED_LIMITS_ENV);
     t.after(() => machine.stop());
     // Sorted here, because a `sort` in the shell could itself appear in the output of ps. Process 1 belongs to the machine, and may still

@@ -27,7 +27,7 @@ describe('config/ippool.service', { skip: missingTools({ 'systemd-analyze': 'sys
 
   const values = (key: string) => [...text.matchAll(new RegExp(`^${key}=(.*)$`, 'gm'))].map(([, value = '']) => value);
 
-  it('has only lines that systemd understands', async () => {
+  it('ippool.service has only lines that systemd understands', async () => {
     // systemd checks that the command exists, so the test replaces it.
     const copy = join(folder, 'ippool.service');
     await writeFile(copy, text.replace(/^ExecStart=.*$/m, `ExecStart=${process.execPath}`));
@@ -35,38 +35,38 @@ describe('config/ippool.service', { skip: missingTools({ 'systemd-analyze': 'sys
     assert.equal(stdout + stderr, ''); // for an unknown key, systemd only prints a warning
   });
 
-  it('is what `ippool install --systemd` prints, with the steps beside it', async () => {
+  it('`ippool install --systemd` prints ippool.service, and the installation steps on stderr', async () => {
     const { code, stdout, stderr } = await runCli(['install', '--systemd']);
     assert.deepEqual([code, stdout], [0, text]);
     assert.match(stderr, /systemctl enable --now ippool/);
     assert.equal((await runCli(['install'])).code, 2);
   });
 
-  it('exposes little to an intruder', async () => {
+  it('ippool.service is tightly sandboxed', async () => {
     const threshold = [`--threshold=${EXPOSURE}`, '--offline=true', '--no-pager'];
     await run('systemd-analyze', ['security', ...threshold, UNIT]);
   });
 
-  it('waits for the notification that notify.test.ts checks', () => {
+  it("ippool.service waits for the server's readiness notification", () => {
     assert.deepEqual(values('Type'), ['notify']);
     assert.deepEqual(values('NotifyAccess'), ['all']);
   });
 
-  it('stores the data where it may write', () => {
+  it('ippool.service stores the data in a folder that it may write to', () => {
     assert.deepEqual(values('StateDirectory'), ['ippool']);
     assert.ok(values('Environment').includes('IPPOOL_DATA=%S/ippool'));
   });
 
-  it('does not restart after exit codes that a restart cannot fix', () => {
+  it('ippool.service does not restart after exit codes that a restart cannot fix', () => {
     assert.deepEqual(values('RestartPreventExitStatus'), ['2 65 74 78']);
     assert.deepEqual(values('Restart'), ['on-failure']);
   });
 
-  it('allows more than the 15 s that a stop can take', () => {
+  it('ippool.service allows more than the 15 s that a shutdown can take', () => {
     assert.deepEqual(values('TimeoutStopSec'), ['20']);
   });
 
-  it('allows every system call of a start, an allocation, a lock, a notification, and a stop', async (t) => {
+  it('ippool.service allows every system call needed to start, allocate, lock, notify, and stop', async (t) => {
     const trace = join(folder, 'trace');
     const server = await startServer({
       // -f includes the calls of threads and child processes.

@@ -29,7 +29,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   };
   const allocations = async () => (await (await call('GET', 'allocations')).json()) as unknown[];
 
-  it('prints the address as shell variables, and the same one for a repeated start', async () => {
+  it('vm-hook.sh prints the address as shell variables, and the same address for a repeated start', async () => {
     const first = await hook('start', 'vm-1', 'web-1');
     assert.equal(first.stderr, '');
     assert.equal(first.code, 0);
@@ -38,13 +38,13 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await hook('start', 'vm-1'), first);
   });
 
-  it('stores the host name', async () => {
+  it('vm-hook.sh stores the host name', async () => {
     await hook('start', 'vm-1', 'web-1');
     const { hostname } = (await (await call('GET', 'vm-1')).json()) as { hostname: string };
     assert.equal(hostname, 'web-1');
   });
 
-  it('keeps the address on stop and releases it on destroy, which may be repeated', async () => {
+  it('vm-hook.sh keeps the address on stop and releases it on destroy, which may be repeated', async () => {
     const done = { code: 0, stdout: '', stderr: '' };
     assert.deepEqual(await hook('stop', 'vm-1'), done);
     assert.equal((await allocations()).length, 1);
@@ -55,14 +55,14 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await hook('destroy', 'vm-1'), done);
   });
 
-  it('releases the address on stop if IPPOOL_RELEASE says so', async () => {
+  it('vm-hook.sh releases the address on stop if IPPOOL_RELEASE says so', async () => {
     await hook('start', 'vm-1');
     assert.equal((await hookWith({ IPPOOL_RELEASE: 'stop' }, 'stop', 'vm-1')).code, 0);
     assert.equal((await allocations()).length, 0);
     assert.equal((await hookWith({ IPPOOL_RELEASE: 'yes' }, 'stop', 'vm-1')).code, 2);
   });
 
-  it('makes a host name of any name', async () => {
+  it('vm-hook.sh derives a valid host name from any VM name', async () => {
     for (const [name, expected] of [
       ['My VM_1', 'My-VM-1'],
       ['web.example.', 'web.example'],
@@ -77,7 +77,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     }
   });
 
-  it('allocates for a NIC with a MAC address in two networks, and releases all of them at once', async () => {
+  it('vm-hook.sh allocates addresses in two networks for a NIC with a MAC, and releases all at once', async () => {
     const env = { IPPOOL_NETWORK: 'default,six', IPPOOL_NIC: 'eth1', IPPOOL_MAC: '52:54:00:00:00:07' };
     const { stdout, stderr } = await hookWith(env, 'start', 'vm-dual');
     assert.match(
@@ -98,7 +98,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await list(), []);
   });
 
-  it('keeps the address of a VM that has migrated, though its source reports the stop later', async () => {
+  it("vm-hook.sh keeps a migrated VM's address, although the source reports the stop later", async () => {
     const [a, b] = [{ IPPOOL_HOST: 'a' }, { IPPOOL_HOST: 'b' }];
     const ip = ipIn((await hookWith(a, 'start', 'vm-m')).stdout);
     assert.equal(ipIn((await hookWith(b, 'migrate-begin', 'vm-m')).stdout), ip);
@@ -109,7 +109,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal((await call('GET', 'vm-m')).status, 404);
   });
 
-  it('warns if the address stays because the host has another name, or the VM another address', async () => {
+  it("vm-hook.sh warns if it releases nothing because the host's name or the VM's address differs", async () => {
     const ip = ipIn((await hookWith({ IPPOOL_HOST: 'hv1' }, 'start', 'vm-h')).stdout);
     for (const verb of ['stop', 'destroy']) {
       const { code, stdout, stderr } = await hookWith(
@@ -130,7 +130,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await allocations(), []);
   });
 
-  it('gets the new address after a replacement, even if a stop releases it', async (t) => {
+  it('vm-hook.sh gets the new address after a replacement, even if a stop releases it', async (t) => {
     const own = await startServer({ args: ['--memory', '--network', '10.9.7.0/24'] });
     t.after(() => own.kill('SIGKILL'));
     const run = async (verb: string) =>
@@ -142,7 +142,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal(await run('start'), '10.9.7.200');
   });
 
-  it('prints the MAC that ippool has chosen', async () => {
+  it('vm-hook.sh prints the MAC that ippool has chosen', async () => {
     const env = { IPPOOL_MAC: 'auto', IPPOOL_NETWORK: 'default,six' };
     for (const verb of ['start', 'start', 'migrate-begin', 'migrate-end']) {
       const { stdout } = await hookWith(env, verb, 'vm-auto');
@@ -154,7 +154,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     await hook('destroy', 'vm-auto');
   });
 
-  it('prints FIXED_MAC only for an address that the network ties to a MAC', async (t) => {
+  it('vm-hook.sh prints FIXED_MAC only for an address that the network ties to a MAC', async (t) => {
     const own = await startServer({ args: ['--memory'] });
     t.after(() => own.kill('SIGKILL'));
     const client = new Client({ server: own.url });
@@ -172,7 +172,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal(await start('labeled', 'default'), null);
   });
 
-  it("names its host, so that one host's cleanup leaves the VMs of another", async (t) => {
+  it("vm-hook.sh sends its host name, so that one host's cleanup spares other hosts' VMs", async (t) => {
     const own = await startServer({ args: ['--memory'] });
     t.after(() => own.kill('SIGKILL'));
     for (const [vm, IPPOOL_HOST] of Object.entries({ kept: 'h1', gone: 'h1', other: 'h2' }))
@@ -185,7 +185,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(left, ['kept', 'other']);
   });
 
-  it('shows an invalid ID, and what is wrong with it', async () => {
+  it('vm-hook.sh shows an invalid ID, and what is wrong with it', async () => {
     for (const [id, fault] of [
       ['Windows 11', '"Windows 11" contains a space'],
       ['web\r', '"web\\r" contains a carriage return'],
@@ -196,7 +196,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     }
   });
 
-  it('does not release a newer address when a call arrives late', async () => {
+  it('vm-hook.sh does not release a newer address when a call arrives late', async () => {
     const old = ipIn((await hook('start', 'vm-2')).stdout);
     await hook('destroy', 'vm-2', old);
     assert.equal((await call('POST', 'allocate', { vm_id: 'other' })).status, 201);
@@ -219,7 +219,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal((await allocations()).length, 0);
   });
 
-  it('refuses the start with the error of the service when the pool is exhausted', async () => {
+  it("vm-hook.sh refuses the start with the service's error when the pool is exhausted", async () => {
     for (const id of ['a', 'b', 'c', 'd', 'e'])
       assert.equal((await call('POST', 'allocate', { vm_id: id })).status, 201);
     const { code, stdout, stderr } = await hook('start', 'f');
@@ -242,7 +242,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     '?ip=',
   ];
   for (const id of nasty) {
-    it(`refuses the id ${JSON.stringify(id)} and changes nothing`, async () => {
+    it(`vm-hook.sh refuses the id ${JSON.stringify(id)} and changes nothing`, async () => {
       for (const { code, stdout, stderr } of await Promise.all([hook('start', id), hook('destroy', id)])) {
         assert.deepEqual([code, stdout], [1, ''], stderr);
         assert.match(stderr, /^ippool: \S/);
@@ -253,17 +253,17 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   }
 
   for (const args of [[], ['start'], ['start', ''], ['restart', 'vm-1'], ['start', 'vm-1', 'name', 'more']]) {
-    it(`reports ${JSON.stringify(args)} as invalid usage`, async () => {
+    it(`vm-hook.sh reports ${JSON.stringify(args)} as invalid usage`, async () => {
       assert.equal((await hook(...args)).code, 2);
     });
   }
 
-  it('accepts a 404 only if it is about the allocation, not for a wrong URL', async () => {
+  it('vm-hook.sh accepts a 404 only if it is about the allocation, not for a wrong URL', async () => {
     const { code } = await runHook({ folder, url: `${server.url}/elsewhere` }, ['destroy', 'vm-1']);
     assert.equal(code, 1);
   });
 
-  it('waits for a service that is starting, and for one that fails at first', async (t) => {
+  it('vm-hook.sh waits for a service that is starting, and for one that fails at first', async (t) => {
     const port = await freePort();
     const outcome = runHook({ folder, url: `http://127.0.0.1:${port}/`, seconds: '20' }, ['start', 'vm-late']);
     // The first attempt finds no listener, the next one a proxy without a service, and a later one the service.
@@ -282,14 +282,14 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal((await hook('destroy', 'vm-late')).code, 0);
   });
 
-  it('gives up and refuses the start if there is no response', async () => {
+  it('vm-hook.sh gives up and refuses the start if there is no response', async () => {
     const url = `http://127.0.0.1:${await freePort()}`;
     const { code, stdout, stderr } = await runHook({ folder, url }, ['start', 'vm-1']);
     assert.deepEqual([code, stdout], [1, '']);
     assert.ok(stderr.endsWith(`ippool: no response from ${url}\n`), stderr);
   });
 
-  it('prints nothing if the response is not from ippool', async (t) => {
+  it('vm-hook.sh prints nothing if the response is not from ippool', async (t) => {
     const other = createServer((_, response) => response.end('{"ip":"10.0.0.2"}'));
     await once(other.listen(0, '127.0.0.1'), 'listening');
     t.after(() => other.close());

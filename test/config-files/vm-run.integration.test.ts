@@ -105,7 +105,7 @@ describe('config/vm-run.sh', { skip }, () => {
     for (const id of new Set(await allocated())) await api('DELETE', `vms/${id}`);
   });
 
-  it('gives the command a tap with the gateway, and releases at once after kill -9 of QEMU', async () => {
+  it('vm-run.sh gives the command a tap with the gateway, and releases at once after kill -9 of QEMU', async () => {
     await start('a', 'IPPOOL_TOKEN=secret');
     const { ip, mac, gateway, index, host: name } = JSON.parse(await api('GET', 'allocations'))[0];
     const tap = await run(`ip -json address show to ${gateway}/32 | jq -r '.[].ifname // empty'`);
@@ -129,7 +129,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('keeps the address after kill -9 of the script while QEMU lives, and reaps it afterward', async () => {
+  it('a killed vm-run.sh keeps the address while QEMU runs, and reap releases it afterward', async () => {
     await start('a');
     await kill('script');
     await run('vm-run.sh reap');
@@ -140,7 +140,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('keeps the address of a detached QEMU, and refuses a second run until it has ended', async () => {
+  it("vm-run.sh keeps a detached QEMU's address, and refuses a second run until QEMU has ended", async () => {
     await run(`vm-run.sh run a -- ${DETACHED}`);
     await aMinuteLater('vm-run.sh reap');
     await assertRefused('vm-run.sh run a -- true', 125, /a is already running on this host/);
@@ -160,7 +160,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('keeps the address of a detached QEMU that opens its tap late', async () => {
+  it('vm-run.sh keeps the address of a detached QEMU that opens its tap late', async () => {
     await run(`vm-run.sh run a -- sh -c 'echo $VM_TAP > tap'; vm-run.sh reap`);
     await assertRefused('vm-run.sh run a -- true', 125, /a may still be starting/);
     await run(`VM_TAP=$(cat tap) ${DETACHED}`);
@@ -172,7 +172,7 @@ describe('config/vm-run.sh', { skip }, () => {
     ['vm-run-0.4.0.sh', 'vm-run.sh'],
     ['vm-run.sh', 'vm-run-0.4.0.sh'],
   ])
-    it(`lets ${reaper} honor the locks of ${starter}, and clean up after it`, async () => {
+    it(`${reaper} honors the locks of ${starter}, and cleans up after it`, async () => {
       host.install('vm-run-0.4.0.sh', quoted(join(cached('release-b32a0571'), 'config/vm-run.sh')));
       // Nothing opens the tap, so only the lock protects the VM, and afterward only the line in the lock's file.
       await assertRefused(`${starter} run a -- ${reaper} run a -- true`, 125, /a is already running on this host/);
@@ -182,7 +182,7 @@ describe('config/vm-run.sh', { skip }, () => {
       await assertNothingLeft();
     });
 
-  it('reaps a tap that was never opened after a minute, or at once if the command has failed', async () => {
+  it('vm-run.sh reaps a never-opened tap after a minute, or at once if the command has failed', async () => {
     await run('vm-run.sh run a -- true');
     await aMinuteLater('vm-run.sh reap');
     await assertNothingLeft();
@@ -191,7 +191,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('does not cut off a detached QEMU that reopens its tap, even if it is closed at both looks', async () => {
+  it('vm-run.sh does not cut off a detached QEMU that reopens its tap, even if closed at both checks', async () => {
     await run(`vm-run.sh run a -- ${DETACHED} -monitor tcp:127.0.0.1:4444,server=on,wait=off`);
     const tap = await run('ls /run/ippool-vm-run');
     const tell = (command: string, flag: string) =>
@@ -206,7 +206,7 @@ describe('config/vm-run.sh', { skip }, () => {
     }
   });
 
-  it('deletes the tap if the service is down when the VM ends, and reaps the address later', async () => {
+  it('vm-run.sh deletes the tap if the service is down when the VM ends, and reaps the address later', async () => {
     await start('a', 'IPPOOL_SECONDS=1');
     await host.crash();
     try {
@@ -223,7 +223,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('reaps after a reboot, but not the VMs of other hosts, nor those that others have allocated', async () => {
+  it('vm-run.sh reaps after a reboot, but not VMs of other hosts or of other callers', async () => {
     await api('POST', 'ip/allocate', { vm_id: 'elsewhere', host: 'h2', lifetime: 'run' });
     await api('POST', 'ip/allocate', { vm_id: 'hooked', host: await run('uname -n') });
     await start("'a+{b}' --bridge br0", 'IPPOOL_NETWORK=shared');
@@ -232,7 +232,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.deepEqual(await allocated(), ['elsewhere', 'hooked']);
   });
 
-  it('keeps an address with --keep, across a reboot, until a run without it', async () => {
+  it('vm-run.sh keeps an address with --keep, across a reboot, until a run without it', async () => {
     await run(`vm-run.sh run a --keep -- ${BRIEF}`);
     const kept = await allocated('id');
     assert.deepEqual([kept.length, await taps()], [1, []]);
@@ -247,7 +247,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('keeps the address of a VM that is declared before or while it runs', async () => {
+  it('vm-run.sh keeps the address of a VM that is declared before or while it runs', async () => {
     await run('ippool vm set before --network default');
     const declared = await allocated('ip');
     assert.deepEqual([await run(`vm-run.sh run before -- sh -c 'echo $VM_IP; exec "$@"' sh ${BRIEF}`)], declared);
@@ -259,7 +259,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.deepEqual([await allocated(), await taps()], [['before', 'during'], []]);
   });
 
-  it('keeps an address that another caller allocates too while the VM runs', async () => {
+  it('vm-run.sh keeps an address that another caller allocates too while the VM runs', async () => {
     await start('a');
     await api('POST', 'ip/allocate', { vm_id: 'a' });
     await kill('qemu');
@@ -267,7 +267,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.deepEqual([await allocated(), await taps()], [['a'], []]);
   });
 
-  it('refuses an ID that another host has, unless it takes the VM over, which the first host then leaves alone', async () => {
+  it("vm-run.sh refuses another host's VM ID unless it takes the VM over; that host then leaves it alone", async () => {
     // h2 has its own interfaces and locks. Only its curl enters the network of the service.
     await run(
       `mkdir -p h2; printf '#!/bin/sh\\nexec nsenter -t 1 -n /usr/bin/curl "$@"\\n' > h2/curl; chmod +x h2/curl`,
@@ -287,7 +287,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.deepEqual([await allocated('host'), await allocated('ip'), await taps()], [['h2'], ips, []]);
   });
 
-  it('takes all spellings of a UUID for one VM, as the service does', async () => {
+  it('vm-run.sh treats all spellings of a UUID as one VM, as the service does', async () => {
     const uuid = '550e8400-E29B-41d4-a716-446655440000';
     await start(uuid);
     await run('vm-run.sh reap');
@@ -298,7 +298,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('refuses a lease, which would expire while the VM runs, unless another caller has made it', async () => {
+  it('vm-run.sh refuses a lease, which would expire while the VM runs, unless another caller made it', async () => {
     await api('POST', 'networks', {
       name: 'leased',
       cidr: '10.2.0.0/24',
@@ -312,7 +312,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await run(line);
   });
 
-  it('takes a released subnet from the tap of a dead VM, but not from a running VM', async () => {
+  it('vm-run.sh takes a released subnet from the tap of a dead VM, but not from a running VM', async () => {
     await api('POST', 'networks', { name: 'single', cidr: '10.3.0.0/30', subnet_length: 30 });
     await run(`IPPOOL_NETWORK=single vm-run.sh run a --keep -- ${DETACHED}`);
     await api('DELETE', 'vms/a');
@@ -324,7 +324,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertRunning('b');
   });
 
-  it("joins a bridge with the bridge's MTU, and passes on the DNS servers", async () => {
+  it("vm-run.sh joins a bridge with the bridge's MTU, and passes on the DNS servers", async () => {
     const show = `sh -c 'echo $VM_KERNEL_IP; ip -brief address show $VM_TAP; ip link show $VM_TAP; exec "$@"' sh ${BRIEF}`;
     const line = `IPPOOL_NETWORK=shared vm-run.sh run a --bridge br0 -- ${show}`;
     const shown = await run(line);
@@ -339,7 +339,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.match(await run(line), /^ip=10\.1\.0\.\d+::10\.1\.0\.1:255\.255\.255\.0:::off\n/);
   });
 
-  it("gives the tap and the command the network's MTU, within that of a bridge", async () => {
+  it("vm-run.sh gives the tap and the command the network's MTU, within that of a bridge", async () => {
     await api('POST', 'networks', { name: 'tunneled', cidr: '10.4.0.0/24', subnet_length: 30, mtu: 1400 });
     await api('POST', 'networks', { name: 'narrow', cidr: '10.4.1.0/24', mtu: 1300 });
     await api('POST', 'networks', { name: 'jumbo', cidr: '10.4.2.0/24', mtu: 9000 });
@@ -354,7 +354,7 @@ describe('config/vm-run.sh', { skip }, () => {
     }
   });
 
-  it('lets the user of --user open the tap, and no other', async () => {
+  it('vm-run.sh lets only the user given by --user open the tap', async () => {
     // Like Firecracker's jailer, this makes a device for the user, and gives up root before the VMM starts.
     write(
       'jailer',
@@ -367,7 +367,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('runs a command whose path contains "=", and accepts variables before a command', async () => {
+  it('vm-run.sh runs a command whose path contains "=", and accepts variables before a command', async () => {
     await run(`mkdir v=1; printf '#!/bin/sh\\necho "vmm $*" >&2; exit 3\\n' > v=1/vmm; chmod +x v=1/vmm`);
     for (const path of ['./v=1/vmm', 'v=1/vmm', '"$PWD/v=1/vmm"'])
       await assertRefused(`vm-run.sh run a -- ${path} echo X`, 3, /^vmm echo X\n$/);
@@ -375,7 +375,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertRefused("vm-run.sh run a -- CODE=4 sh -c 'exit $CODE'", 4, /^$/);
   });
 
-  it('refuses the address of a running guest on a bridge after ippool has restarted in another folder', async (t) => {
+  it("vm-run.sh refuses a running guest's address after ippool has restarted with another folder", async (t) => {
     const serveIn = async (folder: string) => {
       await host.crash();
       await run(`mkdir -p ${folder}; rm ippool.log`);
@@ -405,7 +405,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.deepEqual(await taps(), []);
   });
 
-  it('refuses a subnet with an address or a next hop of the host, and warns about another overlap', async (t) => {
+  it("vm-run.sh refuses a subnet with the host's address or next hop, and warns of other overlaps", async (t) => {
     await api('POST', 'networks', { name: 'lan', cidr: '172.16.0.0/24', subnet_length: 30, strategy: 'lowest' });
     await run('ip link add lan0 up type bridge');
     t.after(() => run('ip link delete lan0'));
@@ -447,7 +447,7 @@ describe('config/vm-run.sh', { skip }, () => {
     ['vm-run.sh', 'run a -- false'],
     ['vm-hook.sh', 'destroy a'],
   ] as const) {
-    it(`warns in ${script} ${words} about IPPOOL_SERVER, and about the default host name with a remote service`, async () => {
+    it(`${script} ${words} warns about IPPOOL_SERVER, and about the default host name with a remote service`, async () => {
       const warningsWith = async (variables: string) => {
         const line = `hostname localhost.localdomain; ${variables} ${quoted(join(dirname(VM_RUN), script))} ${words}`;
         return (await host.machine.run(`unshare --uts sh -c ${quoted(line)}`)).stderr;
@@ -466,7 +466,7 @@ describe('config/vm-run.sh', { skip }, () => {
   }
 
   for (const shell of ['sh', 'bash']) {
-    it(`passes on input, signals, and the exit code under ${shell}`, async () => {
+    it(`vm-run.sh passes on input, signals, and the exit code under ${shell}`, async () => {
       const script = `${shell} ${quoted(VM_RUN)} run a --`;
       await assertRefused(`echo 7 | ${script} sh -c 'read -r code; exit $code'`, 7, /^$/);
       for (const signal of ['HUP', 'INT', 'QUIT', 'TERM', 'USR1']) {
@@ -477,7 +477,7 @@ describe('config/vm-run.sh', { skip }, () => {
     });
   }
 
-  it('explains what is wrong, and leaves nothing behind', async () => {
+  it('vm-run.sh explains each failure, and leaves nothing behind', async () => {
     for (const [line, code, message] of [
       ['vm-run.sh', 2, /usage/],
       ['vm-run.sh run -- true', 2, /ID of the VM is missing/],
@@ -504,7 +504,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it("changes nothing on a service of an earlier release, which would move another host's VM", async () => {
+  it("vm-run.sh changes nothing on an older service, which would move another host's VM", async () => {
     const url = 'http://127.0.0.1:8081';
     await host.machine.start(`node ${quoted(cached('release-82748a21'))}/dist/main.js --memory --port 8081`, 'old.log');
     await until(`curl -sf ${url}/readyz`);
@@ -513,7 +513,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.equal(await run(`curl -s ${url}/api/v1/allocations`), '[]');
   });
 
-  it('shares, loses, and leaves nothing when 60 VMs run, 10 at a time, beside a loop of reap', async () => {
+  it('vm-run.sh shares, loses, and leaks no address when 60 VMs run, 10 at a time, during reaping', async () => {
     write(
       'job',
       `mkdir "used/$VM_IP"

@@ -23,16 +23,16 @@ const manifests = MANIFESTS.map((name) => ({
 const FULL = fileURLToPath(new URL('./full.yaml', import.meta.url));
 
 describe('config/kubernetes', { skip: missingHelm() }, () => {
-  it('is a chart without faults', async () => {
+  it('the Helm chart passes helm lint --strict', async () => {
     assert.match(await helm(['lint', '--strict', CHART]), / 0 chart\(s\) failed/);
   });
 
   for (const { name, objects } of manifests) {
-    it(`has ${name}.yaml as the chart renders it: npm run manifests`, async () => {
+    it(`${name}.yaml matches the rendered Helm chart (to update it: npm run manifests)`, async () => {
       assert.ok(readFileSync(`${FOLDER}${name}.yaml`, 'utf8') === (await manifestText(name)));
     });
 
-    it(`has only pods in ${name}.yaml that PodSecurity calls restricted, and whose files cannot be changed`, () => {
+    it(`the pods in ${name}.yaml meet PodSecurity's restricted level, and have read-only files`, () => {
       for (const { spec } of statefulSets(objects)) {
         const pod = spec?.template.spec;
         assert.ok(pod);
@@ -44,12 +44,12 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     });
   }
 
-  it('has only fields that Kubernetes knows, with every setting of the chart', async () => {
+  it('the Helm chart renders only valid Kubernetes fields, with every chart setting', async () => {
     const rendered = [...manifests.flatMap(({ objects }) => objects), ...objectsIn(await render(['--values', FULL]))];
     assert.deepEqual(faultsOfFields(rendered), []);
   });
 
-  it('gives its pods the identity that a cloud knows, and makes no secrets of its values', async () => {
+  it('the Helm chart gives its pods a cloud identity, and creates no secrets from its values', async () => {
     const objects = objectsIn(await render(['--values', FULL]));
     const { metadata } = objects.find(({ kind }) => kind === 'ServiceAccount') ?? assert.fail();
     assert.match(metadata.annotations?.['eks.amazonaws.com/role-arn'] ?? '', /^arn:/);
@@ -59,7 +59,7 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     assert.ok(![...objects, ...manifests.flatMap((each) => each.objects)].some(({ kind }) => kind === 'Secret'));
   });
 
-  it('would not pass these checks with an unknown field, or with a privilege', () => {
+  it('the manifest checks fail for an unknown field, or an added privilege', () => {
     const [set] = statefulSets(manifests[0]?.objects ?? []);
     const pod = set?.spec?.template.spec;
     const [container] = pod?.containers ?? [];
@@ -76,7 +76,7 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     ]);
   });
 
-  it('refuses settings that it does not have, and several nodes without a shared database', async () => {
+  it('the Helm chart refuses unknown settings, and several nodes without a shared database', async () => {
     for (const [setting, message] of [
       ['ectd.included=true', /'ectd' not allowed/],
       ['replicas=2', /database that they share/],
@@ -86,7 +86,7 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     }
   });
 
-  it('has the version of ippool', () => {
+  it('the Helm chart has the same version as ippool', () => {
     const { version } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')) as {
       version: string;
     };

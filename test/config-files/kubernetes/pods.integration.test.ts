@@ -16,7 +16,7 @@ describe(
   { skip: missingEtcd() || missingMachine({ busybox: 'busybox-static' }) },
   () => {
     for (const manifest of MANIFESTS) {
-      it(`start, and pass their probes, as ${manifest}.yaml says`, async (t) => {
+      it(`the pods of ${manifest}.yaml start, and pass their probes`, async (t) => {
         const objects = objectsIn(readFileSync(`${FOLDER}${manifest}.yaml`, 'utf8'));
         // The nodes of a cluster differ in their names only, so one is enough.
         const containers = statefulSets(objects).flatMap((set) =>
