@@ -84,7 +84,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
   });
   after(() => host.machine.stop());
 
-  it('reports a dynamic range that overlaps a network', async () => {
+  it('the agent reports a dynamic DHCP range that overlaps a network', async () => {
     await dnsmasq('hv1', '--dhcp-range=10.88.0.100,10.88.0.200');
     await host.machine.until(`${api('GET', 'hosts/hv1')} | grep 'dynamic range in 10.88.0.0/24'`);
     await kill('/var/lib/hv1/pid', 'TERM');
@@ -92,7 +92,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     await Promise.all([inStep('hv1'), inStep('hv2')]);
   });
 
-  it("answers only its own guests on a shared segment, with the network's gateway, and resolves all (rule 6)", async () => {
+  it('on a shared segment, an agent answers DHCP only for its guests, but resolves all names (rule 6)', async () => {
     await declare(1, 'hv1');
     await declare(2, 'hv2');
     assert.equal(await lease(1), '10.88.0.10 10.88.0.1 10.88.0.254');
@@ -103,7 +103,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('PTR', '10.88.0.11'), ['web2.vm.test']);
   });
 
-  it("adds the other host as a resolver, unless dnsmasq's own configuration names resolvers", async () => {
+  it("the agent adds the other host as a resolver, unless dnsmasq's own configuration names resolvers", async () => {
     const offers = (resolvers: string) =>
       host.machine.until(
         `${IN.guest} busybox udhcpc -i eth0 -f -q -n -s $PWD/bin/resolvers | grep -x 'bound ${resolvers}'`,
@@ -121,7 +121,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     await offers('10.88.0.1 10.88.0.2');
   });
 
-  it('resolves an alias on both hosts, unless a VM has it as its host name', async () => {
+  it('an alias resolves on both hosts, unless a VM has it as its host name', async () => {
     const everywhere = async (name: string, ip: string) => {
       for (const server of ['10.88.0.1', '10.88.0.2'])
         await host.machine.until(
@@ -140,7 +140,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     await update('vm2', { aliases: ['www', 'web4'] });
   });
 
-  it('keeps an address from other VMs while it is killed, and frees it with its lease afterwards (rule 1)', async () => {
+  it('an address is kept from other VMs while its agent is dead, and freed with its lease later (rule 1)', async () => {
     await kill('hv1.pid', 'KILL');
     await host.run(api('DELETE', 'vms/vm1'));
     await declare(3, 'hv2');
@@ -154,7 +154,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     assert.match(await lease(4), /^10.88.0.10 10.88.0.1 /);
   });
 
-  it('gives an IPv6 address by DHCPv6, also one that a guest of the same host has left a lease on', async () => {
+  it('the agent serves an IPv6 address by DHCPv6, even if an earlier guest left a lease on it', async () => {
     for (const number of [5, 6]) {
       await declare(number, 'hv1', ['default', 'v6']);
       await host.machine.until(`busybox nslookup -type=AAAA web${number}.vm.test 10.88.0.1 | grep fd88::a`);
@@ -165,7 +165,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     }
   });
 
-  it('of an earlier release serves the host names in a feed with aliases, and an upgrade adds the aliases', async () => {
+  it('an older agent serves host names from a feed with aliases, and an upgrade adds the aliases', async () => {
     const resolves = (name: string) => `busybox nslookup -type=A ${name}.vm.test 10.88.0.2 | grep 10.88.0.11`;
     await kill('hv2.pid', 'TERM');
     await startAgent('hv2', `node ${quoted(cached('release-568267cc'))}/src/bin.cjs`);
@@ -179,7 +179,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     assert.match(await lease(2), /^10.88.0.11 10.88.0.2 /);
   });
 
-  it('repairs its files from its cache after kill -9 of both the service and itself', async () => {
+  it('the agent repairs its files from its cache after kill -9 of both the service and the agent', async () => {
     await host.crash();
     await kill('hv1.pid', 'KILL');
     await host.run('rm /var/lib/hv1/dhcp/* /var/lib/hv1/hosts/*; kill -HUP $(cat /var/lib/hv1/pid)');

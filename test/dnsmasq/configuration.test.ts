@@ -15,7 +15,7 @@ import { parseLeases } from '../../src/dnsmasq/leases.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 
 describe('the configuration of a dnsmasq', () => {
-  it('serves a subnet only with a static range of its size', () => {
+  it('dnsmasq counts as serving a subnet only if it has a static range of that size', () => {
     for (const [cidr, range, expected] of [
       ['10.0.0.0/23', '10.0.1.1,static', true],
       ['10.0.0.0/23', 'set:a,10.0.0.0,static,255.255.254.0,1h', true],
@@ -28,7 +28,7 @@ describe('the configuration of a dnsmasq', () => {
       assert.equal(isStaticFor(parseCidr(cidr)!, range), expected, range);
   });
 
-  it('has the ranges of its command line, its files, and its folders', (t) => {
+  it("dnsmasq's ranges are read from its command line, its files, and its folders", (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-conf-'));
     t.after(() => rmSync(dir, { recursive: true }));
     const main = join(dir, 'main');
@@ -38,7 +38,7 @@ describe('the configuration of a dnsmasq', () => {
     assert.deepEqual(parseConfiguration(['--dhcp-range=a', '-F', 'b', `-C${main}`]).ranges, ['a', 'b', 'c', 'd']);
   });
 
-  it('is dynamic in a subnet only with a range of addresses that overlaps it', () => {
+  it('dnsmasq counts as dynamic in a subnet only if a range of addresses overlaps the subnet', () => {
     const cidr = parseCidr('10.0.1.0/24') ?? assert.fail();
     const dynamic = ['10.0.1.2,10.0.1.9', 'tag:a,set:b,10.0.0.9,10.0.1.0,255.255.0.0,1h'];
     const others = ['10.0.1.0,static,255.255.255.0', '10.0.1.0,proxy,255.255.255.0', '10.0.2.0,10.0.2.9', '::1,::9'];
@@ -48,7 +48,7 @@ describe('the configuration of a dnsmasq', () => {
     );
   });
 
-  it('leaves the pid file and the leases to libvirt, whose leases are JSON', () => {
+  it("libvirt's dnsmasq leaves the pid file and the leases to libvirt, which stores leases as JSON", () => {
     assert.doesNotMatch(configText('/a', [], { pidFile: '/b', leasesFile: '/c' }), /pid-file|leasefile/);
     const ipv6 = { 'ip-address': 'fd00::2', iaid: '7', 'client-id': '00:03', 'server-duid': '00:01' };
     const json = JSON.stringify([{ 'ip-address': '10.0.0.2', 'mac-address': '52:54:00:00:00:01' }, ipv6], null, 2);
@@ -70,7 +70,7 @@ describe('the families for which a configuration names resolvers', () => {
     ['--dhcp-option=23,6', []],
     ['--dhcp-option=vendor:PXEClient,6,2b', []],
   ] as const) {
-    it(`are [${expected.join()}] with ${argument}`, () => {
+    it(`dnsmasq names resolvers for the families [${expected.join()}] with ${argument}`, () => {
       assert.deepEqual(resolverFamiliesOf(parseConfiguration(['-C/dev/null', argument])), expected);
     });
   }
@@ -80,7 +80,7 @@ describe('needsUntaggedOptions', () => {
   const [ours, libvirts] = ['set:a,10.0.0.0,static,255.255.255.0,1h', '10.0.0.1,static'];
   const needs = (cidr: string, ...ranges: string[]) => needsUntaggedOptions(parseCidr(cidr)!, ranges);
 
-  it("is true only if libvirt's range hides that of the family's only subnet", () => {
+  it("untagged DHCP options are needed only if libvirt's range hides the family's only subnet", () => {
     const dualStack = [libvirts, ours, 'set:b,fd00::,static,64,1h'];
     assert.deepEqual([needs('10.0.0.0/24', ...dualStack), needs('fd00::/64', ...dualStack)], [true, false]);
     assert.equal(needs('10.0.0.0/24', ours), false);

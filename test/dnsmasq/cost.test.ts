@@ -14,5 +14,5 @@ describe('isReloadCheaper', () => {
     ['a hundred addresses among 20,000 DHCP lines', { names: 20_000, leases: 0, dhcpLines: 20_000, files: 110 }, false],
   ] as const;
   for (const [name, load, expected] of cases)
-    it(`is ${String(expected)} for ${name}`, () => assert.equal(isReloadCheaper(load), expected));
+    it(`isReloadCheaper is ${String(expected)} for ${name}`, () => assert.equal(isReloadCheaper(load), expected));
 });

@@ -68,7 +68,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
   });
   after(() => host.machine.stop());
 
-  it('keeps an allocation that is made before dnsmasq runs, and says how to start it', async () => {
+  it('ippool keeps an allocation made before dnsmasq runs, and says how to start dnsmasq', async () => {
     const { ip, warning } = await send('POST', 'allocations', { network: 'default', vm_id: 'early', mac: macOf(1) });
     assert.match(warning, /dnsmasq is not running.*--conf-file=\/var\/lib\/dnsmasq\/ippool.conf/);
     await host.run(DNSMASQ);
@@ -76,7 +76,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.equal((await discover(1)).ip, ip);
   });
 
-  it("gives a guest the network's gateway, DNS servers, domain, MTU, and routes", async () => {
+  it("dnsmasq gives a guest the network's gateway, DNS servers, domain, MTU, and routes", async () => {
     const routes = [{ to: '10.7.0.0/16', via: '10.88.0.253' }];
     const dns_servers = ['10.88.0.53', '10.88.0.54'];
     await send('PATCH', 'networks/default', { gateway: '10.88.0.254', excluded: ['10.88.0.1'] });
@@ -96,7 +96,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     );
   });
 
-  it('resolves a name before the boot, follows a rename, and forgets the name with the VM', async () => {
+  it("dnsmasq resolves a VM's name before it boots, follows a rename, and drops a deleted VM's name", async () => {
     const ip = await allocate('web', 2, { hostname: 'web' });
     assert.deepEqual(await host.resolve('A', 'web.vm.test'), [ip]);
     assert.deepEqual(await host.resolve('PTR', ip), ['web.vm.test']);
@@ -110,7 +110,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('PTR', ip), []);
   });
 
-  it('serves a released address to the next VM at its first DISCOVER, and ignores the previous VM', async () => {
+  it("dnsmasq serves a released address at the next VM's first DISCOVER, and ignores the previous VM", async () => {
     const ips = new Set<string | undefined>();
     for (const mac of [10, 11, 12, 13, 14]) {
       const printed = await host.run(`IPPOOL_MAC=${macOf(mac)} sh ${quoted(HOOK)} start vm-${mac}`);
@@ -123,7 +123,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await discover(14, 1), {});
   });
 
-  it('serves a VM that is declared with PUT', async () => {
+  it('dnsmasq serves a VM that is declared with PUT', async () => {
     const nics = [{ name: 'eth0', networks: ['default'], mac: macOf(15) }];
     const { ip, warning } = await send('PUT', 'vms/declared', { hostname: 'declared', nics });
     assert.equal(warning, '');
@@ -132,7 +132,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('A', 'declared.vm.test'), []);
   });
 
-  it('serves every VM, whatever its name', async () => {
+  it('dnsmasq serves every VM, whatever its name', async () => {
     const names = ['ignore', '4711', '12h', 'a,b,ignore', 'twin', 'twin'];
     const ips: string[] = [];
     for (const [index, hostname] of names.entries())
@@ -142,7 +142,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('A', 'twin.vm.test'), ips.slice(4).sort());
   });
 
-  it('serves a large batch', async () => {
+  it('dnsmasq serves a large batch of allocations', async () => {
     const requests = Array.from({ length: 100 }, (_, index) => {
       const mac = index === 99 ? macOf(29) : 'auto';
       return {
@@ -158,14 +158,14 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('A', 'batch-99.vm.test'), ['10.88.0.200']);
   });
 
-  it('moves a floating address, with the shortest lease', async () => {
+  it('dnsmasq follows a moved floating address, which has the shortest lease time', async () => {
     const ip = await allocate('left', 30, { nic: 'vip', floating: true, ip: '10.88.0.100' });
     assert.equal((await discover(30)).lease, '120');
     await allocate('right', 31, { nic: 'vip', floating: true, ip });
     assert.equal((await discover(31)).ip, ip);
   });
 
-  it('serves IPv6 addresses and names, also an address that was released a moment ago', async () => {
+  it('dnsmasq serves IPv6 addresses and names, even an address that was released a moment ago', async () => {
     const ip = await allocate('six', 40, { network: 'v6', hostname: 'six' });
     const ipv4 = await allocate('six', 40, { hostname: 'six' });
     assert.deepEqual(await host.resolve('AAAA', 'six.vm.test'), [ip]);
@@ -180,7 +180,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual([next.new_ip6_address, next.new_dhcp6_name_servers], [ip, 'fd88::54']);
   });
 
-  it('asks for a restart when a network is added, and announces no router if it has no gateway', async () => {
+  it('a new network asks for a dnsmasq restart, and announces no router if it has no gateway', async () => {
     const { warning } = await send('POST', 'networks', {
       name: 'bare',
       cidr: '10.89.0.0/24',
@@ -195,7 +195,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual([lease.ip, lease.router], [ip, undefined]);
   });
 
-  it('warns of a network in which this host has no address, although a default route leads there', async () => {
+  it('ippool warns of a served network in which the host has no address, despite a default route', async () => {
     await host.run('ip route add default via 10.88.0.254');
     await send('POST', 'networks', { name: 'far', cidr: '10.90.0.0/24', gateway: 'first', unique_mac: true });
     await stopDnsmasq();
@@ -209,13 +209,13 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     await allocate('far', 55, { network: 'far' });
   });
 
-  it('forgets a name that dnsmasq has copied into a lease', async () => {
+  it('ippool removes a name that dnsmasq has copied into a lease', async () => {
     assert.match(await host.run(`cat ${DIR}/leases`), / bare /);
     await allocate('bare', 50, { network: 'bare', hostname: 'not valid' }, OF_NAME);
     assert.deepEqual(await host.resolve('A', 'bare'), []);
   });
 
-  it('releases a lease that has outlived a restart of dnsmasq', async () => {
+  it('ippool releases a lease that has outlived a restart of dnsmasq', async () => {
     const ip = await allocate('before', 60);
     assert.equal((await discover(60)).ip, ip);
     await stopDnsmasq();
@@ -228,7 +228,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.equal((await discover(61)).ip, ip);
   });
 
-  it('serves guests while ippool is down, and repairs the files at the next start', async () => {
+  it('dnsmasq serves guests while ippool is down, and ippool repairs the files at its next start', async () => {
     await host.crash();
     assert.equal((await discover(1)).ip, '10.88.0.2');
     await host.run(`rm ${DIR}/dhcp/ippool-10.88.0.2; kill -HUP $(cat ${DIR}/pid)`);
@@ -237,7 +237,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.equal((await discover(1)).ip, '10.88.0.2');
   });
 
-  it('answers with a warning while dnsmasq hangs, and catches up afterwards', async () => {
+  it('the service responds with a warning while dnsmasq hangs, and catches up afterwards', async () => {
     await host.run(`kill -STOP $(cat ${DIR}/pid)`);
     const output = await host.run(`ippool allocate --vm patient --mac ${macOf(70)} --quiet 2>&1`);
     await host.run(`kill -CONT $(cat ${DIR}/pid)`);

@@ -37,7 +37,7 @@ function setUp(t: TestContext) {
 describe('the options of a NIC', () => {
   const entry: DnsmasqEntry = { ip: '10.1.0.2', subnet: { ...A, gateway: '10.1.0.1' }, mac: '52:54:00:00:00:01' };
 
-  it("change an earlier release's configuration only when they are first needed", async (t) => {
+  it("an earlier release's dnsmasq configuration changes only when a NIC first needs its own options", async (t) => {
     const { dir, open, write } = setUp(t);
     await write(open([entry]));
     const path = join(dir, 'ippool.conf');
@@ -55,7 +55,7 @@ describe('the options of a NIC', () => {
     assert.deepEqual(readdirSync(join(dir, 'options')), ['ippool-10.1.0.0_24', 'ippool-10.2.0.0_24']);
   });
 
-  it('release no lease when they or the lease time change', async (t) => {
+  it("changing a NIC's DHCP options or lease time releases no lease", async (t) => {
     const { open, write } = setUp(t);
     const files = open([entry]);
     await write(files);
@@ -84,7 +84,7 @@ describe('several changed files of names', () => {
     ['reach a dnsmasq with few names together', { others: [], count: 90, answers: true }, []],
   ] as const;
   for (const [title, { others, count, answers, ...first }, expected] of cases)
-    it(title, async (t) => {
+    it(`changed name files ${title}`, async (t) => {
       const { dir, open, write } = setUp(t);
       const countFiles = () => readdirSync(join(dir, 'hosts')).length;
       const filesAtEachWait: number[] = [];
@@ -101,14 +101,14 @@ describe('several changed files of names', () => {
 });
 
 describe('a name that two tenants ask for', () => {
-  it('stays with the one that had it before a restart, whatever the order of the entries', async (t) => {
+  it('a name that two tenants want stays with its earlier owner after a restart, in any entry order', async (t) => {
     const { open, write } = setUp(t);
     await write(open([WEB_OF_B]));
     assert.equal(await write(open([WEB_OF_A, WEB_OF_B])), '10.2.0.2 web\n');
     assert.equal(await write(open([WEB_OF_B, WEB_OF_A])), '10.2.0.2 web\n');
   });
 
-  it('goes to the other one when a replacement of all entries drops its holder', async (t) => {
+  it('a name that two tenants want goes to the other tenant when a full sync drops its holder', async (t) => {
     const { open, write } = setUp(t);
     const files = open([WEB_OF_A, WEB_OF_B]);
     assert.equal(await write(files), '10.1.0.2 web\n');
@@ -116,7 +116,7 @@ describe('a name that two tenants ask for', () => {
     assert.equal(await write(files), '10.2.0.2 web\n');
   });
 
-  it('is not given to an address that asks for it in the middle of a write', async (t) => {
+  it('a name that another tenant has is not given to an address that asks for it during a write', async (t) => {
     const { open, write } = setUp(t);
     const files = open([WEB_OF_A, { ...WEB_OF_B, name: 'db' }]);
     const before = await write(files);
@@ -129,13 +129,13 @@ describe('a name that two tenants ask for', () => {
 describe('an alias', () => {
   const ALIAS_OF_A: DnsmasqEntry = { ip: '10.1.0.99', subnet: A, name: 'db', aliases: ['web'] };
 
-  it('follows the host name once, and only if it is valid', async (t) => {
+  it('an alias is written once after the host name, and only if it is valid', async (t) => {
     const { open, write } = setUp(t);
     const aliases = ['WWW', 'www.', 'web', 'deb.debian.org', 'localhost', 'a\n10.0.0.9 b'];
     assert.equal(await write(open([{ ...WEB_OF_A, aliases }])), '10.1.0.2 web www\n');
   });
 
-  it('gives way to a host name of its tenant, and returns afterwards', async (t) => {
+  it('an alias yields to a host name of the same tenant, and returns afterwards', async (t) => {
     const { open, write } = setUp(t);
     const files = open([ALIAS_OF_A]);
     assert.equal(await write(files), '10.1.0.99 db web\n');
@@ -145,7 +145,7 @@ describe('an alias', () => {
     assert.equal(await write(files), '10.1.0.99 db web\n');
   });
 
-  it("neither takes another tenant's name, nor is taken by it", async (t) => {
+  it("an alias neither takes another tenant's name, nor is displaced by that name", async (t) => {
     const { open, write } = setUp(t);
     assert.equal(await write(open([ALIAS_OF_A, WEB_OF_B])), '10.1.0.99 db\n10.2.0.2 web\n');
     await write(open([ALIAS_OF_A]));
@@ -157,7 +157,7 @@ describe('a repair', () => {
   const entry: DnsmasqEntry = { ...WEB_OF_A, mac: '52:54:00:00:00:01' };
 
   for (const name of ['ippool.conf', 'dhcp/ippool-10.1.0.2', 'hosts/ippool-10.1.0.0_28', 'options/ippool-10.1.0.0_24'])
-    it(`restores ${name} if only that file was changed or removed`, async (t) => {
+    it(`a repair of dnsmasq's files restores ${name} if only that file was changed or removed`, async (t) => {
       const { dir, open, write } = setUp(t);
       const files = open([entry]);
       await write(files);
@@ -171,7 +171,7 @@ describe('a repair', () => {
       }
     });
 
-  it('does not go through the entries if the files are intact', async (t) => {
+  it("a repair of dnsmasq's files does not iterate over the entries if the files are intact", async (t) => {
     const { open, write } = setUp(t);
     const get = t.mock.fn(() => entry.mac);
     const files = open([Object.defineProperty({ ...entry }, 'mac', { get })]);

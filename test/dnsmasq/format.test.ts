@@ -30,20 +30,20 @@ describe('the files of dnsmasq', () => {
     ['', 'vm.test', undefined],
   ];
   for (const [name, domain, written] of NAMES) {
-    it(`serve the address of ${JSON.stringify(name)}, with the name ${written ?? 'left out'}`, () => {
+    it(`dnsmasq's files serve the address of ${JSON.stringify(name)}, with the name ${written ?? 'left out'}`, () => {
       const entry = { ip: '10.0.0.2', subnet: { ...SUBNET, domain }, mac: MAC, name };
       assert.equal(dhcpLine(entry), `${MAC},id:*,10.0.0.2\n`);
       assert.equal(new DnsDomains([entry.subnet]).qualify(name, entry.subnet), written);
     });
   }
 
-  it('leave out options that are invalid or of the other family', () => {
+  it("dnsmasq's files omit options that are invalid or belong to the other IP family", () => {
     const routes = [{ to: 'fd00::/8', via: 'fd00::1' }];
     const lines = optionLines({ ...SUBNET, dns_servers: ['fd00::53', '10.0.0.53'], domain: 'a,b', routes });
     assert.equal(lines, 'tag:ippool-10.0.0.0_24,option:router\ntag:ippool-10.0.0.0_24,option:dns-server,10.0.0.53\n');
   });
 
-  it('offer the vendor class HTTPClient only if the boot file that UEFI gets is a URL', () => {
+  it("dnsmasq's files offer the vendor class HTTPClient only if the UEFI boot file is a URL", () => {
     const url = 'https://10.0.0.69/boot.efi';
     const lines = optionLines({ ...SUBNET, boot_file: url });
     assert.ok(lines.includes(`"${url}"`), lines);
@@ -52,12 +52,12 @@ describe('the files of dnsmasq', () => {
     assert.doesNotMatch(optionLines({ ...SUBNET, boot_file: 'bios.0' }), /HTTPClient/);
   });
 
-  it('add no second default route', () => {
+  it("dnsmasq's files add no second default route", () => {
     const lines = optionLines({ ...SUBNET, gateway: '10.0.0.1', routes: [{ to: '0.0.0.0/0', via: '10.0.0.9' }] });
     assert.match(lines, /classless-static-route,0\.0\.0\.0\/0,10\.0\.0\.9\n/);
   });
 
-  it('have only static ranges, and none that would keep dnsmasq from starting', () => {
+  it("dnsmasq's files have only static ranges, and none that would keep dnsmasq from starting", () => {
     const text = configText('/a "b"', ['10.0.0.0/23', 'fd00::/64', 'fd01::/48'].map(subnetOf));
     assert.deepEqual(text.match(/^(?:dhcp-range|dhcp-ignore|pid-file)=.*/gm), [
       'pid-file="/a \\"b\\"/pid"',
@@ -67,7 +67,7 @@ describe('the files of dnsmasq', () => {
     ]);
   });
 
-  it('have leases of both families, and perhaps a line that is cut off', () => {
+  it('the lease parser reads leases of both IP families, and skips a truncated line', () => {
     const text = `1 ${MAC} 10.0.0.2 * *\nduid 00:01\n1 7 fd00::2 * 00:03\n1 8 fd00::3 * 00:0`;
     assert.deepEqual(parseLeases(text), [
       { ip: '10.0.0.2', mac: MAC },

@@ -112,7 +112,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
     }
   });
 
-  it('grows with one command, which says what is left to do', async () => {
+  it('a subnet that two agents serve grows with one command, which lists the remaining steps', async () => {
     const steps = /1\. On the router \(10.88.1.254\).*255.255.252.0.*\n.*hv1 and hv2.*bridge.*\n.*restart dnsmasq/;
     assert.match(await lan.resize('--dry-run'), steps);
     assert.equal(await lan.isReserved(), false);
@@ -120,7 +120,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
     assert.equal(await lan.isReserved(), true);
   });
 
-  it('keeps its leases and its router until the hosts follow, also when an agent restarts', async () => {
+  it('a grown subnet keeps its leases and router until the hosts follow, even across an agent restart', async () => {
     await lan.stop('hv2.pid');
     await lan.startAgent('hv2');
     for (const name of NAMES) await reports(name, 'but the bridge has not.*has changed since dnsmasq started');
@@ -128,7 +128,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
     await assertRenewals(OLD_MASK, OLD_MASK);
   });
 
-  it('waits for both the netmask and the restart on every host', async () => {
+  it('a grown subnet waits for both the new netmask and the dnsmasq restart on every host', async () => {
     await lan.widenBridge('hv1');
     await lan.restartDnsmasq('hv2');
     await reports('hv1', 'until dnsmasq is restarted');
@@ -141,7 +141,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
     await lan.opened();
   });
 
-  it('serves a guest in the added range, which reaches those that ran throughout', async () => {
+  it("a guest in a grown subnet's added range is served, and reaches the guests that kept running", async () => {
     assert.equal(await lan.boot(3, 'hv2', '10.88.0.5'), `bound 10.88.0.5 ${NEW_MASK} ${ROUTER}`);
     await assertRenewals(NEW_MASK, NEW_MASK);
     await lan.run(`${inGuest(3)} ping -c 1 10.88.1.11`);
@@ -152,7 +152,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
 describe('a subnet of serve --dnsmasq', { skip: missingHost() }, () => {
   const lan = site('--dnsmasq /var/lib/hv1');
 
-  it('opens its added range when the server has followed', async () => {
+  it('a grown subnet of serve --dnsmasq opens its added range once the server has followed', async () => {
     await lan.startDnsmasq('hv1');
     await lan.boot(1, 'hv1', '10.88.1.11');
     assert.match(await lan.resize(), /On the server of ippool, change/);
@@ -165,7 +165,7 @@ describe('a subnet of serve --dnsmasq', { skip: missingHost() }, () => {
     assert.equal(await lan.boot(2, 'hv1', '10.88.3.5'), `bound 10.88.3.5 ${NEW_MASK} ${ROUTER}`);
   });
 
-  it('does the same in IPv6', async () => {
+  it('a grown IPv6 subnet of serve --dnsmasq opens its added range once the server has followed', async () => {
     await lan.run('ip address add fd88::1/120 dev br0 nodad');
     await lan.run(lan.api('POST', 'networks', { name: 'v6', cidr: 'fd88::/120', unique_mac: true }));
     const resize = lan.api('POST', 'networks/v6/resize', { cidr: 'fd88::/64' });

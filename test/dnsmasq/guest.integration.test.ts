@@ -10,7 +10,7 @@ const skip = missingQemu();
 const GUEST = `-kernel vmlinuz -initrd initrd.cpio -append '${KERNEL_FLAGS}' -serial file:console.log -pidfile qemu.pid`;
 
 describe('the guide to DHCP and DNS', { skip }, () => {
-  it('ends with a VM that answers a ping, and that boots with its address after ippool has been killed', async (t) => {
+  it("the DHCP guide's VM answers a ping, and boots with its address after ippool is killed", async (t) => {
     const blocks = unwrappedText('docs/guides/dhcp-dns.md').matchAll(/^```shell\n([^]*?)\n```$/gm);
     const commands = [...blocks].flatMap(([, block = '']) => block.split('\n'));
     assert.ok(commands.length <= 10);

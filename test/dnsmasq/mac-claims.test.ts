@@ -53,7 +53,7 @@ function setUp(t: TestContext, pair: readonly DnsmasqEntry[]) {
 for (const [family, pair] of Object.entries(PAIRS)) {
   const [first, second] = pair;
   describe(`a MAC with two ${family} addresses`, () => {
-    it('gets the one with the lower rank, and the other one when that is removed', async (t) => {
+    it('a MAC with two addresses is served the lower-ranked one, and the other once that is removed', async (t) => {
       const { open, write } = setUp(t, pair);
       const files = open(second, first);
       assert.deepEqual(await write(files), [first.ip]);
@@ -62,7 +62,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       assert.deepEqual(await write(files), [second.ip]);
     });
 
-    it('keeps the one that it had first, through a repair and a restart', async (t) => {
+    it('a MAC with two addresses keeps the address that it had first, through a repair and a restart', async (t) => {
       const { open, write } = setUp(t, pair);
       const files = open(second);
       await write(files);
@@ -73,7 +73,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       assert.deepEqual(await write(open(first, second)), [second.ip]);
     });
 
-    it('keeps the one with the newest lease if the files have both lines, or none', async (t) => {
+    it('a MAC with two addresses keeps the one with the newest lease if the files list both, or neither', async (t) => {
       for (const lines of [pair, []]) {
         const { host, open, write, addLine } = setUp(t, pair);
         await write(open());
@@ -83,7 +83,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       }
     });
 
-    it('gets both once their subnets are on two bridges, which is a conflict only in IPv4', async (t) => {
+    it('a MAC gets both of its addresses if their subnets are on two bridges, a conflict only in IPv4', async (t) => {
       const { host, open, write } = setUp(t, pair);
       const files = open(first, second);
       host.bridges = ['br0', undefined];
@@ -96,7 +96,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       assert.deepEqual(files.conflicts, []);
     });
 
-    it('is not left with only an address that dnsmasq cannot offer', async (t) => {
+    it('a MAC with two addresses is never left with only the address that dnsmasq cannot offer', async (t) => {
       const { host, open, write } = setUp(t, pair);
       host.bridges = [undefined, 'br0'];
       const files = open(first, second);
@@ -105,7 +105,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       assert.deepEqual(await write(files), [second.ip]);
     });
 
-    it('is a conflict if they belong to two VMs on one bridge', async (t) => {
+    it('a MAC with addresses of two VMs on one bridge is a conflict', async (t) => {
       const { open, write } = setUp(t, pair);
       const files = open(second);
       await write(files);

@@ -17,15 +17,15 @@ function faultsOf(...given: object[]) {
 }
 
 describe('the fault of a name', () => {
-  it('concerns only the tenant that came second', () => {
+  it('a DNS name that two tenants want is withheld only from the second tenant', () => {
     assert.deepEqual(faultsOf({ name: 'web' }, { name: 'web', subnet: BLUE }), [undefined, 'withheld']);
   });
 
-  it("includes a name in another network's domain", () => {
+  it("a DNS name inside another network's domain is reported as withheld", () => {
     assert.deepEqual(faultsOf({ name: 'db.lab' }), ['withheld']);
   });
 
-  it('includes a shared host name, but not a shared alias', () => {
+  it('a shared host name is reported as a fault, but a shared alias is not', () => {
     assert.deepEqual(faultsOf({ name: 'web' }, { name: 'WEB' }), ['shared', 'shared']);
     assert.deepEqual(faultsOf({ aliases: ['www'] }, { aliases: ['www'] }), [undefined, undefined]);
   });

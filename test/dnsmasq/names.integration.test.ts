@@ -67,7 +67,7 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
   });
   after(() => host.machine.stop());
 
-  it('reach the guests by DHCP, even those that look like keywords, and do not resolve outside the domain', async () => {
+  it('host names reach guests by DHCP, even keyword-like names, and resolve only inside the domain', async () => {
     const names = ['web1', 'ignore', '4711', '12h', '1.2.3.4', 'mx.example.org'];
     for (const [index, hostname] of names.entries()) await declare(10 + index, { hostname });
     for (const [index, hostname] of names.entries()) assert.equal(await leasedName(10 + index), hostname);
@@ -75,19 +75,19 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     assert.deepEqual(await host.resolve('A', 'mx.example.org.vm.test'), ['10.88.0.15']);
   });
 
-  it('change in the next lease', async () => {
+  it('a changed host name reaches the guest in its next lease', async () => {
     await declare(11, { hostname: 'db.vm.test.' });
     assert.equal(await leasedName(11), 'db');
     await declare(11, { hostname: 'shop,www' });
     assert.equal(await leasedName(11), '');
   });
 
-  it('include the doubled form of a host name that equals the domain', async () => {
+  it('a host name that equals the domain also resolves with the domain appended', async () => {
     await declare(16, { hostname: 'vm.test' });
     for (const name of ['vm.test', 'vm.test.vm.test']) assert.deepEqual(await host.resolve('A', name), ['10.88.0.16']);
   });
 
-  it('never make an alias the host name of a guest, even after the domain is removed', async () => {
+  it("an alias never becomes a guest's host name, even after the domain is removed", async () => {
     await declare(17, { aliases: ['www'] });
     await declare(18, { hostname: 'my_vm', aliases: ['www'] });
     await declare(19, { hostname: 'shop', aliases: ['www'] });
@@ -97,7 +97,7 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     }
   });
 
-  it('are answered without the upstream server, which is still asked for all other names', async () => {
+  it("dnsmasq answers the domain's names itself, and still forwards all other names upstream", async () => {
     await host.machine.until(`! ${IS_FORWARDED}`);
     const { stdout } = await host.machine.run('busybox nslookup -type=AAAA web1.vm.test 10.88.0.1');
     assert.doesNotMatch(stdout, /NXDOMAIN|REFUSED|SERVFAIL|timed out/);
@@ -109,12 +109,12 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     await host.machine.until(`! ${IS_FORWARDED}`);
   });
 
-  it('are forwarded if dnsmasq has a rule of its own for the domain', async () => {
+  it("the domain's names are forwarded if dnsmasq has its own rule for the domain", async () => {
     await restartDnsmasq('--server=/vm.test/127.0.0.1#5353');
     await host.machine.until(IS_FORWARDED);
   });
 
-  it('need no restart of a dnsmasq that has the configuration of an earlier release', async () => {
+  it("a network's domain needs no restart of a dnsmasq with an earlier release's configuration", async () => {
     await host.crash();
     await host.run(`sed -i '/tags.conf/d; /local-names/d' ${DIR}/ippool.conf; rm ${DIR}/tags.conf ${DIR}/local-names`);
     await restartDnsmasq();
@@ -130,7 +130,7 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
   });
 
   if (isCached('dnsmasq-2.85'))
-    it('reach the guests of dnsmasq 2.85 too, which goes on forwarding', async () => {
+    it('host names also reach the guests of dnsmasq 2.85, which keeps forwarding queries', async () => {
       host.install('dnsmasq', `${withLibrariesOf(cached('dnsmasq'))} ${cached('dnsmasq-2.85')}/usr/sbin/dnsmasq`);
       await restartDnsmasq(OUR_SERVERS);
       assert.equal(await leasedName(12), '4711');

@@ -27,12 +27,12 @@ describe('a dnsmasq with a servers-file of its own', { skip: missingHost() }, ()
   });
   after(() => host.machine.stop());
 
-  it('starts if it got that setting while it was running', () =>
+  it('dnsmasq starts if it was given its own servers-file while it was running', () =>
     assertStartsAfter('echo servers-file=/dev/null >> own.conf'));
 
-  it('starts after ippool has written a new file', () => assertStartsAfter(`rm ${CONFIG}`));
+  it('dnsmasq with its own servers-file starts after ippool writes a file', () => assertStartsAfter(`rm ${CONFIG}`));
 
-  it("starts after an earlier release's file has gained a network while it was stopped", async () => {
+  it('dnsmasq with its own servers-file starts after an old configuration gains a network while stopped', async () => {
     await host.machine.until(`! kill $(cat ${DIR}/pid)`);
     await assertStartsAfter(`sed -i '/tags.conf/d; /servers-file/d; /dhcp-range/d' ${CONFIG}`);
     await host.run(DNSMASQ);

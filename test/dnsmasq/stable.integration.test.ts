@@ -102,7 +102,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
     });
     after(() => host.machine.stop());
 
-    it('keep the address that the earlier release has leased to a NIC in two networks', async () => {
+    it('a guest keeps the address that the earlier release has leased to its NIC in two networks', async () => {
       // Of two lines, dnsmasq prefers the one that it has read last, so each guest leases its newer address.
       for (const number of GUESTS) {
         const order = number % 2 === 0 ? ['default', 'a6', 'b', 'b6'] : ['b', 'b6', 'default', 'a6'];
@@ -120,7 +120,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       assert.equal(await lease6(1), ipv6);
     });
 
-    it('keep it when a second address is added, another VM is deleted, and everything restarts', async () => {
+    it('a guest keeps its address when a second is added, another VM is deleted, and everything restarts', async () => {
       await declare(5, ['b', 'b6']);
       await hasLines(5, 2);
       addresses.set(5, await lease(5));
@@ -139,7 +139,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       assert.equal(await lease6(5), ipv6);
     });
 
-    it('keep it when the second address is released, and get that one when the first is released', async () => {
+    it('a guest keeps its address when its second is released, and gets the second when the first is', async () => {
       await declare(5, ['b']);
       await hasLines(5, 1);
       await assertUnchanged();
@@ -149,7 +149,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       assert.match(await lease(5), /^10\.91\./);
     });
 
-    it('get both addresses of a MAC on two bridges, which is reported for IPv4', async () => {
+    it('a MAC on two bridges gets both addresses, which is reported for IPv4', async () => {
       await declare(7, ['default', 'a6']);
       await declare(17, ['c', 'c6'], macOf(7));
       await reported(`${macOf(7)} is on several bridges of one dnsmasq: 10.91.* on br0, 10.93.* on br1`);
@@ -162,7 +162,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       else assert.doesNotMatch(await declare(7, ['default', 'a6']), /^Warning/m);
     });
 
-    it('keep their address if another VM on the bridge gets their MAC in another network, which is reported', async () => {
+    it('a guest keeps its address if another VM on the bridge gets its MAC elsewhere, which is reported', async () => {
       const ip = await lease(7);
       await declare(18, ['b'], macOf(7));
       await reported(`VMs on one bridge share the MAC ${macOf(7)}: 10.91.* of vm7 on br0, 10.92.* of vm18 on br0`);
@@ -170,7 +170,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       await api('DELETE', 'vms/vm18');
     });
 
-    it('get no address of the host, even of an idle or switched-off interface, or after a restart', async () => {
+    it("a guest never gets a host's address, even of an idle or disabled interface, or after a restart", async () => {
       await api('DELETE', 'vms/vm17');
       await host.machine.until(`${curl('GET', 'networks/c6/reservations')} | grep -x '\\[\\]'`);
       await host.run(`ip link add idle type bridge
@@ -187,7 +187,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       if (isAgent) await startWriter();
     });
 
-    it('keep an address that the host takes later, which is reported', async () => {
+    it('a guest keeps an address that the host takes later, which is reported', async () => {
       const ip = /"ip":"(.*?)"/.exec(await declare(9, ['default']))?.[1];
       await host.run(`ip address add ${ip}/32 dev idle`);
       await reported(`This host and a VM have the same address: ${ip} .vm9`);
