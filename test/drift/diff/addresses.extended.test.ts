@@ -23,14 +23,14 @@ function linkedWorld(...excluded: string[]): World {
 }
 
 describe('the diff of addresses', () => {
-  it('passes over gateways, reserved, excluded, and public addresses', () => {
+  it('drift detection skips gateways, and reserved, excluded, and public addresses', () => {
     const world = linkedWorld('10.0.0.3');
     for (const ip of ['10.0.0.1', '10.0.0.2', '10.0.0.3', '10.0.0.4']) world.see(address(ip));
     world.see({ kind: 'address', id: 'eip', ip: '203.0.113.7', source: 'static' });
     assert.deepEqual(world.lines(), ['in_use_but_free 10.0.0.4']);
   });
 
-  it('makes one drift of several reports, with the one that names the VM', () => {
+  it('several reports of one address become one drift, which uses the report that names the VM', () => {
     const world = linkedWorld();
     world.see(address('10.0.0.9', { id: 'a', mac: OWN }));
     const [first] = world.drifts();
@@ -41,7 +41,7 @@ describe('the diff of addresses', () => {
     );
   });
 
-  it('lets nobody adopt an address while its owner responds too', () => {
+  it('a drifted address cannot be adopted while its recorded owner responds too', () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.9', { mac: OWN });
     world.see(address('10.0.0.9', { mac: OTHER }));
@@ -50,7 +50,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.drifts()[0]?.remedies, ['decline']);
   });
 
-  it('expects no MAC of a range, of a floating address, or from before the allocation', () => {
+  it('drift detection compares no MAC for a range, a floating address, or a pre-allocation sighting', () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.10', { mac: OWN, end_ip: '10.0.0.12' });
     world.allocate('lan', '10.0.0.20', { mac: OWN, floating: true });
@@ -61,7 +61,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), ['mac_mismatch 10.0.0.30']);
   });
 
-  it('calls an address unseen after seven days of listings, or as a rule says, unless its VM exists', () => {
+  it('an address is "unseen" after seven days of listings, or as a rule says, unless its VM exists', () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.9');
     world.allocate('lan', '10.0.0.10', { vm_id: 'Off' });
@@ -74,7 +74,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), []);
   });
 
-  it('calls no range and no floating address unseen, which providers do not report', () => {
+  it('ranges and floating addresses are never "unseen", because providers do not report them', () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.16', { end_ip: '10.0.0.31' });
     world.allocate('lan', '10.0.0.9', { floating: true });
@@ -82,7 +82,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), []);
   });
 
-  it('calls no address unseen, in any VRF, that is in use in an unknown network', () => {
+  it('an address that is in use in an unknown network is not "unseen" in any VRF', () => {
     const world = new World();
     world.plan('network', 'lan', '10.0.0.0/24', { vrf: 'red' });
     world.link('lan', world.see({ kind: 'subnet', id: 's', network: 'vpc', cidrs: ['10.0.0.0/24'] }));
@@ -95,7 +95,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), ['unseen 10.0.0.11']);
   });
 
-  it('calls nothing unseen while an account that shares the network cannot be read', () => {
+  it('no address is "unseen" while an account that shares its network cannot be read', () => {
     const world = linkedWorld();
     world.see(address('10.0.0.8', { network_account: 'aws:1' }), { account: 'aws:2' });
     for (const ip of ['10.0.0.8', '10.0.0.9']) world.allocate('lan', ip, { at: 3 * DAY });
@@ -106,7 +106,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), ['unseen 10.0.0.9']);
   });
 
-  it('shows a declined address, which can be released once nothing uses it', () => {
+  it('drift shows a declined address, which can be released once nothing uses it', () => {
     const world = linkedWorld('10.0.0.9');
     for (const ip of ['10.0.0.9', '10.0.0.10'])
       world.record({ type: 'address_declined', block: 'lan', address: ip, provider: 'aws' });

@@ -9,7 +9,7 @@ const subnet = (id: string, network: string, ...cidrs: string[]): ObservedSubnet
 };
 
 describe('the diff of networks and subnets', () => {
-  it('notes a default VPC once in each region, in a VRF of its own', () => {
+  it('drift detection notes a default VPC once in each region, in a separate VRF', () => {
     const world = new World();
     world.plan('network', 'office', '172.31.0.0/24');
     for (const region of ['north', 'south']) {
@@ -23,7 +23,7 @@ describe('the diff of networks and subnets', () => {
     );
   });
 
-  it('ends an overlap by a rule, and lets a mapping by hand come before the rule', () => {
+  it('a VRF rule resolves an overlap, and a manual mapping takes precedence over the rule', () => {
     const world = new World();
     world.see(vpc('a', '10.0.0.0/16'));
     const other = world.see(vpc('b', '10.0.0.0/17'), { account: 'aws:2' });
@@ -35,7 +35,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(vrfs(), ['unmanaged cloud-aws-1', 'unmanaged blue']);
   });
 
-  it('lets VPCs and pools lie in a pool of AWS VPC IPAM', () => {
+  it('VPCs and pools inside an AWS VPC IPAM pool are not reported as overlaps', () => {
     const world = new World();
     world.see({ ...vpc('top', '10.0.0.0/8'), is_pool: true });
     world.see({ ...vpc('north', '10.0.0.0/12'), is_pool: true });
@@ -43,7 +43,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(world.lines(), ['unmanaged 10.0.0.0/12', 'unmanaged 10.0.0.0/16', 'unmanaged 10.0.0.0/8']);
   });
 
-  it('takes one CIDR that two providers on the premises report for one wire, which the first one names', () => {
+  it('a CIDR that two on-premises providers report is one network, named by the first provider', () => {
     const world = new World();
     world.plan('network', 'lan', '10.0.0.0/24', { name: 'libvirt', meta: { account: 'onprem:libvirt' } });
     for (const provider of ['libvirt', 'arp']) {
@@ -56,7 +56,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(world.lines(), ['overlap 10.0.0.0/24', 'overlap 10.0.0.0/24']);
   });
 
-  it('finds the network of a regional subnet in no region', () => {
+  it('a regional subnet is matched to its global network, which has no region', () => {
     const world = new World();
     const { key } = world.see(vpc('global'), { region: '' });
     world.record({ type: 'vrf_mapped', observation: key, to_vrf: 'blue' });
@@ -64,7 +64,7 @@ describe('the diff of networks and subnets', () => {
     assert.equal(world.drifts()[0]?.vrf, 'blue');
   });
 
-  it('pairs each CIDR of a subnet with one of its networks', () => {
+  it('drift detection pairs each CIDR of a subnet with one of its networks', () => {
     const world = new World();
     const before = world.see(subnet('s', 'a', '10.0.0.0/24', '10.1.0.0/24', 'fd00::/64'));
     for (const [index, cidr] of ['10.1.0.0/24', '10.0.0.0/24', 'fd00::/64'].entries()) {
@@ -76,7 +76,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(world.lines(), ['cidr_mismatch 10.0.0.0/23', 'missing 10.1.0.0/24', 'unmanaged fd01::/64']);
   });
 
-  it('misses nothing where no listing is complete', () => {
+  it("no network is reported as missing unless a provider's listing is complete", () => {
     const world = new World();
     world.see(vpc('a'));
     const gone = world.see(subnet('s', 'a', '10.0.0.0/24'));
@@ -94,7 +94,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(world.lines(), []);
   });
 
-  it('compares names and tags as the plan can spell them, and notices a removed tag', () => {
+  it('drift compares names and tags in the form that ippool can store, and notices a removed tag', () => {
     const world = new World();
     const named = { ...subnet('s', 'a', '10.0.0.0/24'), name: 'Web (public)' };
     const tags = { Name: 'Web (public)', 'aws:createdBy': 'root' };
@@ -105,7 +105,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(world.lines(), ['tag_mismatch 10.0.0.0/24']);
   });
 
-  it('takes the severity from the first rule that matches', () => {
+  it('a drift takes its severity from the first matching rule', () => {
     const world = new World();
     world.see({ ...vpc('a', '10.0.0.0/16'), tags: { env: 'lab' } });
     world.see({ ...vpc('b', '10.1.0.0/16'), tags: { env: 'prod' } });
@@ -118,13 +118,13 @@ describe('the diff of networks and subnets', () => {
     );
   });
 
-  it('keeps the id of a drift between releases, because what is ignored or announced names it', () => {
+  it('a drift keeps its ID across releases, because ignore records and announcements refer to it', () => {
     const world = new World();
     world.see(vpc('a', '10.0.0.0/16'));
     assert.equal(world.drifts()[0]?.id, 'drift-73ac7edc056a69d7');
   });
 
-  it('works in small steps, also when thousands of networks have one CIDR', () => {
+  it('drift detection works in small steps, even when thousands of networks share one CIDR', () => {
     const world = new World();
     for (let index = 0; index < 5000; index++) world.see(vpc(`vpc-${index}`, '10.0.0.0/16'));
     let steps = 0;

@@ -51,7 +51,7 @@ function restored(events: Iterable<ProviderEvent>): ProviderReducer {
 }
 
 describe('observed state', () => {
-  it('has no event for a resource that is unchanged, and yet knows when it was last seen', () => {
+  it('an unchanged resource causes no event, and yet its last-seen time is known', () => {
     const { list, times, observed } = start();
     assert.equal(observed.listedAt('lab', VMS, 'vm'), undefined);
     list(1, [vm('a')]);
@@ -60,7 +60,7 @@ describe('observed state', () => {
     assert.equal(observed.listedAt('lab', VMS, 'vm'), 2);
   });
 
-  it('agrees with a model, also after a snapshot', () => {
+  it('the observed provider state agrees with a model, also after a snapshot', () => {
     const step = fc.record({
       names: fc.dictionary(fc.constantFrom('a', 'b', 'c'), fc.constantFrom('x', 'y')),
       isComplete: fc.boolean(),
@@ -91,14 +91,14 @@ describe('observed state', () => {
     fc.assert(property);
   });
 
-  it('names a resource of partial listings once an hour at most', () => {
+  it('partial listings record a resource as seen at most once an hour', () => {
     const { list } = start();
     list(0, [vm('a')], 'abandon');
     assert.deepEqual(list(SEEN_MS - 1, [vm('a')], 'abandon'), []);
     assert.deepEqual(list(SEEN_MS, [vm('a')], 'abandon'), ['resources_seen']);
   });
 
-  it('continues a listing from a snapshot, and misses only what no page had', () => {
+  it('a provider listing resumes after a snapshot, and only resources on no page count as missing', () => {
     const { list, source, apply, reducer, observed } = start();
     list(1, [vm('a'), vm('b'), vm('c')]);
     observed.apply(syncOf(2, 'running'));
@@ -119,7 +119,7 @@ describe('observed state', () => {
     assert.equal(new ListingComparison(source, VMS).checkpoint, undefined);
   });
 
-  it('has a snapshot of the moment of the call', () => {
+  it('a snapshot of the observed state reflects the moment at which it was requested', () => {
     const { list, reducer } = start();
     list(1, [vm('a')]);
     const [expected, snapshot] = [[...reducer.snapshot()], reducer.snapshot()];
@@ -127,7 +127,7 @@ describe('observed state', () => {
     assert.deepEqual([...snapshot], expected);
   });
 
-  it('loses the observations of a provider with it', () => {
+  it('removing a provider removes its observations', () => {
     const { list, observed, reducer } = start();
     list(1, [vm('a')]);
     const { version } = observed;
@@ -135,32 +135,32 @@ describe('observed state', () => {
     assert.deepEqual([[...observed.all()], reducer.offline.isEmpty(), observed.version > version], [[], true, true]);
   });
 
-  it('keeps the last 20 syncs and the last success, and counts its schedule from the last one', () => {
+  it('a provider keeps its last 20 syncs and last success, and is scheduled from the last sync', () => {
     const { observed, source } = start();
     assert.equal(nextSyncAt(source), 0);
     for (let sync = 1; sync <= 30; sync++) observed.apply(syncOf(sync, sync === 2 ? 'succeeded' : 'failed'));
     assert.deepEqual([source.syncs.length, lastSuccess(source)?.sync, nextSyncAt(source)], [21, 2, 90_000]);
   });
 
-  it('has keys that never change', () => {
+  it('the keys of observations never change', () => {
     assert.equal(observationKey('lab', VMS, 'vm', 'a'), 'res-503809c7bcce87a7');
   });
 
-  it('tells lists and members apart', () => {
+  it('the comparison of observed values distinguishes list order, list items, and object keys', () => {
     const values: object[] = [{}, { a: ['x'] }, { a: ['x', 'y'] }, { a: ['y', 'x'] }, { a: 'x' }, { constructor: 'x' }];
     for (const a of values) for (const b of values) assert.equal(isSame(a, structuredClone(b)), a === b);
   });
 });
 
 describe('parts of events', () => {
-  it('are bounded, and lose nothing', () => {
+  it('large observation events are split into bounded parts without loss', () => {
     const ids = Array.from({ length: 20_000 }, (_, at) => `id-${at}`);
     const parts = [...splitForEvents(ids)];
     assert.deepEqual(parts.flat(), ids);
     assert.ok(parts.every((part) => JSON.stringify(part).length < 33_000));
   });
 
-  it('have exactly the listings that were put into blocks', () => {
+  it('encoding provider listings as blocks preserves exactly those listings', () => {
     const names = fc.constantFrom('a', 'b', 'c');
     const listing = fc.record({ account: names, region: names, kind: fc.constantFrom('vm', 'subnet') });
     const property = fc.property(fc.uniqueArray(listing, { selector: listingKey }), (listings) => {

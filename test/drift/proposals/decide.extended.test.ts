@@ -61,14 +61,14 @@ describe('two proposals', () => {
     }
   };
   for (const [name, first, second, expected] of cases) {
-    it(`with ${name}: ${expected}`, () => {
+    it(`two proposals with ${name} have the outcome "${expected}"`, () => {
       assert.deepEqual([outcomeOf(first, second), outcomeOf(second, first)], [expected, expected]);
     });
   }
 });
 
 describe('a proposal that has begun', () => {
-  it('is no longer approved, dropped, or expired', () => {
+  it('a proposal that has begun can no longer be approved, dropped, or expired', () => {
     const table = new ProposalTable();
     propose(table, ['p']);
     begin(table, 'p');
@@ -89,7 +89,7 @@ describe('the state of proposals', () => {
     while (commit(table, decideCleanup(table, originAt(at))).length > 0);
   };
 
-  it('has at most 1,000 open ones, which all expire', () => {
+  it('at most 1,000 proposals can be open, and all of them expire', () => {
     const table = new ProposalTable();
     propose(table, idsOf('p', 1000));
     assert.throws(() => propose(table, ['more']), { code: 'quota_exceeded' });
@@ -97,7 +97,7 @@ describe('the state of proposals', () => {
     assert.deepEqual([table.open.size, table.all.size], [0, 1000]);
   });
 
-  it('has at most 2 approvals and 50 comments for each', () => {
+  it('a proposal has at most 2 approvals and 50 comments', () => {
     const table = new ProposalTable();
     propose(table, ['p']);
     const comment = (text: string) => commit(table, decideComment(resolveProposal(table, 'p'), text, originAt(1)));
@@ -107,7 +107,7 @@ describe('the state of proposals', () => {
     assert.equal(resolveProposal(table, 'p').events.length, 52);
   });
 
-  it('forgets the oldest of a group, and what is half done not by its age', () => {
+  it('the oldest finished proposals are pruned first, but half-done proposals never by age', () => {
     const table = new ProposalTable();
     end(table, 'half', 'half_done', 0);
     end(table, 'done', 'done', 0);

@@ -13,7 +13,7 @@ const terms = (policies: readonly Unnamed[], severity?: DriftSeverity, cidr = '1
   termsOf(named(policies), { action: deletionOf('s', { cidr }), severity }, 1000);
 
 describe('the terms of a proposal', () => {
-  it('are one approval within a week, unless a policy sets others', () => {
+  it('a proposal needs one approval within a week, unless a policy sets other terms', () => {
     assert.deepEqual(terms([]), { required: 1, expires_at: 1000 + 7 * 86_400_000 });
     assert.deepEqual(terms([{ expires_seconds: 900_000 }]), { required: 1, expires_at: 900_001_000 });
   });
@@ -27,25 +27,25 @@ describe('the terms of a proposal', () => {
     [{ max_size: 256 }, { max_size: 255 }],
   ];
   for (const [met, unmet] of conditions) {
-    it(`depend on ${Object.keys(met).join()}`, () => {
+    it(`a proposal's approval terms depend on ${Object.keys(met).join()}`, () => {
       const required = (policy: Unnamed) => terms([{ ...policy, approvals: 'none' }], 'warning').required;
       assert.deepEqual([required(met), required(unmet)], [0, 1]);
     });
   }
 
-  it('measure IPv6 exactly', () => {
+  it("a policy's size limit is exact for IPv6 networks", () => {
     const required = (cidr: string) => terms([{ max_size: 2 ** 64, approvals: 'none' }], 'info', cidr).required;
     assert.deepEqual([required('fd00::/64'), required('fd00::/63')], [0, 1]);
   });
 
-  it('are the strictest of all policies that match, in any order', () => {
+  it('a proposal gets the strictest terms of all matching policies, in any order', () => {
     const broad = { approvals: 'none', expires_seconds: 60 } as const;
     const narrow = { kind: 'delete_subnet', approvals: 'two', expires_seconds: 120 } as const;
     assert.deepEqual(terms([broad, narrow]), { required: 2, policy: 'p1', expires_at: 61_000 });
     assert.deepEqual(terms([narrow, broad]), { required: 2, policy: 'p0', expires_at: 61_000 });
   });
 
-  it('get no laxer by leaving out the drift', () => {
+  it('a proposal cannot get laxer terms by omitting its drift', () => {
     const policies = [{ approvals: 'none' }, { severity: 'critical', approvals: 'two', expires_seconds: 60 }] as const;
     assert.equal(terms(policies, 'info').required, 0);
     assert.deepEqual(terms(policies), terms(policies, 'critical'));
@@ -56,7 +56,7 @@ describe('the terms of a proposal', () => {
 describe('a policy', () => {
   const set = (table: ProposalTable, policy: Policy) => commit(table, decideSetPolicy(table, policy, originAt(5)));
 
-  it('permits the deletion of the subnets that it names, where it matches', () => {
+  it('a policy permits deleting the subnets that it names, where it matches', () => {
     const policies = named([{ approvals: 'none' }, { provider: 'aws', account: 'aws:1', may_delete: ['s'] }]);
     const actions = [deletionOf('s'), deletionOf('t'), deletionOf('s', { account: 'aws:2' })];
     assert.deepEqual(
@@ -65,7 +65,7 @@ describe('a policy', () => {
     );
   });
 
-  it('tightens the proposals that have not begun, when it is set or removed', () => {
+  it('setting or removing a policy tightens the terms of proposals that have not begun', () => {
     const table = new ProposalTable();
     const termsNow = () => [...table.all.values()].map(({ made }) => [made.required, made.policy, made.expires_at]);
     set(table, { name: 'lax', approvals: 'none', expires_seconds: 600 });
@@ -80,7 +80,7 @@ describe('a policy', () => {
     assert.deepEqual(set(table, { expires_seconds: 60, approvals: 'none', name: 'strict' }), []);
   });
 
-  it('is refused if it sets nothing, or would not do what it seems to', () => {
+  it('a policy is refused if it sets nothing, or would not do what it seems to', () => {
     const mistakes: readonly (readonly [field: string, Unnamed])[] = [
       ['approvals', { provider: 'aws' }],
       ['max_size', { min_size: 2, max_size: 1, approvals: 'two' }],
@@ -95,7 +95,7 @@ describe('a policy', () => {
       });
   });
 
-  it('is one of at most 100', () => {
+  it('at most 100 policies can exist', () => {
     const table = new ProposalTable();
     for (let n = 0; n < 100; n++) set(table, { name: `p${n}`, approvals: 'one' });
     assert.throws(() => set(table, { name: 'more', approvals: 'one' }), { code: 'quota_exceeded' });

@@ -39,7 +39,7 @@ function decideAny(table: ProposalTable, random: Random, step: number): Proposal
   }
 }
 
-it(`the event family of proposals continues from a snapshot as from its history, seed ${SEED}`, () => {
+it(`proposals restored from a snapshot behave as if replayed from their history, seed ${SEED}`, () => {
   const random = new Random(SEED);
   const reducer = new ProposalReducer();
   const stateOf = ({ table }: ProposalReducer) => [table.policies, [...table.all], [...table.open.keys()]];

@@ -31,7 +31,7 @@ function eventsAt(random: Random, at: number): DriftEvent[] {
 }
 
 describe('the event family of drift', () => {
-  it(`continues from a snapshot as from its history, also if clocks differ, seed ${SEED}`, () => {
+  it(`drift records restored from a snapshot behave as if replayed, even if clocks differ, seed ${SEED}`, () => {
     const random = new Random(SEED);
     const reducer = new DriftReducer();
     assert.deepEqual(
@@ -54,7 +54,7 @@ describe('the event family of drift', () => {
     }
   });
 
-  it('forgets what is no longer ignored when something else is', () => {
+  it('expired ignore records are pruned when another drift is ignored', () => {
     const reducer = new DriftReducer();
     for (const at of [0, 10])
       reducer.apply({
@@ -69,7 +69,7 @@ describe('the event family of drift', () => {
     assert.equal([...reducer.snapshot()].length, 1);
   });
 
-  it('lets decisions compete with each other, and not with announcements', () => {
+  it('concurrent drift decisions conflict with each other, but not with announcements', () => {
     const reducer = new DriftReducer();
     const aspects = eventsAt(new Random(1), 0).map((event) => reducer.requirementsOf([event]).claims.join());
     assert.deepEqual(aspects, [
