@@ -41,7 +41,7 @@ async function startMember(t: TestContext, now: () => number) {
 }
 
 describe("an etcd member with certificates from the service's CA", { skip: missingEtcd() }, () => {
-  it('presents a renewed certificate on both ports without a restart', async (t) => {
+  it('an etcd member presents a renewed certificate on both ports without a restart', async (t) => {
     t.mock.timers.enable({ apis: ['setInterval'] });
     let time = Date.now();
     const { ports, data_dir, authorityDir } = await startMember(t, () => time);
@@ -61,7 +61,7 @@ describe("an etcd member with certificates from the service's CA", { skip: missi
     assert.equal(statSync(join(data_dir, 'member.pem')).mode & 0o777, 0o600);
   });
 
-  it("accepts its node, but neither a client without a certificate nor the API's certificate", async (t) => {
+  it("an etcd member accepts its node, but not a client with no certificate or the API's certificate", async (t) => {
     const { ports, authorityDir } = await startMember(t, Date.now);
     const canRead = async (tls: Tls) => {
       const client = new EtcdClient({ endpoints: [`https://127.0.0.1:${ports[1]}`], tls, now: Date.now });

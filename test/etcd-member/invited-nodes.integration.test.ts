@@ -93,7 +93,7 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     discard(folder);
   });
 
-  it('leaves no member if it never starts, and only the same machine can try again', async () => {
+  it('an invited node that never starts leaves no member, and only the same machine can try again', async () => {
     const secret = await secretFor('hv2');
     const { invitation } = await admit(secret, 'first');
     assert.deepEqual(readdirSync(pathOf('hv1', 'invitations')), []);
@@ -109,7 +109,7 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     assert.deepEqual(await roles(), ['hv1']);
   });
 
-  it('gives the first node its quorum back if it fails after it has got a vote', async () => {
+  it('the first node regains its quorum if an invited node fails after becoming a voter', async () => {
     const { admission, config } = await joinAs('hv2');
     assert.deepEqual(await roles(), ['hv1', 'hv2']);
     await stop('hv2');
@@ -123,7 +123,7 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     assert.deepEqual(readdirSync(pathOf('hv2')).sort(), ['cluster.json', 'key', 'sealed']);
   });
 
-  it('replaces a dead node, whose tokens are revoked', async () => {
+  it('an invited node replaces a dead node, whose tokens are revoked', async () => {
     await joinAs('hv2');
     const dead = clientOf('hv1', (await joinAs('hv3')).invitation.adminSecret);
     for (const name of ['backup-2', 'offsite']) await dead.tokens.create({ name, role: 'backup' });
@@ -144,14 +144,14 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     assert.ok(networks.some(({ cidr }) => cidr === '10.8.0.0/24'));
   });
 
-  it('deletes the waiting key of a revoked invitation', async () => {
+  it("revoking a node's invitation deletes the key that was stored for it", async () => {
     await secretFor('hv4');
     assert.equal(readdirSync(pathOf('hv1', 'invitations')).length, 1);
     await clientOf('hv2').tokens.revoke('invite:hv4');
     await until('the key is gone', () => readdirSync(pathOf('hv1', 'invitations')).length === 0);
   });
 
-  it('revokes its own tokens when it leaves', async () => {
+  it('a node revokes its own tokens when it leaves the cluster', async () => {
     const { invitation, config } = await joinAs('hv4');
     const leaving = clientOf('hv1', invitation.adminSecret);
     await leaving.tokens.create({ name: 'backup-2', role: 'backup' });

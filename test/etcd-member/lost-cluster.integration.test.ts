@@ -15,7 +15,7 @@ function checksums(json: string): unknown[] {
 }
 
 describe('a cluster of which one data folder is left', { skip: missingEtcd() }, () => {
-  it('is restored from that folder, which does not change', async (t) => {
+  it('a cluster is restored from its one remaining data folder, which stays unchanged', async (t) => {
     const members = await OwnMembers.prepare(3);
     t.after(() => members.remove());
     await members.startAll();

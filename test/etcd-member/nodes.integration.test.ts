@@ -22,7 +22,7 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
   });
   after(() => nodes.remove());
 
-  it('allocate addresses as one service', async () => {
+  it('three nodes with their own etcd members allocate addresses as one service', async () => {
     const allocated = await Promise.all(
       [1, 2, 3].map(async (id) => {
         const response = await nodes.call(id, 'POST', '/ip/allocate', { vm_id: `vm-${id}` });
@@ -37,7 +37,7 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
     }
   });
 
-  it('report the same status on every node, in the format of go-ipam', async () => {
+  it("every node reports the same cluster status, in go-ipam's format", async () => {
     let [status, other] = [await nodes.status(2), await nodes.status(3)];
     await until('both see all nodes, in one term', async () => {
       [status, other] = [await nodes.status(2), await nodes.status(3)];
@@ -66,7 +66,7 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
     assert.equal(other.config_change_id, status.config_change_id);
   });
 
-  it('refuse requests for an invalid, unknown, or existing node', async () => {
+  it('a cluster refuses membership requests for an invalid, unknown, or existing node', async () => {
     const refused = async (method: string, path: string, body?: object) => {
       const response = await nodes.call(1, method, path, body);
       return [response.status, ((await response.json()) as { code: string }).code];
@@ -80,7 +80,7 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
     assert.deepEqual(await refused('DELETE', '/cluster/nodes/9'), [404, 'node_not_found']);
   });
 
-  it('add a fourth node, first as a learner, and remove it', async () => {
+  it('a cluster adds a fourth node, first as a learner, and removes it', async () => {
     const [port = 0] = await freePorts(1);
     const addr = `127.0.0.1:${port}`;
     assert.equal((await nodes.call(1, 'POST', '/cluster/nodes', { node_id: 4, addr })).status, 204);
@@ -102,7 +102,7 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
     nodes.addresses.delete(4);
   });
 
-  it('record who was added, who was removed, and who leads, in the audit log and in the events', async () => {
+  it('added nodes, removed nodes, and leader changes appear in the audit log and in the events', async () => {
     // A node records a new leader only at its next poll.
     for (const path of ['/audit?limit=1000', '/events?limit=1000']) {
       await until(`${path} has node 4 and the leader`, async () => {
@@ -117,7 +117,7 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
     }
   });
 
-  it('take their etcd with them when they are killed', async () => {
+  it("a node's etcd exits when the node is killed", async () => {
     const own = nodes.processesOf(3);
     const others = [...nodes.processesOf(1), ...nodes.processesOf(2)];
     assert.ok(own.length > 0);
@@ -126,7 +126,7 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
     assert.deepEqual([...nodes.processesOf(1), ...nodes.processesOf(2)], others);
   });
 
-  it('continue without one node, and refuse to lose the quorum', async () => {
+  it('a three-node cluster continues without one node, and refuses a change that would lose the quorum', async () => {
     await until('two allocate', async () => {
       return (await nodes.call(1, 'POST', '/ip/allocate', { vm_id: 'vm-a' })).ok;
     });
@@ -144,13 +144,13 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
     assert.equal((await nodes.status(1)).nodes.length, 3);
   });
 
-  it('restart with their data', async () => {
+  it('cluster nodes restart with their data', async () => {
     await nodes.start(3);
     const allocation = await nodes.call(3, 'GET', '/ip/vm-a');
     assert.equal(allocation.status, 200);
   });
 
-  it('exit with their etcd, and log the reason', async () => {
+  it('a node exits when its etcd does, and logs the reason', async () => {
     const pid = nodes.processesOf(3).find((id) => readlinkSync(`/proc/${id}/exe`).endsWith('/etcd'));
     assert.ok(pid);
     const ended = nodes.node(3).exited;
@@ -159,7 +159,7 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
     assert.match(nodes.node(3).stderr(), /etcd member of this node \(node 3\) exited/);
   });
 
-  it('stop in order on SIGTERM, and so does their etcd', async () => {
+  it('a node and its etcd shut down cleanly on SIGTERM', async () => {
     const { code } = await nodes.node(2).stop();
     assert.equal(code, 0);
     assert.deepEqual(nodes.processesOf(2), []);

@@ -78,7 +78,7 @@ describe('a cluster that setup has made', { skip }, () => {
     discard(home);
   });
 
-  it('explains a lost quorum in the same words everywhere', async (t) => {
+  it('a lost quorum is explained in the same words everywhere', async (t) => {
     const host = new Hypervisor(t, 'hv2', nodes.node(2).url, { token, dnsmasqOf: withoutProcess });
     Object.assign(host.settings, { ca_file: caFile });
     mkdirSync(host.settings.state_dir);
@@ -118,14 +118,14 @@ describe('a cluster that setup has made', { skip }, () => {
       }
     };
 
-    await t.test('on a node that has lost its peers', async () => {
+    await t.test('a node that has lost its peers explains the lost quorum', async () => {
       await nodes.kill(1, 3);
       const { term } = await clientOf(2).cluster.status();
       await expectSentence(0);
       assert.equal((await clientOf(2).cluster.status()).term, term, 'a higher term would force an election later');
     });
 
-    await t.test('on a node that has booted alone', async () => {
+    await t.test('a node that has booted alone explains the lost quorum', async () => {
       await nodes.kill(2);
       await nodes.boot(2);
       await expectSentence(75);
@@ -134,7 +134,7 @@ describe('a cluster that setup has made', { skip }, () => {
       assert.equal((await ippool('doctor', '--cluster', '--config', configOf(2), '--server', server)).code, 1);
     });
 
-    await t.test('until the other nodes are back', async () => {
+    await t.test('the cluster serves again once the other nodes are back', async () => {
       await Promise.all([nodes.boot(1), nodes.boot(3)]);
       await isComplete();
       assert.notEqual(await host.boot(2), address);
@@ -142,12 +142,12 @@ describe('a cluster that setup has made', { skip }, () => {
   });
 
   // Go never uses a proxy for loopback addresses, so only the environment can show this.
-  it('keeps the proxy from its members', () => {
+  it("a node keeps proxy variables out of its etcd member's environment", () => {
     const environment = readFileSync(`/proc/${nodes.processesOf(1).at(-1)}/environ`, 'utf8');
     assert.deepEqual([/PATH=/.test(environment), /proxy=/i.test(environment)], [true, false]);
   });
 
-  it("waits with a full database until the manual's remedy has freed space", async () => {
+  it("a cluster with a full database waits until the manual's remedy has freed space", async () => {
     const manual = readFileSync('docs/operate/etcd.md', 'utf8');
     const [, variables, remedy] = /((?:export ETCDCTL.*\n)+)([^`]*)/.exec(manual)!;
     const runOn = (id: number, script: string) => {
@@ -167,7 +167,7 @@ describe('a cluster that setup has made', { skip }, () => {
     await eventually(() => clientOf(3).ip.allocate({ vm_id: 'after-defrag' }));
   });
 
-  it("promises on no node to survive a loss while a node's address has changed", async () => {
+  it("no node promises to survive the loss of a node while a node's address has changed", async () => {
     const survivalOn = async (id: number) => survivalOf(await clientOf(id).cluster.status());
     const file = JSON.parse(readFileSync(configOf(3), 'utf8'));
     const restartAt = async (raft_addr: string) => {
@@ -185,7 +185,7 @@ describe('a cluster that setup has made', { skip }, () => {
     await eventually(async () => assert.ok((await survivalOn(3)).survives));
   });
 
-  it('says how a node returns whose data is lost or older', async () => {
+  it('ippool explains how to bring back a node whose data is lost or outdated', async () => {
     // Only a leader that stays in office remembers how far a follower had got.
     const id = (await clientOf(2).cluster.status()).leader_id === 'hv3' ? 1 : 3;
     const [data, older, newest] = ['etcd', 'older', 'newest'].map((name) => join(nodes.dataDir(id), name));
@@ -211,7 +211,7 @@ describe('a cluster that setup has made', { skip }, () => {
     await nodes.start(id);
   });
 
-  it('reports the removal of the node that was asked', async () => {
+  it('a cluster reports the removal of the node that received the request', async () => {
     await isComplete();
     const { code, text } = await ippool('cluster', 'remove-node', 'hv2');
     assert.deepEqual([code, text], [0, 'Node hv2 removed\n']);

@@ -37,7 +37,7 @@ describe('a database that is nearly full', { skip: missingEtcd() }, () => {
     }
   });
 
-  it('is in the status', async () => {
+  it('the status reports an etcd database that is nearly full', async () => {
     const { members } = (await (await fetch(`${node.url}/api/v1/cluster/status`)).json()) as ClusterStatus;
     assert.deepEqual(
       members.map(({ healthy, db_quota_bytes, db_nearly_full }) => [healthy, db_quota_bytes, db_nearly_full]),
@@ -47,7 +47,7 @@ describe('a database that is nearly full', { skip: missingEtcd() }, () => {
     assert.match(stdout, /NEARLY FULL: 1\d\.\d of 20\.0 MiB\n/);
   });
 
-  it('is in the log, before changes are refused', async () => {
+  it('the log warns of a nearly full etcd database before changes are refused', async () => {
     await until('the log says it', () => /has reached [89]\d% of its quota: /.test(node.stdout()));
     const body = JSON.stringify({ vm_id: 'vm1' });
     const headers = { 'Content-Type': 'application/json' };

@@ -41,7 +41,7 @@ describe('the status of a cluster', { skip: missingEtcd() }, () => {
   const apiNodes = (...ids: number[]) =>
     ids.map((id) => `Node ${id}: ${nodes.node(id).url}  ippool ${packageVersion()}`);
 
-  it('lists members and API nodes in order', async () => {
+  it('cluster status lists members and API nodes in order', async () => {
     await until('all are registered and healthy', async () => {
       const { clients, members } = await nodes.status(2);
       return clients.length === 3 && members.every(({ healthy }) => healthy);
@@ -54,7 +54,7 @@ describe('the status of a cluster', { skip: missingEtcd() }, () => {
     assert.deepEqual(section(text, 'API Nodes:'), apiNodes(1, 2, 3));
   });
 
-  it('reports that a killed node does not respond, even if it was the leader', async () => {
+  it('cluster status reports that a killed node does not respond, even if it was the leader', async () => {
     let killed = 0;
     await until('one leads', async () => (killed = Number((await nodes.status(1)).leader_id)) !== 0);
     const [observer = 0, other = 0] = [1, 2, 3].filter((id) => id !== killed);
@@ -76,7 +76,7 @@ describe('the status of a cluster', { skip: missingEtcd() }, () => {
     assert.deepEqual(section(text, 'API Nodes:'), apiNodes(observer, other));
   });
 
-  it('says that the node of a cluster.json cannot be found, and never shows another one', async () => {
+  it('cluster status says that the node in cluster.json is unreachable, and never shows another node', async () => {
     const [down = 0] = (await Promise.all([1, 2, 3].map(async (id) => ((await isUp(id)) ? [] : [id])))).flat();
     const refused = async (pattern: RegExp) => {
       const { code, stdout, stderr } = await runCli(['cluster', 'status', '--config', configOf(down)], { cwd: '/' });

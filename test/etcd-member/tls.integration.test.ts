@@ -30,7 +30,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     rmSync(folder, { recursive: true });
   });
 
-  it('form a cluster in which members and nodes trust each other', async () => {
+  it('nodes with certificates form a cluster in which members and nodes trust each other', async () => {
     const response = await nodes.call(2, 'POST', '/ip/allocate', { vm_id: 'vm-1' });
     assert.equal(response.status, 201);
     assert.equal((await nodes.call(3, 'GET', '/ip/vm-1')).status, 200);
@@ -39,7 +39,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     });
   });
 
-  it('refuse clients without a certificate', async () => {
+  it('nodes with certificates refuse clients without a certificate', async () => {
     const address = memberClientAddress(readClusterFile(join(nodes.dataDir(1), 'cluster.json')));
     const now = () => Date.now();
     const ask = async (url: string, more: object) => {
@@ -56,7 +56,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     assert.ok(await ask(`https://${address}`, { tls: { ca, cert, key }, timeoutMs: LIMIT_MS }));
   });
 
-  it('add another node', async () => {
+  it('a cluster with certificates can add another node', async () => {
     const [port = 0] = await freePorts(1);
     const addr = `127.0.0.1:${port}`;
     await until('etcd accepts a new member', async () => {
@@ -76,7 +76,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     assert.match(last, /^ippool: /);
   };
 
-  it('report invalid files', async () => {
+  it('a node reports invalid certificate files', async () => {
     const { ca, cert, key } = files;
     const other = makeCertificates(join(folder, 'other'));
     const away = ['--etcd', 'https://127.0.0.1:1'];
@@ -93,7 +93,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     );
   });
 
-  it('soon report whose certificate is not accepted, and the setting', async () => {
+  it('a node promptly reports whose certificate is rejected, and names the setting', async () => {
     const { ca, cert, key } = files;
     const other = makeCertificates(join(folder, 'stranger'));
     const to = ['--etcd', `https://${memberClientAddress(readClusterFile(join(nodes.dataDir(1), 'cluster.json')))}`];
@@ -105,7 +105,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     ]);
   });
 
-  it('do not start etcd with a certificate that no client can accept', async () => {
+  it('a node does not start etcd with a certificate that no client can accept', async () => {
     const alone = await OwnMembers.prepare(1);
     await alone.configure(1);
     const own = ['--cluster', '--config', join(alone.dataDir(1), 'cluster.json'), '--etcd-binary', etcdBinary()];
@@ -117,7 +117,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     await alone.remove();
   });
 
-  it('require all three files', async () => {
+  it('a node with TLS requires all three files: certificate, key, and CA', async () => {
     const config = join(nodes.dataDir(1), 'cluster.json');
     const { code, stderr } = await runCli(['server', '--cluster', '--config', config, '--etcd-ca', files.ca]);
     assert.equal(code, 2);
