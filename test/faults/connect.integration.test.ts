@@ -7,7 +7,7 @@ import { startServer } from '../support/server.ts';
 const TRIES = 20;
 
 describe('a CONNECT request, which the server does not support', () => {
-  it('does not crash the server when its client resets the connection', async (t) => {
+  it('a CONNECT request does not crash the server when its client resets the connection', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.kill('SIGKILL'));
     const { hostname, port } = new URL(server.url);
@@ -22,7 +22,7 @@ describe('a CONNECT request, which the server does not support', () => {
     assert.deepEqual(await server.stop(), { code: 0, signal: null });
   });
 
-  it('does not prevent a shutdown when its client stays connected', async (t) => {
+  it('a CONNECT request does not prevent a shutdown when its client stays connected', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.kill('SIGKILL'));
     const { hostname, port } = new URL(server.url);

@@ -30,7 +30,7 @@ describe(
   'a full disk',
   { skip: missingTools({ unshare: 'util-linux', nsenter: 'util-linux', prlimit: 'util-linux' }) },
   () => {
-    it('refuses only changes, with 507, until there is space (ENOSPC)', async (t) => {
+    it('on a full disk, the server refuses only changes, with 507, until there is space (ENOSPC)', async (t) => {
       const disk = await smallDisk(t, '256k');
       const filler = join(disk.seen, 'filler');
       writeFileSync(filler, Buffer.alloc(180_000));
@@ -43,7 +43,7 @@ describe(
       });
     });
 
-    it('allocates as long as it can when there is no space to compact', async (t) => {
+    it('the server allocates as long as it can when there is no space to compact', async (t) => {
       const disk = await smallDisk(t, '256k');
       const data = join(disk.dir, 'data');
       writeFileSync(join(disk.seen, 'filler'), Buffer.alloc(224 * 1024)); // the journal fits, its snapshot does not
@@ -70,7 +70,7 @@ describe(
       await next.stop();
     });
 
-    it('makes a start exit with 75 when the copy of a torn tail does not fit, and needs no more space than that tail', async (t) => {
+    it('a start exits with 75 if the copy of a torn journal tail does not fit, and needs only that space', async (t) => {
       const disk = await smallDisk(t, '256k');
       const options = { data: join(disk.dir, 'data'), under: disk.enter };
       const first = await serve(t, options);
@@ -102,7 +102,7 @@ describe(
       assert.deepEqual(readFileSync(journal), sound);
     });
 
-    it('refuses only changes, with 507, until there is space (EFBIG)', async (t) => {
+    it('at the file size limit, the server refuses only changes, with 507, until there is space (EFBIG)', async (t) => {
       const data = scratch(t);
       await fillAndRecover(t, {
         data,

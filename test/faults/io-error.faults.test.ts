@@ -48,7 +48,7 @@ const MAX_REQUESTS = 5000;
 
 describe('a disk that fails', { skip: missingTools({ strace: 'strace' }) }, () => {
   for (const { what, call, when, trace, args } of FAILURES) {
-    it(`stops the server with exit code 74 at once: ${what}`, async (t) => {
+    it(`a disk error stops the server at once with exit code 74: ${what}`, async (t) => {
       const root = scratch(t);
       const data = join(root, 'data');
       const log = join(root, 'strace.log');
@@ -96,7 +96,7 @@ describe('a disk that fails', { skip: missingTools({ strace: 'strace' }) }, () =
     ['the fdatasync of a journal that it continues', 'fdatasync', /journal-0\.jsonl>/, 'serve'],
     ['the fsync of the copy of a torn tail', 'fsync', /\.torn-[^>]+>/, 'tear'],
   ] as const) {
-    it(`makes a start exit with 74 when a sync fails with ENOSPC: ${what}`, async (t) => {
+    it(`a start exits with 74 when a sync fails with ENOSPC: ${what}`, async (t) => {
       const root = scratch(t);
       const data = join(root, 'data');
       const log = join(root, 'strace.log');

@@ -18,7 +18,7 @@ const VMS_EACH = 12;
 const RESIDENTS = 100;
 
 describe('a server that is killed with SIGKILL under load', () => {
-  it(`keeps every promise over ${ROUNDS} kills`, { timeout: MAX_ROUNDS * 30_000 }, async (t) => {
+  it(`a busy server keeps all it acknowledged over ${ROUNDS} kills`, { timeout: MAX_ROUNDS * 30_000 }, async (t) => {
     t.diagnostic(`IPPOOL_SEED=${SEED}`);
     const random = new Random(SEED);
     const data = scratch(t);

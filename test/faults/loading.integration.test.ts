@@ -32,7 +32,7 @@ const signalWhileReading = (signal: string) => `
 `;
 
 describe('a server that reads its data folder', () => {
-  it('exits at once with 0 on a signal, and changes nothing', async (t) => {
+  it('a server that is loading its data exits at once with 0 on a signal, and changes nothing', async (t) => {
     const journal = longJournal();
     for (const signal of ['SIGTERM', 'SIGINT'] as const) {
       const data = scratch(t);
@@ -52,7 +52,7 @@ describe('a server that reads its data folder', () => {
     }
   });
 
-  it('serves an allocation that follows the first response of the health check', async (t) => {
+  it('an allocation sent right after the first health check response is served', async (t) => {
     const data = scratch(t);
     const socketPath = join(data, 'socket');
     const child = spawn(process.execPath, [MAIN, '--data', data, '--socket', socketPath], { timeout: LIMIT_MS });

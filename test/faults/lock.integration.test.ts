@@ -4,7 +4,7 @@ import { Caller } from './caller.ts';
 import { refusal, scratch, serve } from './serving.ts';
 
 describe('two servers on one data folder', () => {
-  it('let the first one serve, and the next one only after the first was killed', async (t) => {
+  it('a second server on the same data folder serves only after the first was killed', async (t) => {
     const data = scratch(t);
     const first = await serve(t, { data });
     const caller = new Caller(first.url);

@@ -18,7 +18,7 @@ const CUTS = Number(process.env.IPPOOL_CUTS ?? 90);
 const ARGS = ['--network', '10.9.0.0/25', '--compact-bytes', '15000'];
 
 describe('a power cut', { skip: missingTools({ gcc: 'gcc libc6-dev', flock: 'util-linux' }) }, () => {
-  it('loses nothing that was acknowledged, whenever it happens', async (t) => {
+  it('a power cut loses nothing that was acknowledged, whenever it happens', async (t) => {
     t.diagnostic(`IPPOOL_SEED=${SEED}`);
     const random = new Random(SEED);
     const root = scratch(t);
@@ -49,7 +49,7 @@ describe('a power cut', { skip: missingTools({ gcc: 'gcc libc6-dev', flock: 'uti
   });
 
   for (const lie of ['data', 'folder'] as const) {
-    it(`reveals a sync of the ${lie} that reports success and does nothing`, async (t) => {
+    it(`the power cut test detects a sync of the ${lie} that reports success but does nothing`, async (t) => {
       const random = new Random(SEED);
       const root = scratch(t);
       const recording = new Recording(root, compileRecorder(root));

@@ -151,7 +151,7 @@ describe('a data folder that cannot be trusted', () => {
   }
 
   for (const { what, code, of, spoil, args = [], names } of REFUSED) {
-    it(`is refused with exit code ${code} and not changed: ${what}`, async () => {
+    it(`an untrustworthy data folder is refused with exit code ${code}, and not changed: ${what}`, async () => {
       const data = join(root, 'case');
       rmSync(data, { recursive: true, force: true });
       cpSync(join(root, of), data, { recursive: true });
@@ -165,7 +165,7 @@ describe('a data folder that cannot be trusted', () => {
     });
   }
 
-  it('is refused with exit code 78 by --require-existing when it is empty or missing, and nothing is created', async () => {
+  it('--require-existing refuses an empty or missing folder with exit code 78, and creates nothing', async () => {
     const missing = join(root, 'missing');
     const empty = join(root, 'empty');
     mkdirSync(empty);
@@ -179,7 +179,7 @@ describe('a data folder that cannot be trusted', () => {
     assert.deepEqual(contentsOf(empty), {});
   });
 
-  it('is not an intact one: the same flags start on it', async (t) => {
+  it('the server starts on an intact data folder with --require-existing', async (t) => {
     for (const name of ['young', 'compacted']) {
       const server = await serve(t, { data: join(root, name), args: [...NETWORK, '--require-existing'] });
       const caller = new Caller(server.url);

@@ -148,7 +148,7 @@ async function killAndCompare(t: TestContext, data: string, args: string[]): Pro
 }
 
 describe('a state that every type of event has contributed to', () => {
-  it('is the same after kill -9, from the journal and from a snapshot', async (t) => {
+  it('a state with every event type is the same after kill -9, from the journal and from a snapshot', async (t) => {
     const data = scratch(t);
     const first = await serve(t, { data });
     const short = await build(first.url);
@@ -179,7 +179,7 @@ describe('a state that every type of event has contributed to', () => {
 });
 
 describe('a lease', () => {
-  it('that expires while no server runs is expired for the next server at once', async (t) => {
+  it('a lease that expires while no server runs is expired as soon as the next server starts', async (t) => {
     const data = scratch(t);
     const first = await serve(t, { data });
     const talk = client(first.url);
@@ -207,7 +207,7 @@ describe('a lease', () => {
 });
 
 describe('the network default, after its removal', () => {
-  it('is not created again by a start without --network', async (t) => {
+  it('a removed default network is not recreated by a start without --network', async (t) => {
     const data = scratch(t);
     const ids = async (args: string[], act?: (talk: ReturnType<typeof client>) => Promise<unknown>) => {
       const server = await serve(t, { data, args });

@@ -6,7 +6,7 @@ import { scratch, serve } from './serving.ts';
 // The short form of kill.faults.test.ts.
 
 describe('a server that is killed with SIGKILL and restarted', () => {
-  it('keeps what it has allocated and released', async (t) => {
+  it('a server keeps its allocations and releases across SIGKILL and a restart', async (t) => {
     const options = { data: scratch(t), args: ['--network', '10.9.0.0/24'] };
     const first = await serve(t, options);
     const caller = new Caller(first.url);

@@ -9,7 +9,7 @@ const IN_FLIGHT = 20;
 
 describe('a server that receives a signal to stop', () => {
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGQUIT'] as const) {
-    it(`completes requests in flight, accepts nothing new, and exits 0 on ${signal}`, async (t) => {
+    it(`the server completes requests in flight, accepts no new ones, and exits with 0 on ${signal}`, async (t) => {
       const data = scratch(t);
       const server = await serve(t, { data });
       const { host } = new URL(server.url);
@@ -53,7 +53,7 @@ describe('a server that receives a signal to stop', () => {
     });
   }
 
-  it('continues on SIGHUP, and on SIGUSR1, which opens no inspector', async (t) => {
+  it('the server continues on SIGHUP, and on SIGUSR1, which opens no inspector', async (t) => {
     const server = await serve(t, { data: scratch(t) });
     const caller = new Caller(server.url);
     for (const signal of ['SIGHUP', 'SIGUSR1', 'SIGHUP'] as const) {
@@ -65,7 +65,7 @@ describe('a server that receives a signal to stop', () => {
     assert.doesNotMatch(server.stderr(), /Debugger listening/);
   });
 
-  it('exits 0 although some clients never finish their requests', async (t) => {
+  it('a stopping server exits with 0 although some clients never finish their requests', async (t) => {
     const data = scratch(t);
     const server = await serve(t, { data });
     const { host } = new URL(server.url);

@@ -5,11 +5,11 @@ import { Routes } from './service/routes.ts';
 import { assertSeedsPass, format } from './suite.ts';
 
 describe('the simulation of agents', () => {
-  it('keeps the rule in a few seeds', async () => {
+  it('simulated agents keep a served address from other VMs in a few seeds', async () => {
     await assertSeedsPass(1, 3);
   });
 
-  it('repeats a seed exactly', async () => {
+  it('the agent simulation repeats a seed exactly', async () => {
     const routes = new Routes();
     const traceOf = async () => (await runSeed(4, routes)).lines.map(format);
     const first = await traceOf();

@@ -7,7 +7,7 @@ import { assertSeedsPass } from './suite.ts';
 
 const SEEDS = sized(100, 1000);
 
-it(`keeps the rule in ${SEEDS} seeds of the simulation of agents, in which every kind of step succeeds`, async (t) => {
+it(`simulated agents keep a served address from other VMs in ${SEEDS} seeds with every kind of step`, async (t) => {
   const counts = await assertSeedsPass(1, SEEDS);
   for (const line of summaryOf(counts)) t.diagnostic(line);
   assert.ok(counts.has('link: made') && counts.has('link: ended'));

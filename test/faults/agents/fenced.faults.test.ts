@@ -6,7 +6,7 @@ import { assertSeedsPass } from './suite.ts';
 
 const SEEDS = sized(40, 400);
 
-it(`keeps the rule in ${SEEDS} seeds in which a cluster manager fences hosts and moves their VMs`, async () => {
+it(`agents keep a served address from other VMs in ${SEEDS} seeds that fence hosts and move VMs`, async () => {
   const counts = await assertSeedsPass(1, SEEDS, playFenced);
   assert.ok(counts.has('fenced failover: done'));
   assert.ok(counts.has('failover after a reboot: done'));

@@ -177,9 +177,9 @@ const RIGHT: readonly Omit<Case, 'wrong'>[] = [
 
 describe('checker.check', () => {
   for (const { name, lines, lists, wrong } of WRONG) {
-    it(`finds ${name}`, () => assert.deepEqual(verdict(lines, lists), wrong));
+    it(`the history checker finds ${name}`, () => assert.deepEqual(verdict(lines, lists), wrong));
   }
   for (const { name, lines, lists } of RIGHT) {
-    it(`accepts ${name}`, () => assert.deepEqual(verdict(lines, lists), []));
+    it(`the history checker accepts ${name}`, () => assert.deepEqual(verdict(lines, lists), []));
   }
 });

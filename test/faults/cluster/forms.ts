@@ -16,14 +16,14 @@ type Database = keyof typeof SUITES;
 /** Tests a cluster under every fault. */
 export function fullForm(database: Database): void {
   describe(`a cluster on ${database}`, { skip: SUITES[database].missing() }, () => {
-    it('allocates no address twice and loses none under any fault', (t) => assertSurvives(t, database));
+    it('a cluster allocates no address twice and loses none under any fault', (t) => assertSurvives(t, database));
   });
 }
 
 /** Tests a cluster under the faults that are marked as `short`. */
 export function shortForm(database: Database): void {
   describe(`a cluster on ${database}`, { skip: SUITES[database].missing() }, () => {
-    it('allocates no address twice and loses none under a sample of the faults', { timeout: TIMEOUT_MS }, (t) =>
+    it('a cluster neither loses an address nor gives it twice under sampled faults', { timeout: TIMEOUT_MS }, (t) =>
       assertSurvives(t, database, '--short'),
     );
   });
@@ -40,7 +40,7 @@ export function flawedForms(
 ): void {
   describe(`a flawed cluster on ${database}`, { skip: SUITES[database].missing() }, () => {
     for (const [flaw, [only, sign]] of Object.entries(signs)) {
-      it(`fails the checks when its store has the flaw ${flaw}`, { timeout: TIMEOUT_MS }, async (t) => {
+      it(`the checks catch a cluster whose store has the flaw ${flaw}`, { timeout: TIMEOUT_MS }, async (t) => {
         const { code, output } = await suite(t, database, '--short', '--flaw', flaw, '--only', only);
         assert.equal(code, 1, output);
         assert.match(output, sign);

@@ -231,9 +231,9 @@ const RIGHT: readonly Omit<Case, 'wrong'>[] = [
 
 describe('grant-checker.checkGrants', () => {
   for (const { name, lines, told: reported, wrong } of WRONG) {
-    it(`finds ${name}`, () => assert.deepEqual(verdict(lines, reported), wrong));
+    it(`the grant checker finds ${name}`, () => assert.deepEqual(verdict(lines, reported), wrong));
   }
   for (const { name, lines, told: reported } of RIGHT) {
-    it(`accepts ${name}`, () => assert.deepEqual(verdict(lines, reported), []));
+    it(`the grant checker accepts ${name}`, () => assert.deepEqual(verdict(lines, reported), []));
   }
 });

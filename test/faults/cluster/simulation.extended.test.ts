@@ -14,13 +14,13 @@ function simulate(seed: number, flaw?: Flaw): Violation[] {
 }
 
 describe('checker.check on random histories', () => {
-  it(`never accuses a correct service in ${RUNS} runs`, (t) => {
+  it(`the history checker never accuses a correct service in ${RUNS} random runs`, (t) => {
     t.diagnostic(`IPPOOL_SEED=${SEED}`);
     for (let seed = SEED; seed < SEED + RUNS; seed++) assert.deepEqual(simulate(seed), [], `IPPOOL_SEED=${seed}`);
   });
 
   for (const flaw of FLAWS) {
-    it(`finds the flaw "${flaw}" of a service`, (t) => {
+    it(`the history checker finds the flaw "${flaw}" in random runs`, (t) => {
       const found = Array.from({ length: RUNS }, (_, i) => simulate(SEED + i, flaw)).filter(({ length }) => length > 0);
       const kinds = [...new Set(found.flat().map(({ wrong }) => wrong))].sort();
       t.diagnostic(`in ${found.length} of ${RUNS} runs: ${kinds.join(', ')}`);

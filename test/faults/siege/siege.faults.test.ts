@@ -10,7 +10,7 @@ import { guessTokens } from './wrong-tokens.ts';
 
 describe('hooks', { skip: missingTools({ slowhttptest: 'slowhttptest' }) }, () => {
   // `npm run bench -- siege` compares their latency.
-  it('succeed while others hold connections and send headers slowly', async (t) => {
+  it('hook calls succeed while other clients hold connections and send headers slowly', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-siege-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const outcome = await besiege(sized({ idle: 1_000, slow: 100, seconds: 3 }, FULL_SIEGE), folder);
@@ -20,7 +20,7 @@ describe('hooks', { skip: missingTools({ slowhttptest: 'slowhttptest' }) }, () =
     assert.match(outcome.slowhttptest[0] ?? '', /connected: \d+, .*service available: YES/);
   });
 
-  it('succeed while others send wrong tokens', async () => {
+  it('hook calls succeed while other clients send wrong tokens', async () => {
     const [{ during, perSecond } = assert.fail()] = await guessTokens(1, sized(2, 8));
     assert.equal(during.failed, 0);
     assert.ok(during.count > 0 && perSecond > 0);

@@ -17,15 +17,15 @@ async function check(t: TestContext, ...definitions: string[]): Promise<string> 
 }
 
 describe('the model of starts', { skip: missingTools({ spin: 'spin', gcc: 'gcc' }) }, () => {
-  it('finds a running guest without its VM after a restore, if only epochs decide', async (t) => {
+  it('the model checker finds a running guest without its VM after a restore, if only epochs decide', async (t) => {
     assert.match(await check(t, '-DONLY_EPOCHS', '-DNO_FORCE'), /assertion violated \(owner==h\)/);
   });
 
-  it('finds one after a forced start, too', async (t) => {
+  it('the model checker also finds a running guest without its VM after a forced start', async (t) => {
     assert.match(await check(t, '-DONLY_EPOCHS', '-DNO_RESTORE'), /assertion violated \(owner==h\)/);
   });
 
-  it('finds none if a running guest wins', async (t) => {
+  it('the model checker finds no guest without its VM if a running guest takes precedence', async (t) => {
     const output = await check(t);
     assert.match(output, /errors: 0\n/);
     assert.doesNotMatch(output, /depth too small|Search not completed/);

@@ -6,7 +6,7 @@ import { playProxmox } from './play.ts';
 
 const SEEDS = sized(40, 400);
 
-it(`keeps the rule in ${SEEDS} seeds of a Proxmox cluster, whose nodes take over VMs without the service`, async () => {
+it(`agents keep a served address from other VMs in ${SEEDS} seeds of Proxmox takeovers`, async () => {
   const counts = await assertSeedsPass(1, SEEDS, playProxmox);
   assert.ok(counts.has('start: taken over without the service'));
   assert.ok(counts.has('destroyed without an answer'));
