@@ -37,7 +37,7 @@ async function start(options: AppOptions = {}) {
   return { ...site, addNetwork: site.add, call, add, allocated: () => site.ips('') };
 }
 
-it('gives a container its own subnet and gateway in a network with subnet_length', async () => {
+it('CNI gives a container its own subnet and gateway in a network with subnet_length', async () => {
   const { addNetwork, call } = await start();
   await addNetwork('10.200.0.0/24', { name: 'micro', subnet_length: 30 });
   const ipsOf = async (id: string) => (await call('ADD', { id, ipam: { network: 'micro' } })).ips;
@@ -52,7 +52,7 @@ const launcher = (id: string, host: string, mac = MAC, guest = 'web'): Caller =>
 });
 
 describe('the CNI routes', () => {
-  it('reach a gateway outside the prefix with a direct route, or warn that their version cannot', async () => {
+  it('CNI adds a direct route to a gateway outside the prefix, or warns that its version cannot', async () => {
     const site = await start();
     await site.patch('/networks/lan', { point_to_point: true });
     const ipam = { routes: [{ dst: '0.0.0.0/0' }] };
@@ -66,7 +66,7 @@ describe('the CNI routes', () => {
     assert.deepEqual([older.routes, older.warnings.length], [[], 1]);
   });
 
-  it('have one direct route to the gateway of a /32, and to each next hop of the configuration', async () => {
+  it('CNI returns one direct route to the gateway of a /32, and to each configured next hop', async () => {
     const site = await start();
     const routesFor = async (...routes: object[]) => (await site.call('ADD', { ipam: { routes } })).routes;
     const direct = (ip: string) => ({ dst: `${ip}/32`, gw: '0.0.0.0', scope: 253 });
@@ -79,7 +79,7 @@ describe('the CNI routes', () => {
     assert.match((await site.call('ADD', { config: { cniVersion: '1.0.0' } })).warnings.join(), /set cniVersion/);
   });
 
-  it('replace the gateway of a /128 with a direct route, unless the plugin would then choose a gateway', async () => {
+  it("CNI replaces a /128's gateway with a direct route, unless the plugin would then choose a gateway", async () => {
     const site = await start();
     await site.patch('/networks/lan6', { point_to_point: true });
     const ipam = { network: 'lan6', routes: [{ dst: '::/0' }] };
@@ -93,7 +93,7 @@ describe('the CNI routes', () => {
     }
   });
 
-  it("warn of the network's routes that they leave out", async () => {
+  it("CNI warns of the network's routes that it omits", async () => {
     const site = await start();
     const ipv4 = ['10.1.0.0/24', '0.0.0.0/0'].map((to) => ({ to, via: '10.1.0.9' }));
     await site.patch('/networks/lan', { routes: [...ipv4, { to: 'fd00:9::/64', via: 'fd00:1::9' }] });
@@ -102,14 +102,14 @@ describe('the CNI routes', () => {
     assert.match(warnings.join(), /fd00:9::\/64 is left out.*10\.1\.0\.0\/24 is left out/);
   });
 
-  it('warn of an MTU only if the configuration lacks it', async () => {
+  it("CNI warns of a network's MTU only if the CNI configuration lacks it", async () => {
     const site = await start();
     await site.patch('/networks/lan', { mtu: 1400 });
     assert.match((await site.call('ADD')).warnings.join(), /set mtu to 1400/);
     assert.equal((await site.call('ADD', { config: { mtu: 1400 } })).warnings, undefined);
   });
 
-  it('answer in the version of the configuration, with the settings of the networks', async () => {
+  it("CNI responds in the configuration's version, with the networks' settings", async () => {
     const site = await start();
     await site.patch('/networks/lan', { dns_servers: ['10.9.0.53'], routes: [{ to: '10.9.0.0/16', via: '10.1.0.1' }] });
     const ipam = { network: ['lan', 'lan6'], routes: [{ dst: '0.0.0.0/0' }] };
@@ -125,7 +125,7 @@ describe('the CNI routes', () => {
     assert.deepEqual((await site.call('ADD', { ipam })).ips[0], { address: '10.1.0.2/24', gateway: '10.1.0.1' });
   });
 
-  it('keep an address over a restart, and check it', async () => {
+  it('a CNI attachment keeps its address over a restart, and CHECK confirms it', async () => {
     const site = await start();
     assert.equal(await site.call('DEL'), 'ok');
     const address = await site.add();
@@ -141,7 +141,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.add(), address);
   });
 
-  it('give an address to one attachment only', async () => {
+  it('CNI gives an address to only one attachment', async () => {
     const site = await start();
     await site.add();
     assert.equal((await site.call('ADD', { host: 'b' })).details, 'host_mismatch');
@@ -152,7 +152,7 @@ describe('the CNI routes', () => {
     assert.equal((await site.call('ADD', { id: 'libvirt-vm' })).details, 'host_mismatch');
   });
 
-  it('share the address of a KubeVirt guest during its migration, by its MAC', async () => {
+  it("CNI shares a KubeVirt guest's address during its migration, by its MAC", async () => {
     const site = await start();
     const address = await site.add(launcher('p1', 'a'));
     assert.equal(await site.add({ ...launcher('p2', 'b'), ifname: 'net1' }), address);
@@ -165,7 +165,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.add(launcher('p4', 'a')), address);
   });
 
-  it('find the attachment of a KubeVirt guest without the arguments that Multus passes only to ADD', async () => {
+  it("CNI finds a KubeVirt guest's attachment without the arguments that Multus passes only to ADD", async () => {
     const site = await start();
     const address = await site.add(launcher('p1', 'a'));
     await site.add(launcher('p2', 'b'));
@@ -178,7 +178,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), []);
   });
 
-  it('accept every container ID and interface that the specification allows', async () => {
+  it('CNI accepts every container ID and interface name that the specification allows', async () => {
     const site = await start();
     const ids = ['web-', 'web.', 'stats', 'x'.repeat(300), `${'x'.repeat(299)}y`];
     const valid = [
@@ -198,7 +198,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), []);
   });
 
-  it('return each route once, and only those that the interface can have', async () => {
+  it('CNI returns each route once, and only routes that the interface can have', async () => {
     const site = await start();
     const routes = [
       { to: '10.9.0.0/16', via: '10.1.0.9' },
@@ -223,7 +223,7 @@ describe('the CNI routes', () => {
     ]);
   });
 
-  it('refuse a second KubeVirt guest with the MAC of a running one', async () => {
+  it('CNI refuses a second KubeVirt guest with the MAC of a running guest', async () => {
     const site = await start();
     await site.add(launcher('p1', 'a'));
     const clone = launcher('p2', 'b', MAC, 'clone');
@@ -234,7 +234,7 @@ describe('the CNI routes', () => {
     await site.add(clone);
   });
 
-  it('keep an attached address that a declaration omits', async () => {
+  it('an address attached by CNI is kept when a VM declaration omits it', async () => {
     const site = await start();
     await site.add({ ifname: 'eth1' });
     assert.deepEqual((await site.declare('c1', [nic('eth0', { networks: ['wan'] })])).released, []);
@@ -247,7 +247,7 @@ describe('the CNI routes', () => {
     ['a declaration', 'vms/c1', { nics: [nic('eth0')] }],
     ['a hypervisor', 'allocations', { network: 'lan', vm_id: 'c1', nic: 'eth0', host: 'b' }],
   ] as const) {
-    it(`leave an address allocated that ${what} has taken over`, async () => {
+    it(`CNI DEL leaves an address allocated that ${what} has taken over`, async () => {
       const site = await start();
       await site.add();
       await site.api['nics' in body ? 'put' : 'post'](`/api/v1/${path}`).send(body).expect(200);
@@ -256,7 +256,7 @@ describe('the CNI routes', () => {
     });
   }
 
-  it('do not collect an address that was moved to another VM', async () => {
+  it('CNI GC does not collect an address that was moved to another VM', async () => {
     const site = await start();
     await site.add();
     const [{ id }] = (await site.get('/allocations')).body;
@@ -266,7 +266,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.add({ id: 'db', host: 'b' }), '10.1.0.2/24');
   });
 
-  it('stop collecting when the plugin has given up, because its list may be outdated', async (t) => {
+  it('CNI GC stops when the plugin has disconnected, because its list may be outdated', async (t) => {
     const site = await start();
     await site.add();
     let closed: Promise<unknown>;
@@ -288,7 +288,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), ['10.1.0.2']);
   });
 
-  it('use the address of a declared VM, and leave the VM as it was', async () => {
+  it('CNI uses the address of a declared VM, and leaves the VM unchanged', async () => {
     const site = await start();
     await site.declare('c1', [nic('eth0', { networks: ['wan'] }), nic('eth1', { ips: ['10.1.0.50'] })]);
     const before = await site.get('/allocations');
@@ -298,7 +298,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(summary(await site.get('/allocations')), summary(before));
   });
 
-  it('take a requested address from the first source that has one', async () => {
+  it('CNI takes a requested address from the first source that specifies one', async () => {
     const site = await start();
     const [args, cni] = ['IP=10.1.0.30', { cni: { ips: ['10.1.0.20'] } }];
     const runtimeConfig = { ips: ['10.1.0.10/24'] };
@@ -310,7 +310,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.add({ id: 'z', args }), '10.1.0.30/24');
   });
 
-  it('collect only what this host attached through this configuration, and only with a list', async () => {
+  it("CNI GC collects only this host's attachments of this configuration, and only if given a list", async () => {
     const site = await start();
     const callers = [
       { id: 'stale' },
@@ -330,7 +330,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), all.slice(2));
   });
 
-  it('follow a renumbering', async () => {
+  it('CNI attachments follow a renumbering', async () => {
     const site = await start();
     const old = await site.add();
     assert.equal((await site.post('/networks/lan/renumbering', { to: 'wan' })).status, 200);
@@ -343,7 +343,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), []);
   });
 
-  it('stay available during a renumbering, and collect in the new network', async () => {
+  it('CNI stays available during a renumbering, and GC collects in the new network', async () => {
     const site = await start();
     await site.add({ id: 'before' });
     await site.post('/networks/lan/renumbering', { to: 'wan' });
@@ -355,7 +355,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), []);
   });
 
-  it('report a full pool', async () => {
+  it('CNI reports a full pool', async () => {
     const site = await start();
     await site.patch('/networks/lan', { pools: [{ name: 'one', range: '10.1.0.9-10.1.0.9' }] });
     const ipam = { pool: 'one' };
@@ -366,7 +366,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.call('STATUS'), 'ok');
   });
 
-  it('report a full network', async () => {
+  it('CNI reports a full network', async () => {
     const site = await start();
     await site.addNetwork('10.3.0.0/30', { name: 'tiny', gateway: 'first' });
     const ipam = { network: 'tiny' };
@@ -376,7 +376,7 @@ describe('the CNI routes', () => {
     assert.equal((await site.call('ADD', { id: 'c2', ipam })).code, 100);
   });
 
-  it('name what replaces a setting of host-local', async () => {
+  it('CNI names the replacement for a setting of the host-local plugin', async () => {
     const site = await start();
     for (const [ipam, remedy] of [
       [{ resolvConf: '/etc/resolv.conf' }, /--dns-servers/],
@@ -388,7 +388,7 @@ describe('the CNI routes', () => {
     }
   });
 
-  it('refuse bad input with the codes of CNI, allocate nothing, and accept the DEL that follows', async () => {
+  it('CNI refuses bad input with CNI error codes, allocates nothing, and accepts the following DEL', async () => {
     const site = await start();
     const pool = await site.patch('/networks/wan', { pools: [{ name: 'ci', range: '10.2.0.10-10.2.0.20', ttl: 60 }] });
     assert.equal(pool.status, 200, pool.text);
@@ -418,7 +418,7 @@ describe('the CNI routes', () => {
     assert.equal(site.feed.position, before);
   });
 
-  it("count ADD against a token's rate limit, and never refuse DEL", async () => {
+  it("CNI ADD counts against a token's rate limit, but DEL is never refused", async () => {
     const tokens = new TokenTable();
     tokens.requestQuotasOf = () => [{ caller: 'token:hv1', requests: 1 }];
     let role: string | undefined = undefined;
@@ -433,7 +433,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.call('DEL'), 'ok');
   });
 
-  it('keep a limited token to its networks', async () => {
+  it('CNI keeps a limited token to its networks', async () => {
     const site = await start();
     await site.add();
     site.limit({ networks: new Set([site.wan.id]) });

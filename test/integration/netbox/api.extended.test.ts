@@ -24,7 +24,7 @@ function turnMeter() {
 }
 
 describe('the NetBox API', () => {
-  it("gives an address the length of its VM's subnet, and accepts that length", async () => {
+  it("the NetBox API gives an address the prefix length of its VM's subnet, and accepts that length", async () => {
     const { add, netbox } = await startNetbox();
     await add('10.200.0.0/28', { subnet_length: 30 });
     const available = `/prefixes/${await netbox.prefixId('10.200.0.0/28')}/available-ips/`;
@@ -38,7 +38,7 @@ describe('the NetBox API', () => {
     assert.deepEqual(free, ['10.200.0.6/30', '10.200.0.14/30']);
   });
 
-  it("answers the requests of Terraform's netbox_available_ip_address", async () => {
+  it("the NetBox API answers the requests of Terraform's netbox_available_ip_address", async () => {
     const { api, netbox } = await startNetbox();
     assert.match((await api.get('/netbox/api/status/')).body['netbox-version'], /^4\.\d+\.\d+$/);
     const [prefix] = await netbox.list('/prefixes/?limit=2&prefix=172.16.0.0%2F24');
@@ -92,7 +92,7 @@ describe('the NetBox API', () => {
     assert.deepEqual(await netbox.expect(404, 'GET', path), { detail: 'Not found.' });
   });
 
-  it('gives each owner of an address another ID, even within a millisecond', async () => {
+  it('the NetBox API gives each owner of an address a different ID, even within a millisecond', async () => {
     const { netbox } = await startNetbox();
     const body = { address: '172.16.0.9/24' };
     const stale = await netbox.create('/ip-addresses/', body);
@@ -103,7 +103,7 @@ describe('the NetBox API', () => {
     assert.deepEqual(await netbox.list('/ip-addresses/?address=172.16.0.9'), [current]);
   });
 
-  it('leaves an address alone that a VM takes over during the request', async () => {
+  it('the NetBox API leaves an address alone that a VM takes over during the request', async () => {
     const site = await startNetbox();
     for (const [method, name, ip] of [
       ['DELETE', 'releaseById', '172.16.0.8'],
@@ -120,7 +120,7 @@ describe('the NetBox API', () => {
     }
   });
 
-  it('finds every address by its ID, in large, sparse, and overlapping networks', async () => {
+  it('the NetBox API finds every address by its ID, in large, sparse, and overlapping networks', async () => {
     const { netbox, add, give } = await startNetbox();
     await add('10.0.0.0/8', { name: 'large' });
     await add('10.0.0.0/8', { name: 'twin', vrf: 'blue' });
@@ -138,7 +138,7 @@ describe('the NetBox API', () => {
     }
   });
 
-  it('looks at a delegated prefix or a range only once when it searches for an ID', async (t) => {
+  it('a NetBox ID search visits a delegated prefix or a range only once', async (t) => {
     const { netbox, add, give, pool } = await startNetbox();
     const network = pool.network((await add('fd00::/48', { name: 'delegating' })).id);
     for (const size of [{ prefix_length: 64 }, { prefix_length: 56 }, { count: 1000 }, { prefix_length: 64 }])
@@ -158,7 +158,7 @@ describe('the NetBox API', () => {
     await netbox.expect(204, 'DELETE', `/ip-addresses/${own.id}/`);
   });
 
-  it('keeps the IDs that clients have stored', async () => {
+  it('the NetBox API keeps the IDs that clients have stored', async () => {
     const network = (await startNetbox()).pool.network('default');
     const ids = [
       addressId(network, 2n, 1_700_000_000_000),
@@ -171,7 +171,7 @@ describe('the NetBox API', () => {
     );
   });
 
-  it('pages and filters lists', async () => {
+  it('the NetBox API pages and filters lists', async () => {
     const { netbox, add, give } = await startNetbox();
     await add('10.1.0.0/24', { name: 'lan', gateway: 'first' });
     await add('fd00::/64', { name: 'v6', vrf: 'blue' });
@@ -209,7 +209,7 @@ describe('the NetBox API', () => {
     }
   });
 
-  it('reads no more of a large network than a page needs, and lets other requests run during a search', async (t) => {
+  it('the NetBox API reads only what a page needs of a large network, and yields during a search', async (t) => {
     const { netbox, add, allocations, listing } = await startNetbox();
     await add('10.0.0.0/16', { name: 'large' });
     const request = { network: 'large', owner: { vm_id: '', nic: '' }, attributes: {} };
@@ -235,7 +235,7 @@ describe('the NetBox API', () => {
     assert.ok(Math.max(...slices) <= 250);
   });
 
-  it('lets other requests run during a search of many small networks', async (t) => {
+  it('the NetBox API lets other requests run during a search of many small networks', async (t) => {
     const { netbox, add, give, listing } = await startNetbox();
     for (let n = 0; n < 8; n++) await give({ network: (await add(`10.1.${n}.0/24`)).id, count: 60, contiguous: false });
     const [list, meter] = [listing.list.bind(listing), turnMeter()];
@@ -249,7 +249,7 @@ describe('the NetBox API', () => {
     assert.ok(meter.most <= 250, `${meter.most} addresses in one turn`);
   });
 
-  it('lets other requests run while it renders a large page', async () => {
+  it('the NetBox API lets other requests run while it renders a large page', async () => {
     const meter = turnMeter();
     const request = { url: new URL('http://localhost/?limit=0'), select: (view) => view, slicer: new TimeSlicer() };
     const page = await new NetboxPage(request).add(Array.from({ length: 1000 }, () => 1));
@@ -257,7 +257,7 @@ describe('the NetBox API', () => {
     assert.ok(meter.most > 0 && meter.most <= 100, `${meter.most} rows in one turn`);
   });
 
-  it('never guesses the VRF of an address', async () => {
+  it('the NetBox API never guesses the VRF of an address', async () => {
     const { netbox, add } = await startNetbox();
     await add('172.16.0.0/24', { vrf: 'blue' });
     const address = '172.16.0.9/24';
@@ -272,7 +272,7 @@ describe('the NetBox API', () => {
     assert.deepEqual(await netbox.addresses('q=172.16.0.9'), []);
   });
 
-  it('deletes only the networks and pools that it has created', async () => {
+  it('the NetBox API deletes only the networks and pools that it has created', async () => {
     const { netbox, add, get } = await startNetbox();
     const before = await add('10.1.0.0/24', { pools: [{ name: 'ci', range: '10.1.0.5-10.1.0.6', max_addresses: 1 }] });
     const prefix = `/prefixes/${await netbox.prefixId('10.1.0.0/24')}/`;
@@ -286,7 +286,7 @@ describe('the NetBox API', () => {
     assert.deepEqual((await get(`/networks/${before.id}`)).body, before);
   });
 
-  it('applies the rate limits of our own API, and none to a release', async () => {
+  it("the NetBox API applies the native API's rate limits, but none to a release", async () => {
     const hourly = (requests: number) => ({ requests, seconds: 3600 });
     const quotas = { allocate: hourly(4), bulk: hourly(1), network: hourly(2), login: hourly(1) };
     const tokens = new TokenTable();
@@ -306,7 +306,7 @@ describe('the NetBox API', () => {
     for (const status of [403, 429]) await clientWith('wrong').expect(status, 'GET', '/prefixes/');
   });
 
-  it('refuses bad input in the format of NetBox, and changes nothing', async () => {
+  it("the NetBox API refuses bad input in NetBox's error format, and changes nothing", async () => {
     const { netbox, add, feed } = await startNetbox();
     await add('10.1.0.0/29', { pools: [{ name: 'short', range: '10.1.0.5-10.1.0.6', ttl: 60 }] });
     await add('10.2.0.0/29', { status: 'deprecated' });
@@ -354,7 +354,7 @@ describe('the NetBox API', () => {
     assert.equal(feed.position, before);
   });
 
-  it('keeps the scheme and the path of a reverse proxy in its links', async () => {
+  it('the NetBox API keeps the scheme and the path of a reverse proxy in its links', async () => {
     const { api, netbox } = await startNetbox();
     await netbox.create('/ip-addresses/', { address: '172.16.0.9/24' });
     const headers = { Host: 'ipam', 'X-Forwarded-Proto': 'https', 'X-Forwarded-Prefix': '/ippool' };
@@ -363,14 +363,14 @@ describe('the NetBox API', () => {
     assert.deepEqual([next, results[0].url], [`${list}?limit=1&offset=1`, `${list}${results[0].id}/`]);
   });
 
-  it('keeps ranges that are added at the same time', async () => {
+  it('the NetBox API keeps ranges that are added at the same time', async () => {
     const { netbox } = await startNetbox();
     const ends = [10, 20, 30].map((n) => ({ start_address: `172.16.0.${n}`, end_address: `172.16.0.${n + 5}` }));
     await Promise.all(ends.map((body) => netbox.create('/ip-ranges/', body)));
     assert.equal((await netbox.list('/ip-ranges/')).length, 3);
   });
 
-  it('applies roles, tenants, and quotas, and records who made a change', async () => {
+  it('the NetBox API applies roles, tenants, and quotas, and records who made a change', async () => {
     const { api, netbox, clientWith } = await startNetbox();
     const foreign = await netbox.create('/ip-addresses/', { address: '172.16.0.9/24' });
     const prefix = await netbox.prefixId('172.16.0.0/24');

@@ -35,11 +35,11 @@ function testClients(variablesOf: typeof automationVariables): void {
     return stdout;
   }
 
-  it('work as written in the guide', async () => {
+  it('the NetBox clients work as written in the guide', async () => {
     await followOn(machine, scriptOf('docs/guides/netbox-api.md'), automationExports(machine.folder, variablesOf));
   });
 
-  it('pynetbox creates, pages, changes, and deletes', async () => {
+  it('pynetbox creates, pages, changes, and deletes objects through the NetBox API', async () => {
     const script = `
 import json, os, pynetbox
 nb = pynetbox.api("http://127.0.0.1:8080/netbox", token=os.environ["IPPOOL_TOKEN"])
@@ -84,7 +84,7 @@ print(json.dumps(seen))`;
     });
   });
 
-  it('Ansible changes only what differs, also in a VRF', async () => {
+  it("Ansible's NetBox modules change only what differs, also in a VRF", async () => {
     await machine.run('source .variables; ippool network add 10.8.0.0/24 --vrf blue');
     const address = { address: '10.8.0.3/24', vrf: 'blue' };
     const steps = [

@@ -6,7 +6,7 @@ import { TimeSlicer } from '../../../src/timing/time-slicer.ts';
 import { startNetbox } from './site.ts';
 
 describe('the conventions of NetBox', () => {
-  it('chooses the fields of a response', async () => {
+  it('the NetBox API lets a client choose the fields of a response', async () => {
     const { netbox } = await startNetbox();
     const made = await netbox.create('/ip-addresses/?fields=id', [{ address: '172.16.0.9/24' }]);
     assert.deepEqual(made.map(Object.keys), [['id']]);
@@ -22,7 +22,7 @@ describe('the conventions of NetBox', () => {
     await netbox.expect(204, 'DELETE', `${path}?format=json`);
   });
 
-  it('orders a whole list before it takes a page', async () => {
+  it('the NetBox API sorts the whole list before it takes a page', async () => {
     const { netbox } = await startNetbox();
     await netbox.create('/prefixes/', { prefix: '9.0.0.0/24' });
     const names = { '172.16.0.9/24': 'a', '172.16.0.10/24': 'b', '9.0.0.5/24': 'a' };
@@ -40,7 +40,7 @@ describe('the conventions of NetBox', () => {
     assert.ok((await netbox.expect(400, 'GET', '/ip-addresses/?ordering=id&offset=100000')).offset);
   });
 
-  it('finds a page of an ordered list that arrives in slices', async () => {
+  it('the NetBox API finds a page of a sorted list that is read in slices', async () => {
     const url = new URL('http://localhost/?ordering=-n&offset=2&limit=2');
     const page = new NetboxPage<number>({ url, select: (view) => view, slicer: new TimeSlicer() }, { n: (n) => n });
     for (const first of [1200, 0, 600]) await page.add(Array.from({ length: 600 }, (_, n) => first + n));
@@ -48,7 +48,7 @@ describe('the conventions of NetBox', () => {
     assert.deepEqual([count, results], [1800, [{ n: 1797 }, { n: 1796 }]]);
   });
 
-  it('masks host bits in filters, trims texts, and keeps DNS names in lower case', async () => {
+  it('the NetBox API masks host bits in filters, trims text, and keeps DNS names in lower case', async () => {
     const { netbox, give } = await startNetbox();
     for (const filter of [
       'contains=172.16.0.3/24',
@@ -78,7 +78,7 @@ describe('the conventions of NetBox', () => {
     assert.deepEqual([cleared.dns_name, cleared.description], ['', '']);
   });
 
-  it('finds a description that was stored with spaces around it', async () => {
+  it('the NetBox API finds a description that was stored with spaces around it', async () => {
     const { netbox, add, give } = await startNetbox();
     await add('10.1.0.0/24', { description: 'lab ' });
     await give({ network: 'default', ip: '172.16.0.8', description: 'db ' });
@@ -86,14 +86,14 @@ describe('the conventions of NetBox', () => {
     assert.equal((await netbox.list('/prefixes/?description=lab+')).length, 1);
   });
 
-  it('does not activate a network by adopting it, since clients send the status active by default', async () => {
+  it('adopting a network by the NetBox API does not activate it, as clients send "active" by default', async () => {
     const { netbox, add, get } = await startNetbox();
     await add('10.1.0.0/24', { name: 'closed', status: 'blocked' });
     await netbox.create('/prefixes/', { prefix: '10.1.0.0/24', status: 'active' });
     assert.equal((await get('/networks/closed')).body.status, 'blocked');
   });
 
-  it('carves from a container, which only some lists show', async () => {
+  it('the NetBox API carves from a container, which only some lists show', async () => {
     const { netbox } = await startNetbox();
     const { status } = (await netbox.expect(200, 'OPTIONS', '/prefixes/')).actions.POST;
     assert.deepEqual(status.choices[0], { value: 'container', display_name: 'Container' });
@@ -115,7 +115,7 @@ describe('the conventions of NetBox', () => {
     assert.deepEqual(await netbox.list('/prefixes/?prefix=10.1.0.0/22&prefix=10.1.0.0/24'), []);
   });
 
-  it('changes a prefix, and never reports a change that it has not made', async () => {
+  it('the NetBox API changes a prefix, and never reports a change that it has not made', async () => {
     const { netbox, add, get } = await startNetbox();
     await add('10.1.0.0/24', { name: 'lan', vrf: 'blue', status: 'planned' });
     await add('10.0.0.0/8', { kind: 'container' });

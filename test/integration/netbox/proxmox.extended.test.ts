@@ -63,7 +63,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     ['10.250.0.0/24', '10.250.0.1', DHCP, '10.250.0.100/24'],
     ['fd00:250::/64', 'fd00:250::1', ['fd00:250::ff:0:0:1', 'fd00:250::ff:ffff:0:0'], 'fd00:250::ff:0:0:1/64'],
   ] as const) {
-    it(`follows the life of the subnet ${cidr}`, async () => {
+    it(`the NetBox API supports Proxmox SDN through the life cycle of the subnet ${cidr}`, async () => {
       const { proxmox, network } = await start(cidr);
       await proxmox.addSubnet(gateway, [range]);
       assert.equal((await network()).gateway, gateway);
@@ -81,7 +81,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     });
   }
 
-  it('keys addresses by MAC, not by name, and follows a new MAC', async () => {
+  it("Proxmox SDN's addresses are keyed by MAC, not by name, and follow a new MAC", async () => {
     const { proxmox, ips } = await start();
     await proxmox.addSubnet('10.250.0.1');
     const repeated = await Promise.all([proxmox.next(mac(1), 'web'), proxmox.next(mac(1), 'web')]);
@@ -100,7 +100,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     await proxmox.deleteIp('10.250.0.2');
   });
 
-  it('adopts a network of ippool, and leaves it as it was', async () => {
+  it('Proxmox SDN adopts an existing ippool network, and leaves it as it was', async () => {
     const { proxmox, add, network } = await start();
     const before = await add('10.250.0.0/24', { gateway: 'first', labels: { team: 'web' } });
     await proxmox.addSubnet('10.250.0.1', [DHCP]);
@@ -111,7 +111,7 @@ describe('the NetBox API with Proxmox SDN', () => {
   });
 
   for (const isReserved of [false, true]) {
-    it(`adopts a network with another gateway${isReserved ? ' in a reservation' : ''}, and gives that gateway back`, async () => {
+    it(`Proxmox SDN adopts a network with another gateway${isReserved ? ' in a reservation' : ''}, and restores that gateway`, async () => {
       const { proxmox, add, network, post, get } = await start();
       const before = await add('10.250.0.0/24', { gateway: 'last' });
       const path = `/networks/${before.id}/reservations`;
@@ -128,7 +128,7 @@ describe('the NetBox API with Proxmox SDN', () => {
   }
 
   for (const more of [{ ttl: 60 }, { vm_id: 'web' }]) {
-    it(`keeps a gateway that only a reservation with ${Object.keys(more).join()} would protect`, async () => {
+    it(`Proxmox SDN keeps a gateway that only a reservation with ${Object.keys(more).join()} would protect`, async () => {
       const { proxmox, add, network, post } = await start();
       const { id } = await add('10.250.0.0/24', { gateway: 'last' });
       const reservation = { range: '10.250.0.250-10.250.0.254', reason: 'tests', ...more };
@@ -142,7 +142,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     [{ ranges: ['10.250.0.10-10.250.0.20'] }, /400 .*10\.250\.0\.100 is outside the ranges/],
     [{ excluded: ['10.250.0.96/28'] }, /400 .*10\.250\.0\.100 is excluded/],
   ] as const) {
-    it(`refuses a DHCP range without a usable address, because of ${Object.keys(settings).join()}`, async () => {
+    it(`Proxmox SDN's DHCP range is refused if ${Object.keys(settings).join()} leaves no usable address`, async () => {
       const { proxmox, add, network } = await start();
       await add('10.250.0.0/24', settings);
       await proxmox.addSubnet('10.250.0.1');
@@ -154,7 +154,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     });
   }
 
-  it("frees a leaked address with the guide's command, so that the restored guest gets another one", async () => {
+  it("the guide's command frees an address that Proxmox SDN leaked, so a restored guest gets another", async () => {
     const { proxmox } = await start();
     await proxmox.addSubnet('10.250.0.1', [DHCP]);
     // Proxmox asks its IPAM only for a MAC that is not in this cache (Ipams.pm), and only its own deletion clears it (Subnets.pm).
@@ -173,7 +173,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     assert.deepEqual(new Set([await boot(mac(2)), await boot(mac(1))]), new Set(DHCP));
   });
 
-  it('replaces a range that has VMs in it', async () => {
+  it('Proxmox SDN can replace a range that contains VMs', async () => {
     const { proxmox } = await start();
     await proxmox.addSubnet('10.250.0.1', [DHCP]);
     await proxmox.next(mac(1), 'web', [DHCP]);
@@ -184,7 +184,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     assert.deepEqual(await proxmox.ipsOf(mac(1)), ['10.250.0.100/24']);
   });
 
-  it('has two gateways while one replaces the other', async () => {
+  it('a Proxmox SDN subnet has two gateways while one replaces the other', async () => {
     const { proxmox, netbox, network, post } = await start();
     await proxmox.addSubnet('10.250.0.1');
     await proxmox.addIp('10.250.0.9', null);
@@ -203,7 +203,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     assert.equal(await takeOld(), 201);
   });
 
-  it('finds only the exact address, and only in its own VRF', async () => {
+  it("Proxmox SDN's lookup finds only the exact address, and only in its own VRF", async () => {
     const { proxmox, netbox, add, give } = await start();
     await add('10.250.0.0/24', { vrf: 'blue', name: 'other' });
     await give({ network: 'other', ip: '10.250.0.10' });
@@ -215,7 +215,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     assert.deepEqual(await netbox.addresses('q=10.250.0.100'), ['10.250.0.100/24']);
   });
 
-  it('does not delete an address that has gone to a VM of another program', async () => {
+  it("Proxmox SDN does not delete an address that has gone to another program's VM", async () => {
     const { proxmox, give, ips } = await start();
     await proxmox.addSubnet('10.250.0.1');
     await give({ network: '10.250.0.0/24', vm_id: 'libvirt-1' });
@@ -224,7 +224,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     assert.deepEqual(await ips('?vm_id=libvirt-1'), ['10.250.0.2']);
   });
 
-  it('goes on to the next range, and says in the reason phrase when all are full', async () => {
+  it('Proxmox SDN continues with the next range, and the reason phrase says when all are full', async () => {
     const { proxmox } = await start();
     const ranges: Range[] = [
       ['10.250.0.50', '10.250.0.50'],

@@ -34,7 +34,7 @@ async function fill({ call }: Awaited<ReturnType<typeof start>>) {
 }
 
 describe('the NetBox API in the server', () => {
-  it('exists only with --netbox, and has the same IDs after a restart', async (t) => {
+  it('the NetBox API exists only with --netbox, and has the same IDs after a restart', async (t) => {
     const data = mkdtempSync(join(tmpdir(), 'ippool-netbox-'));
     t.after(() => rmSync(data, { recursive: true }));
     const first = await start(t, '--data', data, '--netbox');
@@ -52,7 +52,7 @@ describe('the NetBox API in the server', () => {
     assert.deepEqual(await (await start(t, '--data', data, '--netbox')).ids(), before);
   });
 
-  it('has the same IDs on every node', { skip: missingProgram(etcdBinary) }, async (t) => {
+  it('the NetBox API has the same IDs on every node', { skip: missingProgram(etcdBinary) }, async (t) => {
     const etcd = await startEtcd();
     t.after(() => etcd.stop());
     const flags = ['--etcd', etcd.endpoints.join(','), '--netbox'];

@@ -5,7 +5,7 @@ import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { BLUE, startBlue, startOvn } from './clusters.ts';
 
 describe('a network of OVN-Kubernetes', () => {
-  it('becomes a network of each family in a VRF of its own, with a tag for each cluster', async () => {
+  it('an OVN network becomes one network per IP family in its own VRF, with a tag for each cluster', async () => {
     const { get, east, cluster } = await startBlue();
     assert.equal((await east.register({ ...BLUE, exclude_ips: null, exclude_subnets: ['10.50.0.1/32'] })).status, 204);
     assert.equal((await cluster('east', { network: 'red' }).register()).status, 204, 'the same subnets');
@@ -19,7 +19,7 @@ describe('a network of OVN-Kubernetes', () => {
     );
   });
 
-  it('refuses other subnets or exclusions, and says which it has', async () => {
+  it('a registered OVN network refuses other subnets or exclusions, and names its current ones', async () => {
     const { cluster } = await startBlue();
     for (const body of [{ subnets: BLUE.subnets }, { ...BLUE, subnets: ['10.50.0.0/29'] }]) {
       const { status, body: problem } = await cluster('north').register(body);
@@ -29,7 +29,7 @@ describe('a network of OVN-Kubernetes', () => {
     assert.equal((await cluster('north').allocate('a')).status, 404);
   });
 
-  it('refuses bad input by the name of the field, and adds nothing', async () => {
+  it('OVN registration refuses bad input, names the field, and adds nothing', async () => {
     const { east, cluster, pool } = await startOvn();
     for (const [field, refused] of [
       ['subnets', east.register({})],
@@ -47,13 +47,13 @@ describe('a network of OVN-Kubernetes', () => {
     assert.equal((await east.send('put', '/allocations')).status, 404);
   });
 
-  it('takes 32 clusters', async () => {
+  it('an OVN network accepts 32 clusters', async () => {
     const { cluster } = await startOvn();
     for (let nth = 1; nth <= 33; nth++)
       assert.equal((await cluster(`c${nth}`).register()).status, nth < 33 ? 204 : 409);
   });
 
-  it('keeps a cluster while it has addresses, and goes with the last one', async () => {
+  it('an OVN network keeps a cluster while it has addresses, and is deleted with its last cluster', async () => {
     const { east, west, pool } = await startBlue();
     await east.allocate('a');
     assert.equal((await east.deregister()).status, 409);
@@ -65,14 +65,14 @@ describe('a network of OVN-Kubernetes', () => {
     assert.equal([...pool.networks].length, 1);
   });
 
-  it('stays for a VM that has got an address there through our own API', async () => {
+  it('an OVN network remains if a VM has an address in it through the native API', async () => {
     const { east, west, give, ips } = await startBlue();
     await give({ network: 'blue-ipv4', vm_id: 'vm-1' });
     for (const each of [east, west]) assert.equal((await each.deregister()).status, 204);
     assert.deepEqual(await ips('?vm_id=vm-1'), ['10.50.0.2']);
   });
 
-  it('is in the status, which is 200 while the service loads', async () => {
+  it('the OVN status lists each network, and returns 200 even while the service loads', async () => {
     const { api, east, health } = await startBlue();
     await east.allocate('a');
     const status = async () => (await api.get('/ovn/v1/status').expect(200)).body as { ready: boolean; pools: object };
@@ -84,7 +84,7 @@ describe('a network of OVN-Kubernetes', () => {
     assert.equal((await east.allocate('b')).status, 503);
   });
 
-  it('is used only with a token that has the name of the cluster, and may see its VRF', async () => {
+  it('an OVN network can be used only by a token that is named after the cluster and may see the VRF', async () => {
     const { api, cluster, east } = await startBlue();
     let root = '';
     const post = async (path: string, body: object) =>

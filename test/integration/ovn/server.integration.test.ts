@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { startServer } from '../../support/server.ts';
 
 describe('the API of OVN-Kubernetes in the server', () => {
-  it('exists only with --ovn', async (t) => {
+  it('the OVN-Kubernetes API exists only with --ovn', async (t) => {
     for (const [flags, status] of [
       [[], 404],
       [['--ovn'], 200],

@@ -13,7 +13,7 @@ const VM = { owner: 'vm/shop/db' };
 const countOf = ({ networks }: AddressSpace) => [...networks].reduce((sum, { count }) => sum + count, 0);
 
 describe('a workload of OVN-Kubernetes', () => {
-  it('is refused in a network that gives each VM its own subnet', async () => {
+  it('an OVN workload is refused in a network that gives each VM its own subnet', async () => {
     const { east, patch } = await startBlue();
     assert.equal((await patch('/networks/blue-ipv4?vrf=ovn-blue', { subnet_length: 30 })).status, 200);
     const { status, body } = await east.allocate('shop/web/1');
@@ -21,7 +21,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.match(body.detail, /--subnet-length none/);
   });
 
-  it('gets an address of each family, and the same again', async () => {
+  it('an OVN workload gets an address of each IP family, and the same addresses when it asks again', async () => {
     const { east, west } = await startBlue();
     const first = await east.allocate('shop/web/1', { metadata: { node: 'n1' } });
     const references = [{ workload_id: 'shop/web/1', cluster: 'east' }];
@@ -40,7 +40,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal((await west.allocate('x', { owner: 'east/shop/web/1' })).status, 201, 'an owner of that name');
   });
 
-  it('is found again, whatever characters its id or a label has', async () => {
+  it('an OVN workload is found again, whatever characters its ID or labels contain', async () => {
     const { east, pool, get, patch } = await startBlue();
     for (const id of ['a"b', 'a\\b', 'plain'])
       await east.allocate(id, { requested_ips: [`fd50::${id.length}${id.charCodeAt(1)}`] });
@@ -52,7 +52,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal(countOf(pool), 0);
   });
 
-  it('may have the longest names of Kubernetes', async () => {
+  it('an OVN workload may have the longest names that Kubernetes allows', async () => {
     const { cluster, pool, api, get, post } = await startOvn();
     const networks = ['a', 'b'].map((last) => 'n'.repeat(252) + last);
     const [east, other] = networks.map((network) => cluster('east', { network }));
@@ -75,7 +75,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal(countOf(pool), 0);
   });
 
-  it('is released without an error if its network or cluster is not registered', async () => {
+  it('an OVN workload is released without an error if its network or cluster is not registered', async () => {
     const { cluster } = await startBlue();
     for (const each of [cluster('north'), cluster('east', { network: 'red' }), cluster('admin@east')]) {
       assert.equal((await each.release('a')).status, 204);
@@ -83,7 +83,7 @@ describe('a workload of OVN-Kubernetes', () => {
     }
   });
 
-  it('gets exactly what it requests, or nothing', async () => {
+  it('an OVN workload gets exactly what it requests, or nothing', async () => {
     const { east, ips } = await startBlue();
     assert.deepEqual((await east.allocate('a', { requested_ips: ['10.50.0.5/29'] })).body.ips, ['10.50.0.5/29']);
     assert.deepEqual((await east.allocate('a')).body.ips, ['10.50.0.5/29']);
@@ -96,7 +96,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.deepEqual(await ips('?vrf=ovn-blue'), ['10.50.0.5']);
   });
 
-  it('is told to try again when one family is exhausted, and takes nothing of the other', async () => {
+  it('an OVN workload is told to retry if one IP family is exhausted, and takes none of the other', async () => {
     const { east, stats } = await startBlue();
     for (let nth = 0; nth < 5; nth++) await east.allocate(`w${nth}`);
     const { status, headers } = await east.allocate('late');
@@ -104,7 +104,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal((await stats('blue-ipv6')).allocated_ips, 5);
   });
 
-  it('shares the addresses of its VM during a migration, and sees only its own cluster in the list', async () => {
+  it("an OVN workload shares its VM's addresses during a migration, and lists only its own cluster", async () => {
     const { east, west, ips } = await startBlue();
     const source = await east.allocate('pod-1', VM);
     const target = await west.allocate('pod-2', VM);
@@ -119,7 +119,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.deepEqual(await ips('?vrf=ovn-blue'), []);
   });
 
-  it('is on exactly one page of the list', async () => {
+  it('each OVN workload is on exactly one page of the list', async () => {
     const { east } = await startBlue();
     for (const id of ['c', 'a', 'b']) await east.allocate(id);
     const first = await east.list('?limit=2');
@@ -130,7 +130,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal((await east.send('get', '/allocations?limit=0')).status, 400);
   });
 
-  it('survives an export and an import', async () => {
+  it('an OVN workload survives an export and an import', async () => {
     const [from, to] = [await startBlue(), await startOvn()];
     await from.east.allocate(`-${'x/ '.repeat(80)}`);
     await from.east.allocate('pod-1', VM);
@@ -139,7 +139,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.deepEqual(await to.east.list(), await from.east.list());
   });
 
-  it('loses no reference, and gets no third, when two nodes change them at once', async (t) => {
+  it('an OVN address loses no workload, and gets no third, when two nodes change it at once', async (t) => {
     const shelf = new Shelf();
     const open = (node: string, pool = new AddressSpace()) => {
       const store = logStore(t, new MemoryEngine(shelf), { node, reducers: reducersOf(pool) });
@@ -152,7 +152,7 @@ describe('a workload of OVN-Kubernetes', () => {
     for (const node of [a, b]) assert.deepEqual([(await node.east.list()).references, countOf(node.pool)], [[], 0]);
   });
 
-  it('agrees with a naive model', async () => {
+  it('OVN workload operations agree with a naive model', async () => {
     const step = fc.record({
       isRelease: fc.boolean(),
       cluster: fc.constantFrom('east' as const, 'west' as const),
