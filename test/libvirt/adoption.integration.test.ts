@@ -38,7 +38,7 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
   });
   after(() => host.stop());
 
-  it('refuses a hook that does more than call vm-hook.sh, and an address that ippool gives to another VM', async () => {
+  it("adoption refuses a hook that does more than call vm-hook.sh, and another VM's address", async () => {
     await host.run(`printf 'logger start\\n/opt/vm-hook.sh "$@"\\n' > /etc/libvirt/hooks/qemu.d/mixed`);
     await assertRefused(host, '--adopt default', 1, /qemu\.d\/mixed calls vm-hook\.sh among other things/);
     await host.run('rm /etc/libvirt/hooks/qemu.d/mixed; ippool allocate --vm other --ip 192.168.122.20');
@@ -46,7 +46,7 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     await host.run('ippool release --vm other');
   });
 
-  it('leaves the network running with its own DHCP if dnsmasq refuses the new configuration', async () => {
+  it('adoption leaves the network running with its own DHCP if dnsmasq refuses the new configuration', async () => {
     // A dnsmasq that fails only with the agent's files, as under a security policy that hides them.
     await host.run(`mv /usr/sbin/dnsmasq /usr/libexec/dnsmasq
       printf '%s\\n' '#!/bin/sh' 'if grep -qs -- ippool.conf "\${1#*=}"; then echo denied >&2; exit 1; fi' 'exec /usr/libexec/dnsmasq "$@"' > /usr/sbin/dnsmasq
@@ -59,7 +59,7 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     assert.equal(await host.lease('virbr0', mac(9)), '192.168.122.100');
   });
 
-  it('keeps the address of each VM, and running VMs on the bridge', async () => {
+  it("adopting a libvirt network keeps each VM's address, and keeps running VMs on the bridge", async () => {
     await host.run('ippool setup libvirt --adopt default');
     assert.match(await host.run('ip -o link show master virbr0'), /vnet/);
     await host.run('virsh start stopped; virsh start fresh');
@@ -80,12 +80,12 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     assert.deepEqual(await brokenLinks(host), []);
   });
 
-  it('replaces the earlier hook, which would release an address at a stop', async () => {
+  it('adoption replaces the earlier hook, which would release an address when a VM stops', async () => {
     assert.equal(await host.run('cd /etc/libvirt/hooks; echo qemu* qemu.d/*'), 'qemu.d qemu.d/ippool qemu.d/own\n');
     assert.match(await host.run('virsh destroy stopped; ippool list'), /192\.168\.122\.20 /);
   });
 
-  it('restores the network and the earlier hook', async () => {
+  it('undoing an adoption restores the libvirt network and the earlier hook', async () => {
     await host.run('touch /var/lib/ippool-agent/notes; ippool setup libvirt --undo; rm /var/lib/ippool-agent/notes');
     assert.equal(await stateOf(host), untouched);
     assert.match(await host.run('ip -o link show master virbr0'), /vnet/);

@@ -29,7 +29,7 @@ describe('a running guest', { skip: missingHypervisor() }, () => {
   const addressesInGuest = async (ip: string) =>
     (await hv1.inGuest(ip, 'ip -4 address')).match(/(?<=inet )10\.[\d.]+/g);
 
-  it('keeps a replaced address from other VMs while it uses it', async () => {
+  it('a replaced address is kept from other VMs while the running guest still uses it', async () => {
     assert.match(await site.ippool(`vm set ${uuidOf(1)} --ip ${NEW} --replace`), /stays held/);
     await compared(hv1, 'vm1');
     await held(OLD);
@@ -37,7 +37,7 @@ describe('a running guest', { skip: missingHypervisor() }, () => {
     assert.match(await refusal(hv2, 'virsh start --paused vm2'), /is full/);
   });
 
-  it('gets the new address from DHCP, which frees the old one', async () => {
+  it('a running guest gets its new address from DHCP, which frees the old address', async () => {
     // The signal makes udhcpc renew its lease now, instead of after half the lease time.
     await hv1.inGuest(
       OLD,
@@ -51,7 +51,7 @@ describe('a running guest', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await site.addressesOf(2), [OLD]);
   });
 
-  it('keeps its address when its VM is deleted and restored', async () => {
+  it('a running guest keeps its address when its VM is deleted and restored', async () => {
     await site.ippool(`vm delete ${uuidOf(1)}`);
     await held(NEW);
     assert.match(await site.ippool('vm restore vm1'), new RegExp(`hv1\n.*${NEW}/24, MAC ${macOf(1)}`));
@@ -59,7 +59,7 @@ describe('a running guest', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await addressesInGuest(NEW), [NEW]);
   });
 
-  it('moves to another host only when its own is dead', async () => {
+  it("a running guest's VM can be moved to another host only when its own host is dead", async () => {
     await assert.rejects(site.ippool('vm move vm1 --to hv2'), /may be running on host hv1/);
     await hv1.run('systemctl stop ippool-agent; virsh destroy vm1');
     await site.ippool('host declare-dead hv1 --force');

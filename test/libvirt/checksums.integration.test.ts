@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
 import { brokenLinks } from './checks.ts';
 
-it('keeps the checksum rule out of a saved ruleset of nftables', { skip: missingHypervisor() }, async (t) => {
+it('setup keeps the checksum rule out of a saved ruleset of nftables', { skip: missingHypervisor() }, async (t) => {
   const host = await Hypervisor.make();
   t.after(() => host.stop());
   await host.run(`ln -sf iptables-nft /usr/sbin/iptables

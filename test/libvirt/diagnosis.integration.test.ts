@@ -17,11 +17,11 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     await host.startLibvirtd();
   }
 
-  it('name the next command before the setup', async () => {
+  it('before setup, why and doctor name the next command to run', async () => {
     assert.match(await host.run('ippool doctor'), /→ .*ippool setup libvirt.*\n\nippool is not set up/);
   });
 
-  it("find nothing wrong with a NAT network under Docker's policy", async () => {
+  it("why and doctor find nothing wrong with a NAT network under Docker's firewall policy", async () => {
     await host.run(
       'echo 1 > /proc/sys/net/bridge/bridge-nf-call-iptables; iptables -P FORWARD DROP; ippool setup libvirt',
     );
@@ -33,7 +33,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     assert.match(stdout, /^ok +Ports +checked 1 port/m);
   });
 
-  it('name dropped traffic and missing NAT', async () => {
+  it('why and doctor name dropped traffic and missing NAT', async () => {
     await host.run('iptables -F FORWARD');
     await whySays('broken +Host +Firewall on ippool0: bridged traffic is dropped');
     await host.run('iptables -P FORWARD ACCEPT; iptables -t nat -F');
@@ -42,7 +42,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     await whySays('^No ');
   });
 
-  it('name the commands for dnsmasq, and a port on no bridge', async () => {
+  it('why and doctor name the commands to repair dnsmasq, and a port that is on no bridge', async () => {
     await host.run('virsh net-destroy ippool');
     await whySays('Start it with: .*virsh net-start ippool && systemctl restart libvirtd');
     await host.run('virsh net-start ippool');
@@ -52,13 +52,13 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     await whySays('ok +dnsmasq');
   });
 
-  it('find the VM by its DNS name, for which a second network in the DNS domain answers too', async () => {
+  it('why finds a VM by its DNS name, which a second network in the same domain also resolves', async () => {
     await host.run('ippool setup libvirt --name second --cidr 10.21.0.0/24');
     await host.machine.until('nslookup -type=A my-vm.vm.internal 10.21.0.1 | grep -w 10.20.0.2');
     assert.match((await host.machine.run('ippool why my-vm.vm.internal')).stdout, /ok +DNS name/);
   });
 
-  it('name an agent that has just stopped, which the service still takes for online', async () => {
+  it('why and doctor name an agent that has just stopped, while the service still lists it as online', async () => {
     const { code, stdout } = await host.machine.run('systemctl stop ippool-agent; ippool why my_vm');
     assert.match(stdout, /broken +Agent +The agent on \S+ does not answer\n.*ippool doctor/);
     assert.doesNotMatch(stdout, /Offers/);
@@ -94,7 +94,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       await host.machine.until('ippool why web1 | grep "has leased"');
     });
 
-    it('ask the guest and the gateway, and say who has stopped answering', async () => {
+    it('why probes the guest and the gateway, and says which has stopped responding', async () => {
       await assertAnswers(
         new RegExp(`ok +Guest +10.1.0.100 answers on br0, from ${mac(2)}\n +ok +Gateway +10.1.0.1 answers`),
       );
@@ -106,13 +106,13 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       await assertAnswers(/unknown +Guest +10.1.0.100 does not answer on br0\n.*\n +ok +Gateway/);
     });
 
-    it('say that the guest is paused', async () => {
+    it('ippool why says that a guest is paused', async () => {
       await host.run('virsh suspend web1');
       await assertAnswers(/does not answer on br0. The guest is paused\n.*virsh resume web1/);
       await host.run('virsh resume web1');
     });
 
-    it('ask for no address of another VRF', async () => {
+    it('ippool why probes no address of another VRF', async () => {
       await host.run(`ippool network add 10.1.0.0/24 --name twin --vrf other
         ippool allocate --network twin --vrf other --vm $(virsh domuuid web1) --nic twin --ip ${lan.laptopIp}`);
       const { probes } = JSON.parse((await host.machine.run('ippool why web1 --json')).stdout);
@@ -123,7 +123,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       await host.run(`ippool release ${lan.laptopIp} --vrf other; ippool network delete twin --vrf other --force`);
     });
 
-    it('name another device that answers in the place of the guest', async () => {
+    it('ippool why names another device that responds in place of the guest', async () => {
       await lan.run('laptop', 'ip address add 10.1.0.100/24 dev eth0');
       const { code, stdout } = await why();
       assert.match(stdout, /broken +Last seen +Another device \(3c:\S+\) answers at 10.1.0.100/);
@@ -131,7 +131,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       await lan.run('laptop', 'ip address del 10.1.0.100/24 dev eth0');
     });
 
-    it("name the router that has given the guest another address, also after the agent's restart", async () => {
+    it('why names the router that gave the guest another address, even after the agent restarts', async () => {
       await lan.startDhcp(`--dhcp-host=${mac(2)},10.1.0.97`);
       const dnsmasq = '$(cat /var/lib/ippool-dnsmasq/bridge-br0/pid)';
       await host.run(`kill -STOP ${dnsmasq}`);
@@ -146,7 +146,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       );
     });
 
-    it("find nothing wrong once the router's address is recorded", async () => {
+    it('why and doctor find nothing wrong once the address from the router is recorded', async () => {
       const { vm_id } = JSON.parse(await host.run('ippool vm show web1 --json'));
       await host.run(`ippool vm set ${vm_id} --ip 10.1.0.97 --replace`);
       await host.machine.until(`sleep 1; ippool why web1 | grep 'The DHCP server 10.1.0.1 has leased 10.1.0.97'`);

@@ -40,14 +40,14 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
   const offers = (ip: string) => hv1.machine.until(`grep -rw ${ip} /var/lib/ippool-dnsmasq/*/dhcp`);
   const reservations = `${IPPOOL} reservation list --network lan`;
 
-  it('finds a VM, and repairs one that nobody serves', async () => {
+  it('the everyday tasks guide finds a VM, and repairs a VM that no agent serves', async () => {
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.100');
     await followThrough('vm move db1');
     await offers('10.1.0.101');
     await hv2.machine.until(`${IPPOOL} why db1`);
   });
 
-  it('gives a new libvirt domain the address that was chosen for it', async () => {
+  it('the everyday tasks guide gives a new libvirt domain the address that was chosen for it', async () => {
     await followThrough('vm set mail1');
     await hv2.define({ name: 'mail1', nics: nicXml('bridge', 'br0', '52:54:00:12:34:56') });
     await hv2.run('virsh start mail1');
@@ -55,7 +55,7 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     await hv2.run('virsh destroy mail1');
   });
 
-  it('changes an address, and holds the old one', async () => {
+  it('the everyday tasks guide changes an address, and holds the old one', async () => {
     await followThrough('--replace');
     await resolves('10.1.0.150');
     // The agent serves a name as soon as it hears of it, and an address only after it has asked for the VM.
@@ -64,13 +64,13 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.150');
   });
 
-  it('restores a VM', async () => {
+  it('the everyday tasks guide restores a VM', async () => {
     await followThrough('vm restore');
     await resolves('10.1.0.150');
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.150');
   });
 
-  it('grows the subnet', async () => {
+  it('the everyday tasks guide grows the subnet', async () => {
     await followThrough('network resize');
     for (const [index, host] of [hv1, hv2].entries()) {
       assert.match(await hv2.run(reservations), /10\.1\.1\.0-/);
@@ -83,7 +83,7 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     await hv2.machine.until(`${reservations} > reserved && grep 10.1.0.255 reserved && ! grep 10.1.1.0- reserved`);
   });
 
-  it('starts the VM of a dead hypervisor on the other one', async () => {
+  it("the everyday tasks guide starts a dead hypervisor's VM on the other hypervisor", async () => {
     await hv1.run('ip link set eth0 down; virsh destroy web1');
     // This saves waiting until the host counts as offline.
     script[0].text += ' --force';

@@ -35,19 +35,19 @@ describe('a VM of a fenced group', { skip }, () => {
   });
   after(() => (isFenced ? site.hv1.stop() : site.stop()));
 
-  it('is reported by doctor if it has autostart', async () => {
+  it('doctor reports a VM of a fenced group that has autostart', async () => {
     await site.hv2.run('virsh autostart vm1');
     assert.match((await brokenLinks(site.hv2)).join('\n'), /^Failover: vm1 is in a fenced group and has autostart/m);
     await site.hv2.run('virsh autostart --disable vm1');
   });
 
   for (const release of ['0.4.0', '0.3.0', '0.2.0'] as const)
-    it(`does not start a second time, even if the agent of its host is of release ${EARLIER[release]}`, async () => {
+    it(`a fenced VM does not start a second time, even if its host's agent is of release ${EARLIER[release]}`, async () => {
       await switchTo(site.hv1, { agent: release, hook: 'new' });
       assert.match(await refusal(site.hv2, virtualDomain('start')), /host hv1, where it is still running/);
     });
 
-  it('keeps its address while the cluster manager has stopped it, and starts on the other host', async () => {
+  it('a fenced VM keeps its address while the cluster manager has stopped it, and starts elsewhere', async () => {
     await site.hv1.run(virtualDomain('stop'));
     await site.until(`vms/${uuidOf(1)}`, '.host == null');
     assert.deepEqual(await site.addressesOf(1), [IP]);
@@ -55,7 +55,7 @@ describe('a VM of a fenced group', { skip }, () => {
     await site.settledOn(1, 'hv2');
   });
 
-  it('starts with its address after its host has been fenced', async () => {
+  it('a VM starts with its address after its host has been fenced', async () => {
     await site.hv2.stop();
     isFenced = true;
     await site.hv1.run(`${virtualDomain('start')}; ${virtualDomain('monitor')}`);

@@ -5,7 +5,7 @@ import { assertRefused, brokenLinks, CAP_KILL, capabilitiesOf, mac } from './che
 
 const SHARED = '--bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1 --keep-dhcp';
 
-it('sets up, checks, and removes the port filter and --keep-dhcp', { skip: missingHypervisor() }, async (t) => {
+it('setup installs, checks, and removes the port filter and --keep-dhcp', { skip: missingHypervisor() }, async (t) => {
   const host = await Hypervisor.make();
   t.after(() => host.stop());
   await host.run('nft add table bridge other');

@@ -24,13 +24,13 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     );
   }
 
-  it('answers a ping after the setup', async () => {
+  it('the first VM answers a ping after the setup', async () => {
     await host.run(`ippool setup libvirt; truncate --size 1M web1.raw
       virt-install --name web1 --memory 1024 --osinfo linux2020 --import --noautoconsole --disk web1.raw --network network=ippool`);
     await host.ping(IP);
   });
 
-  it('is served by an agent that can only signal dnsmasq and filter ports, beside a service that cannot', async () => {
+  it('the agent may only signal dnsmasq and filter ports, and the service may do neither', async () => {
     assert.equal(await capabilitiesOf(host, 'ippool-agent'), CAP_KILL | CAP_NET_ADMIN);
     assert.equal(await capabilitiesOf(host, 'ippool'), 0n);
     const [user] = (await processStatus(host, 'ippool', 'Uid')).split('\t');
@@ -39,13 +39,13 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     assert.equal(await host.run(`find /var/lib/ippool-dnsmasq ! -user root -o -perm /022`), '');
   });
 
-  it('keeps its address over a restart', async () => {
+  it('the first VM keeps its address over a restart', async () => {
     await host.run('virsh destroy web1');
     assert.match(await host.run('ippool list'), /10\.20\.0\.2 /);
     await boot('web1');
   });
 
-  it('boots with its address after ippool has been killed', async () => {
+  it('the first VM boots with its address after ippool has been killed', async () => {
     await host.run('kill -9 $(cat ippool.service.pid ippool-agent.service.pid)');
     await host.machine.until('! systemctl is-active ippool && ! systemctl is-active ippool-agent');
     await host.run('systemctl start ippool-agent; virsh destroy web1');
@@ -53,7 +53,7 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     assert.match(await host.run('systemctl start ippool; ippool list'), /10\.20\.0\.2 /);
   });
 
-  it('boots with tokens on, once setup has run again', async () => {
+  it('the first VM boots with tokens enabled, once setup has run again', async () => {
     await host.run('ippool token create admin --role admin --quiet > admin.token');
     assert.match((await host.machine.run('ippool doctor')).stdout, /^problem +Agent to service .* needs a token/m);
     const asAdmin = 'IPPOOL_TOKEN=$(cat admin.token) ippool';
@@ -71,7 +71,7 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     await boot('web1');
   });
 
-  it('gives its address to the next VM at the first try after undefine', async () => {
+  it("an undefined VM's address goes to the next VM at the first try", async () => {
     // The next VM has no other address to choose from.
     await host.run(`IPPOOL_TOKEN=$(cat admin.token) ippool network update ippool --range ${IP}`);
     await host.defineGuest({ name: 'web2', nics: nicXml('network', 'ippool', '52:54:00:00:00:02') });

@@ -40,7 +40,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     return text;
   };
 
-  it('starts all known VMs without the service after the only network card was replaced', async () => {
+  it('force starts all known VMs without the service after the only network card was replaced', async () => {
     await site.stopService();
     await hv1.run(`echo 00:00:5e:00:53:02 > ${CARD}/address; systemctl restart ippool-agent`);
     assert.match(await refused(1), /ippool force --new-hardware/);
@@ -48,7 +48,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     assert.equal(await hv1.lease('br0', macOf(2)), SECOND);
   });
 
-  it('starts a VM once while the agent and the service are down', async () => {
+  it('ippool force starts a VM once while the agent and the service are down', async () => {
     await hv1.run('virsh destroy vm1; virsh destroy vm2; systemctl stop ippool-agent');
     assert.match(await refusal(hv1, `${HOOK} force vm`), /no domain named "vm"/);
     for (const number of [1, 2]) {
@@ -63,20 +63,20 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     await refused(1);
   });
 
-  it('starts a new VM without the service', async () => {
+  it('ippool force starts a new VM without the service', async () => {
     await hv1.run('systemctl start ippool-agent');
     await refused(3);
     assert.match(await hv1.run('ippool force vm3; virsh start --paused vm3'), /no address on record/);
   });
 
-  it('is recorded when the service returns', async () => {
+  it('a forced start is recorded when the service returns', async () => {
     await site.serve();
     await site.until('hosts/hv1', '.problems | any(test("ippool host replace hv1"))');
     await site.ippool('host replace hv1 --force');
     await site.until('audit?action=start_forced', 'length == 3');
   });
 
-  it('gives a guest on another host its lease when the service returns, and refuses the former host', async () => {
+  it('a VM forced on another host gets its lease when the service returns, and the old host is refused', async () => {
     const { hv2 } = site;
     await hv2.run(`ippool setup libvirt --bridge br0 --server ${SERVER}`);
     await hv2.define(domainOf(1));
@@ -102,7 +102,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
       [4, '0.2.0', 'new'],
       [5, 'new', '0.2.0'],
     ] as const) {
-      it(`overrides the refusal with the ${agent} agent and the ${hook} hook`, async () => {
+      it(`ippool force overrides the refusal with the ${agent} agent and the ${hook} hook`, async () => {
         await switchTo(hv1, { agent, hook });
         await hv1.define(domainOf(number));
         await refused(number);
@@ -112,7 +112,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     }
   });
 
-  it('leaves no report waiting with the previous service', async () => {
+  it("a forced start's report does not stay queued if the service is of an earlier release", async () => {
     await site.stopService();
     await hv1.run('ippool force vm1; virsh start --paused vm1; grep -r forcedStarts /var/lib/ippool-agent/vms');
     await site.serve({ release: folderOf('0.2.0'), flags: '--data previous' });

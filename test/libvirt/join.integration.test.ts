@@ -43,7 +43,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
   });
   after(() => Promise.all([pve1.stop(), hv2.stop()]));
 
-  it('changes nothing for a dry run, or for a network that the secret does not cover', async () => {
+  it('setup --join changes nothing in a dry run, or for a network that the secret does not cover', async () => {
     const files = await hv2.run(FILES);
     assert.match(await hv2.run(`${line} --dry-run --no-sweep`), /vm1 .*nothing found/);
     assert.match(
@@ -55,7 +55,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     assert.equal(await hv2.run(FILES), files);
   });
 
-  it('continues after a failure, refuses a second machine, and keeps the address of a running VM', async () => {
+  it("setup --join resumes after a failure, refuses a second machine, and keeps a running VM's address", async () => {
     await assertFails(hv2, `mkdir -p /etc/ippool/.agent.token.tmp; ${line}`, /repeat the command/);
     await assertFails(pve1, line.replace('libvirt', 'proxmox'), /has already been used/);
     await hv2.run(`rmdir /etc/ippool/.agent.token.tmp; ${line}; ip link delete guest`);
@@ -67,7 +67,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     assert.match(await hv2.run(line), /^Nothing to do/m);
   });
 
-  it('joins again after the CA was lost', async () => {
+  it('a host joins again after the CA was lost', async () => {
     await pve1.run('kill $(cat pid)');
     await pve1.machine.until('! kill -0 $(cat pid)');
     await pve1.run('rm -r data/tls');
@@ -84,7 +84,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     );
   });
 
-  it('keeps starting new VMs after a second join has failed, and then adopts a NAT network', async () => {
+  it('a host keeps starting new VMs after a second join has failed, and then adopts a NAT network', async () => {
     const dhcp = `<dhcp><range start="10.60.0.100" end="10.60.0.199"/><host mac="${macOf(8)}" ip="10.60.0.100"/></dhcp>`;
     hv2.write(
       'nat.xml',
@@ -108,7 +108,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     await hv2.run('virsh destroy vm5');
   });
 
-  it('joins a Proxmox node with a secret from a file, and sets it up like the other hosts', async () => {
+  it('a Proxmox node joins with a secret from a file, and is set up like the other hosts', async () => {
     await hv2.run('ippool setup libvirt --bridge br0 --keep-dhcp --filter enforce --force');
     const settings = { filter: 'enforce', keep_dhcp: false, all_guests: true };
     const report = { bindings: [{ networks: ['lan'] }], settings: [{ binding: 0, ...settings }] };
@@ -128,12 +128,12 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     assert.match((await pve1.lease('br0', macOf(6))) ?? '', /^10\.50\.0\.1\d\d$/);
   });
 
-  it('leaves no file when it is undone', async () => {
+  it('undoing setup --join leaves no file behind', async () => {
     await hv2.run('ippool setup libvirt --undo --force');
     assert.equal(await hv2.run('ls -A /etc/ippool'), '');
   });
 
-  it('lets the setup of 0.3.0 join a network that another host serves', async () => {
+  it('the setup of 0.3.0 can join a network that another host serves', async () => {
     await admin('host declare-dead hv2 --force');
     await admin('network update lan --range 10.50.0.12-10.50.0.20,10.50.0.30,10.50.0.100-10.50.0.199');
     await hv2.install(folderOf('0.3.0'));

@@ -49,7 +49,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
     before(() => hv2.defineGuest(domainOf(1)));
     after(() => hv2.run('virsh undefine vm1'));
 
-    it('does not let the target start a second guest', async () => {
+    it('a failed migration does not let the target start a second guest', async () => {
       // libvirt notices that the name is taken after it has called the hook `migrate`, and calls no other hook.
       const failure = await refusal(hv1, `virsh migrate --live --dname vm2 vm1 ${TARGET}`);
       assert.match(failure, /already (?:defined|exists)/);
@@ -60,7 +60,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       assert.deepEqual(await addressesInGuest(), [FIRST]);
     });
 
-    it('does not either after an offline migration, which stores its ticket, while the agent gets no events', async (t) => {
+    it('an offline migration lets the target start no second guest while its agent gets no events', async (t) => {
       const events = `$(pgrep --parent $(cat ippool-agent.service.pid) --full 'event --all')`;
       await hv2.run(`kill -STOP ${events}`);
       t.after(() => hv2.run(`kill -CONT ${events}`));
@@ -77,7 +77,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       await keptBy('saved');
     }
 
-    it('keeps the address of a deleted VM from other VMs, and resumes with it', async () => {
+    it("a saved guest keeps its deleted VM's address from other VMs, and resumes with that address", async () => {
       await saveAndDelete();
       assert.match(await site.ippool('host show hv1'), new RegExp(`${FIRST} .*the saved guest`));
       await assertNothingIsFree();
@@ -87,7 +87,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       assert.deepEqual(await site.addressesOf(1), [FIRST]);
     });
 
-    it('resumes only by force once its address has gone to another VM', async () => {
+    it('a saved guest resumes only by force once its address has gone to another VM', async () => {
       await saveAndDelete();
       await loseHolds();
       assert.deepEqual(await site.addressesOf(2), [FIRST]);
@@ -123,7 +123,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       await hv1.inGuest(kept, 'ip link set eth1 up; udhcpc -q -i eth1 -s /configure');
     });
 
-    it('keeps the address of a NIC that was removed, and has it again after a revert', async () => {
+    it("a memory snapshot keeps a removed NIC's address, which the guest has again after a revert", async () => {
       await hv1.run(`virsh snapshot-create-as vm1 'two NICs'`);
       await detach();
       assert.deepEqual(await addressesInGuest(kept), [kept]);
@@ -134,7 +134,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       assert.deepEqual(await site.addressesOf(1), [kept, unplugged]);
     });
 
-    it('keeps an address that was released', async () => {
+    it('a memory snapshot keeps an address that was released', async () => {
       await detach();
       await hv1.run('virsh destroy vm1');
       await site.ippool(`release ${unplugged}`);
@@ -143,7 +143,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       await assertNothingIsFree();
     });
 
-    it('is refused once its address has gone to another VM, until it is deleted', async () => {
+    it('reverting to a snapshot is refused once its address has gone to another VM', async () => {
       await loseHolds();
       assert.deepEqual(await site.addressesOf(2), [unplugged]);
       await widenRangeTo(FOURTH);
@@ -157,7 +157,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       assert.deepEqual(await site.addressesOf(1), [kept, THIRD]);
     });
 
-    it('does not replace a saved guest, which outlives a revert and keeps its NICs', async () => {
+    it('a snapshot does not replace a saved guest, which outlives a revert and keeps its NICs', async () => {
       await hv1.run(`virsh snapshot-create-as vm1 earlier`);
       await hv1.run(`virsh attach-interface vm1 bridge br0 --model virtio --mac ${macOf(12)} --live`);
       await site.until(VM, '.nics | length == 3');

@@ -45,7 +45,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     return /event renew .* server=(\S+)/.exec(log)?.[1];
   }
 
-  it('serve one bridge, each only for its own VMs', async () => {
+  it('two libvirt hosts serve one bridge, each only for its own VMs', async () => {
     await hv1.run(`ip route add default via ${ROUTER}
       ${IPPOOL} setup libvirt --bridge br0 --range ${IP}-10.50.0.199 --domain vm.test`);
     const clone = await hv2.machine.run(`${IPPOOL} setup libvirt --bridge br0 --host hv1`);
@@ -64,14 +64,14 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     await hv2.machine.until(`nslookup -type=A web1.vm.test ${HV2} | grep ${IP}`);
   });
 
-  it('let doctor follow the agent to the service on the other host', async () => {
+  it("doctor follows the agent's settings to the service on another host", async () => {
     assert.deepEqual(await brokenLinks(hv2), []);
     const { stdout } = await hv2.machine.run('ippool doctor');
     assert.match(stdout, /^warning +Served certificate +expires in 0 days/m);
     assert.doesNotMatch(stdout, /Data folder/);
   });
 
-  it("leave other clients to the site's DHCP server", async () => {
+  it("two libvirt hosts leave other clients to the site's DHCP server", async () => {
     await hv2.run(`ip netns add site; ip link add site type veth peer name eth0 netns site; ip link set site master br0 up
       ip -n site address add ${ROUTER}/24 dev eth0; ip -n site link set eth0 up
       ip netns exec site dnsmasq --conf-file=/dev/null --port=0 --no-ping --pid-file=/run/site.pid \\
@@ -79,7 +79,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     assert.equal(await hv1.lease('br0', '02:00:00:00:00:20'), '10.50.0.20');
   });
 
-  it('keep the address when a migration is aborted', async () => {
+  it('two libvirt hosts keep the address when a migration is aborted', async () => {
     await hv1.machine.start(migrate(HV2, '--bandwidth 1'), 'migrate.log');
     await hv1.machine.until(`${IPPOOL} vm show ${UUID} --json | jq -e '.migrating_to == "hv2"'`);
     await hv1.machine.until(`virsh domjobinfo web1 | grep 'Memory processed: *[1-9]'`);
@@ -89,7 +89,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     assert.equal(await renew(hv2), HV1);
   });
 
-  it('keep the address over a live migration, after which the target renews the lease', async () => {
+  it('a guest keeps its address over a live migration, after which the target renews the lease', async () => {
     await hv1.run(migrate(HV2, '--bandwidth 10000'));
     assert.equal((await hv1.run('virsh list --all --name')).trim(), '');
     await settledOn('hv2');
@@ -100,7 +100,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await hv1.resolve(HV1, 'web1.vm.test'), [IP]);
   });
 
-  it('use the same NAT subnet, each in a VRF of its own', async () => {
+  it('two libvirt hosts use the same NAT subnet, each in a VRF of its own', async () => {
     await hv2.run(`virsh destroy web1; ${IPPOOL} token revoke hv2`);
     for (const host of [hv1, hv2]) {
       await host.run(`${IPPOOL} setup libvirt --name nat --cidr 192.168.122.0/24`);
@@ -113,7 +113,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     assert.deepEqual(vrfs.sort(), ['host-hv1', 'host-hv2']);
   });
 
-  it("undo one host's NAT network, and leave that of the other", async () => {
+  it("undoing one host's NAT network leaves the other host's NAT network intact", async () => {
     await hv2.run(`virsh destroy local; ${IPPOOL} setup libvirt --undo --name nat`);
     const networks = await hv2.run(`${IPPOOL} network list`);
     assert.match(networks, /host-hv1/);
@@ -121,7 +121,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await brokenLinks(hv2), []);
   });
 
-  it('undo one bridge, and leave its shared network and their other networks', async () => {
+  it("undoing the setup of one bridge leaves its shared network and the hosts' other networks", async () => {
     await hv1.run(
       `${IPPOOL} setup libvirt --undo --bridge br0; if systemctl is-active ippool-dnsmasq@br0; then false; fi`,
     );

@@ -47,7 +47,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
   const missing = (...numbers: number[]) =>
     site.until('hosts/hv1', `[.missing_vms[].vm_id] | sort == ${JSON.stringify(numbers.map(uuidOf))}`);
 
-  it('keeps its address if libvirtd restarts without its definitions, and loses it at once if it is undefined', async () => {
+  it('a domain keeps its address if libvirtd loses its definition, but not if it is undefined', async () => {
     const ips = [await start(1), await start(2)];
     await hv1.run(`virsh 'destroy vm1; destroy vm2'`);
     await compared(hv1, 'unbound');
@@ -66,7 +66,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     await site.released(2);
   });
 
-  it('gets its address back when it is defined again on another host, even outside the range', async () => {
+  it('a domain redefined on another host gets its address back, even outside the range', async () => {
     const adopted = { network: '10.50.0.0/24', ip: '10.50.0.38', vm_id: uuidOf(11), nic: 'eth0', mac: macOf(11) };
     await site.api('POST', 'allocations', { ...adopted, host: 'hv1', outside_ranges: true });
     for (const number of [10, 11]) {
@@ -81,7 +81,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     }
   });
 
-  it('is the reason why doctor offers --sticky to a network without it', async () => {
+  it('doctor suggests --sticky for a network without it, so that redefined domains keep addresses', async () => {
     const before = await hv1.machine.run('ippool doctor');
     assert.doesNotMatch(before.stdout, /--sticky/);
     await site.ippool('network update 10.50.0.0/24 --sticky 0');
@@ -90,7 +90,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     assert.equal(code, before.code);
   });
 
-  it('loses its address at once if it was transient and has stopped, but not if it was saved', async () => {
+  it('a transient domain loses its address at once when it stops, but not when it is saved', async () => {
     const ips = await create(3);
     await hv1.run('virsh save vm3 /var/lib/vm3.save');
     await missing(3);
@@ -105,7 +105,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     assert.match(await refusal(hv1, 'virsh restore /var/lib/vm3.save'), /ippool: This guest would resume with/);
   });
 
-  it('keeps its address if it has stopped while the agent was down, until it is forgotten', async () => {
+  it('a vanished domain keeps its address if it stopped while the agent was down, until forgotten', async () => {
     const ips = await create(4);
     await hv1.run('systemctl stop ippool-agent; virsh destroy vm4');
     assert.equal(await hv1.run(`ls ${MARKERS}`), `${uuidOf(4)}\n`);
@@ -118,7 +118,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     await site.released(4);
   });
 
-  it('loses its address if it was transient and the host has rebooted', async () => {
+  it('a transient domain loses its address when its host reboots', async () => {
     await create(9);
     await hv1.machine.until(`grep transientInBoot /var/lib/ippool-agent/vms/${uuidOf(9)}.json`);
     await hv1.run(`systemctl stop ippool-agent; virsh destroy vm9; rm ${MARKERS}/*
@@ -127,7 +127,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     await site.released(9);
   });
 
-  it('is handed over by an offline migration, although libvirt reports nothing on the source', async () => {
+  it('an offline migration hands a domain over, although libvirt reports nothing on the source', async () => {
     const ips = await start(5);
     await hv1.run('virsh destroy vm5');
     await compared(hv1, 'vm5');
@@ -137,7 +137,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await addressesOf(5), ips);
   });
 
-  it('is looked for without blocking a hook, for which libvirt may be waiting', async () => {
+  it('the search for a missing domain does not block a hook, for which libvirt may be waiting', async () => {
     await start(7);
     await hv1.define(domainOf(8));
     // The agent finds this virsh first. It hangs until it is removed.
@@ -156,7 +156,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     await site.released(7);
   });
 
-  it('does not start from the cache if its guest has migrated while the agent was down', async () => {
+  it('a domain does not start from the cache if its guest has migrated while the agent was down', async () => {
     await start(6);
     await hv1.run('systemctl stop ippool-agent; virsh migrate --live --persistent vm6 qemu+tcp://hv2/system');
     await site.settledOn(6, 'hv2');

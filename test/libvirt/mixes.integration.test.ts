@@ -27,9 +27,9 @@ for (const release of sized<Earlier[]>(['0.4.0'], ['0.4.0', '0.1.0'])) {
       });
       after(() => site.stop());
 
-      it('works with current agents and hooks', () => assertLifeCycle(site, 1));
+      it('a mixed-version cluster works with current agents and hooks', () => assertLifeCycle(site, 1));
 
-      it('works with old agents and hooks', async () => {
+      it('a mixed-version cluster works with old agents and hooks', async () => {
         for (const host of site.hosts) await switchTo(host, { agent: release, hook: release });
         await assertLifeCycle(site, 2);
       });

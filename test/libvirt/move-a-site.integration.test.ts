@@ -80,7 +80,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     for (const ip of [WEB, DB]) await hv1.ping(ip);
   }
 
-  it('finds the address of every VM in a dry run', async () => {
+  it('moving a site to ippool finds the address of every VM in a dry run', async () => {
     await runBlock(hv1, blocks.shift());
     const [first, second] = await runOnEachHost();
     assert.equal(first.split('\n\n')[0], blocksOf('text')[0]);
@@ -88,7 +88,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await site.addressesOf(3), []);
   });
 
-  it('links the running guests, and renews their leases once the old server is off', async () => {
+  it('moving a site links the running guests, and renews their leases once the old server is off', async () => {
     const block = blocks.shift();
     for (const host of site.hosts.toReversed()) await runBlock(host, block);
     await site.settledOn(1, 'hv1');
@@ -100,14 +100,14 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     await assertKept();
   });
 
-  it('keeps every address through a reboot', async () => {
+  it('a site that has moved to ippool keeps every address through a reboot', async () => {
     await hv1.run('virsh destroy web1; virsh start web1; virsh start build1');
     await hv2.run('virsh destroy db1; virsh start db1');
     assert.equal(await hv1.lease('br0', macOf(3)), BUILD);
     await assertKept();
   });
 
-  it('keeps every address through a migration, which the old sheet does not undo', async () => {
+  it('a moved site keeps every address through a VM migration, which the old sheet does not undo', async () => {
     const migrate = (name: string, to: string) =>
       `virsh migrate --live --persistent --undefinesource ${name} qemu+tcp://${to}/system tcp://${to}`;
     await hv1.run(migrate('web1', HV2));
@@ -122,7 +122,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     assert.deepEqual([labels.owner, host, linked_uuid], ['shop', 'hv2', uuidOf(1)]);
   });
 
-  it("fills the range with new VMs, none of which gets the stranger's address", async () => {
+  it("a moved site fills its range with new VMs, none of which gets an unknown device's address", async () => {
     for (const number of [4, 5, 6, 7]) await hv1.define(domainOf(number));
     await hv1.run('for name in vm4 vm5 vm6; do virsh start --paused $name; done');
     const addresses = await Promise.all([4, 5, 6].map((number) => site.addressesOf(number)));
@@ -130,7 +130,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     assert.match(await refusal(hv1, 'virsh start vm7'), /exhausted|no free|is full/i);
   });
 
-  it('returns to the old server while the guests run', async () => {
+  it('a moved site can return to its old DHCP server while the guests run', async () => {
     await runBlock(hv1, blocks.shift());
     await hv1.run(`rm dnsmasq.leases; ${START_OLD_SERVER} --dhcp-hostsfile=$PWD/vms.hosts`);
     await runOnEachHost();

@@ -25,42 +25,42 @@ describe('a bridge with another DHCP server', { skip: missingHypervisor() }, () 
       .map(({ level, what, remedy = '' }) => `${level}: ${what} → ${remedy}`)
       .join('\n');
 
-  it('gets a warning in a dry run if that server offers an address inside the range', async () => {
+  it('a dry run of setup warns if another DHCP server offers an address inside the range', async () => {
     const output = await ippool(`${SETUP} --range 10.1.0.20-10.1.0.199 --keep-dhcp --dry-run`);
     assert.match(output, /Warning: The DHCP server 10\.1\.0\.1 offers 10\.1\.0\.\d\d, which is inside ippool's range/);
   });
 
-  it('is set up with a warning that names the server and both remedies', async () => {
+  it('setup warns of another DHCP server on the bridge, and names the server and both remedies', async () => {
     const output = await ippool(`${SETUP} --range 10.1.0.100-10.1.0.199`);
     assert.match(output, /Warning: The DHCP server 10\.1\.0\.1 also answers on br0.* --keep-dhcp.* switch it off/);
     assert.match(output, /must lie outside the pool of any other DHCP server/);
     assert.doesNotMatch(output, /inside ippool's range/);
   });
 
-  it('is healthy for doctor, which names the server too', async () => {
+  it('doctor passes a bridge with another DHCP server, and names that server', async () => {
     assert.match(await diagnoses(), /^unknown: the DHCP server 10\.1\.0\.1 also answers .* → .* --keep-dhcp.* off$/);
     assert.deepEqual(await brokenLinks(host), []);
   });
 
-  it('needs nothing more after --keep-dhcp', async () => {
+  it('a bridge with another DHCP server needs no further step after --keep-dhcp', async () => {
     const output = await ippool('setup libvirt --bridge br0 --keep-dhcp');
     assert.match(output, /The DHCP server 10\.1\.0\.1 keeps serving/);
     assert.doesNotMatch(output, /Warning/);
     assert.match(await diagnoses(), /^ok: br0: the DHCP server 10\.1\.0\.1 serves the other devices → $/);
   });
 
-  it("gets a warning from doctor if the range grows into the server's pool, unless that part is reserved", async () => {
+  it("doctor warns if the range grows into another DHCP server's pool, unless that part is reserved", async () => {
     await ippool('network update br0 --range 10.1.0.20-10.1.0.199');
     assert.match(await diagnoses(), /^warning: .* inside ippool's range 10\.1\.0\.20-10\.1\.0\.199/m);
     await ippool('reservation add 10.1.0.20-10.1.0.99 --network br0');
     assert.doesNotMatch(await diagnoses(), /warning/);
   });
 
-  it('has taken no lease', async () => {
+  it('probing for another DHCP server takes no lease from that server', async () => {
     assert.deepEqual(Object.values(await lan.leases()), [lan.laptopIp]);
   });
 
-  it('finds no server after the router is switched off', async () => {
+  it('the probe finds no other DHCP server after the router is switched off', async () => {
     await lan.stopDhcp();
     assert.match(await diagnoses(), /^ok: br0: no other server has answered/);
   });

@@ -36,11 +36,11 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     ['--server 127.0.0.1:1 --server 127.0.0.1:1', 2, /--server lists .* twice/],
     ['--undo --name lab', 1, /setup has not bound it/],
   ];
-  it('refuses bad input before it changes anything', async () => {
+  it('setup libvirt refuses bad input before it changes anything', async () => {
     for (const [flags, code, message] of REFUSALS) await assertRefused(host, flags, code, message);
   });
 
-  it('does the steps that a dry run shows, and nothing when it is repeated', async () => {
+  it('setup libvirt performs the steps that a dry run shows, and nothing when it is repeated', async () => {
     const planned = JSON.parse(await host.run(`${SETUP} --dry-run --json`));
     assert.equal(await stateOf(host), untouched);
     assert.deepEqual(JSON.parse(await host.run(`${SETUP} --json`)).steps, planned.steps);
@@ -49,7 +49,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     await assertRefused(host, '--name lab --cidr 10.31.0.0/24', 2, /--cidr differs/);
   });
 
-  it('observes a new segment, and an existing one only on request', async () => {
+  it('setup libvirt observes a new segment, and an existing one only on request', async () => {
     const isObserving = async () => JSON.parse(await host.run('cat /etc/ippool/agent.json')).bindings[0].observe;
     assert.equal(await isObserving(), true);
     await host.run(
@@ -60,11 +60,11 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     assert.equal(await isObserving(), true);
   });
 
-  it('keeps dnsmasq from searching all names for the short name of each lease', async () => {
+  it('setup libvirt keeps dnsmasq from searching all names for the short name of each lease', async () => {
     await host.run('grep -x dhcp-fqdn /var/lib/libvirt/dnsmasq/lab.conf');
   });
 
-  it('serves IPv4 and IPv6', async () => {
+  it('setup libvirt serves IPv4 and IPv6', async () => {
     await host.define({ name: 'web1', nics: nicXml('network', 'lab', mac(1)) });
     await host.run('virsh start web1; virsh autostart web1');
     assert.equal(await host.lease('ippool0', mac(1)), '10.30.0.2');
@@ -73,7 +73,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     assert.match((await host.machine.run('ippool doctor')).stdout, / Data folder +\/var\/lib\/(?:private\/)?ippool\b/);
   });
 
-  it('lets a VM autostart after a reboot, even without the service', async () => {
+  it('after setup libvirt, a VM autostarts after a reboot, even without the service', async () => {
     await host.run(`systemctl stop ippool; systemctl stop ippool-agent
       pids=$(awk 1 /run/libvirtd.pid /run/libvirt/qemu/web1.pid /run/libvirt/network/lab.pid); kill -9 $pids
       for pid in $pids; do while [ -e /proc/$pid ]; do sleep 0.1; done; done
@@ -101,7 +101,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     ['kill -9 $(cat /run/libvirt/network/lab.pid)', /^dnsmasq: lab: .*not running/],
   ];
   for (const [command, link] of FAULTS) {
-    it(`repairs the link that doctor names after: ${command}`, async () => {
+    it(`setup libvirt repairs the fault that doctor names after: ${command}`, async () => {
       await host.run(command);
       const broken = await brokenLinks(host);
       assert.ok(
@@ -113,7 +113,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     });
   }
 
-  it('lets doctor name other hardware, which the agent reads with the rights of its unit', async () => {
+  it('doctor reports changed hardware, which the agent reads with the rights of its unit', async () => {
     const boot = (uuid: string) =>
       host.run(
         `echo ${uuid} | install -D -m 400 /dev/stdin /sys/class/dmi/id/product_uuid; systemctl restart ippool-agent`,
@@ -129,12 +129,12 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     await host.machine.until('ippool doctor | grep -E "^ok +Agent +running"');
   });
 
-  it('lets doctor name a full network', async () => {
+  it('doctor names a full network on a libvirt host', async () => {
     await host.run('ippool network update lab --range 10.30.0.2');
     assert.deepEqual(await brokenLinks(host), ['Addresses: 10.30.0.0/24 is full: new VMs cannot start']);
   });
 
-  it('is undone once its VMs are stopped, and can be done again', async () => {
+  it('setup libvirt can be undone once its VMs are stopped, and can be run again', async () => {
     await host.run('virsh start web1');
     await assertRefused(host, '--undo', 1, /Stop them first: web1/);
     // The hook notes a stop that the agent misses in the agent's folder.
@@ -148,7 +148,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
 });
 
 describe('ippool setup libvirt with IPv6 alone', { skip }, () => {
-  it('starts the first VM, although the bridge has no usable address until then', async (t) => {
+  it('the first IPv6-only VM starts, although the bridge has no usable address until then', async (t) => {
     const host = await Hypervisor.make();
     t.after(() => host.stop());
     await host.run('ippool setup libvirt --cidr fd00:30::/64');
@@ -159,7 +159,7 @@ describe('ippool setup libvirt with IPv6 alone', { skip }, () => {
 });
 
 describe('ippool setup libvirt with several nodes', { skip }, () => {
-  it('works while the first is down, keeps the list, and lets doctor name that node', async (t) => {
+  it('setup libvirt works while the first node is down and keeps the node list; doctor names that node', async (t) => {
     const host = await Hypervisor.make();
     t.after(() => host.stop());
     await host.run('ippool setup libvirt');
@@ -177,7 +177,7 @@ describe('ippool setup libvirt with several nodes', { skip }, () => {
 });
 
 describe('ippool setup libvirt without systemd', { skip }, () => {
-  it('says what to start, and continues afterwards', async (t) => {
+  it('without systemd, setup libvirt says what to start, and continues afterwards', async (t) => {
     const host = await Hypervisor.make();
     t.after(() => host.stop());
     await host.run(
@@ -203,7 +203,7 @@ describe('ippool setup libvirt without systemd', { skip }, () => {
 });
 
 describe('ippool setup libvirt on a rented server', { skip }, () => {
-  it('serves the routed network whose gateway the bridge has', async (t) => {
+  it('on a rented server, setup libvirt serves the routed network whose gateway the bridge has', async (t) => {
     const host = await Hypervisor.make();
     t.after(() => host.stop());
     await host.run(

@@ -31,14 +31,14 @@ describe('an upgrade in place', { skip: missingUpgrade() }, () => {
 
   const versions = async () => (await site.api('GET', 'hosts')).map(({ agent_version }) => agent_version);
 
-  it('of the service keeps the stored hold', async () => {
+  it('an in-place upgrade of the service keeps a stored hold', async () => {
     await site.stopService();
     await site.serve();
     assert.ok(await isHeld(site, ips[DELETED]));
     assert.deepEqual(await versions(), [null, null]);
   });
 
-  it('of a host is finished by setup, and doctor names what is outdated until then', async () => {
+  it("setup finishes a host's in-place upgrade, and doctor names what is outdated until then", async () => {
     await hv1.install();
     assert.match(
       (await brokenLinks(hv1)).join('\n'),
@@ -52,21 +52,21 @@ describe('an upgrade in place', { skip: missingUpgrade() }, () => {
     assert.equal(await hv1.lease('br0', macOf(RUNNING)), ips[RUNNING]);
   });
 
-  it('keeps the hold until the guest stops', async () => {
+  it('an in-place upgrade keeps the hold until the guest stops', async () => {
     await site.until('hosts/hv1', '[.holds[].kept_by] == ["running"]');
     assert.ok(await isHeld(site, ips[DELETED]));
     await hv1.run(`virsh destroy vm${DELETED}`);
     await site.released(DELETED);
   });
 
-  it('protects a guest that was saved before it', async () => {
+  it('a guest that was saved before an upgrade resumes with its address', async () => {
     await site.api('DELETE', `vms/${uuidOf(SAVED)}`);
     await site.until('hosts/hv1', '[.holds[].kept_by] == ["saved"]');
     await hv1.run(`virsh start --paused vm${SAVED}`);
     assert.deepEqual(await site.addressesOf(SAVED), [ips[SAVED]]);
   });
 
-  it('lets a known VM start while the service is down', async () => {
+  it('after an in-place upgrade, a known VM starts while the service is down', async () => {
     await site.stopService();
     await compared(hv1, `vm${STOPPED}`);
     await hv1.run(`virsh start --paused vm${STOPPED}`);
