@@ -73,7 +73,7 @@ describe('a restored backup', { skip: missingPostgres() || missingEtcd() }, () =
     ['PostgreSQL', () => ['--postgres', site.postgres.url], ['--node-id', 'a']],
   ];
   for (const [name, place, args] of stores) {
-    it(`serves from ${name} with everything it had, and ends with the same checksum after the next restore`, async (t) => {
+    it(`a backup restored to ${name} serves all its data, and keeps its checksum over another restore`, async (t) => {
       const restored = await run('restore', FIXTURE, ...place());
       assert.deepEqual(restored.summary, FIXTURE_SUMMARY);
       const offline = await run('backup', join(dir, 'offline.gz'), ...place());

@@ -69,7 +69,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
   const WHOLE = { allocations: ALLOCATIONS, events: EVENTS };
   const keysAt = async (prefix: string) => (await site.gateway.range(prefix)).entries;
 
-  it('continues after a crash before any of its writes, and nothing reads a half', async (t) => {
+  it('the legacy etcd conversion resumes after a crash at any write, and nothing reads partial data', async (t) => {
     let crashes = 0;
     for (; ; crashes++) {
       const prefix = await legacyPrefix();
@@ -84,7 +84,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.equal(crashes, 7, 'two marks, the first segment, the state, the history, its index, and the snapshot');
   });
 
-  it('continues after kill -9 of the server', async (t) => {
+  it('the legacy etcd conversion resumes after kill -9 of the server', async (t) => {
     const prefix = await legacyPrefix();
     const recorded = recordedOf(LEGACY, 'etcd');
     const args = ['--etcd', site.etcd.endpoints.join(), '--etcd-prefix', prefix];
@@ -106,7 +106,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     await assertSameAnswers(recorded, args);
   });
 
-  it('lets another node take over at any of its writes', async (t) => {
+  it('another node can take over the legacy etcd conversion at any of its writes', async (t) => {
     for (let at = 0; at < 7; at++) {
       const prefix = await legacyPrefix();
       const overtaken = intercepted(t, (nth) => (nth === at ? convert(site.client(t), prefix) : undefined));
@@ -115,7 +115,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     }
   });
 
-  it('takes over again from a node that took over and died', async (t) => {
+  it('the legacy etcd conversion is taken over again from a node that took it over and died', async (t) => {
     const prefix = await legacyPrefix();
     const dying = intercepted(t, (nth) => assert.ok(nth < 3));
     const first = intercepted(t, (nth) => (nth === 3 ? assert.rejects(convert(dying, prefix)) : undefined));
@@ -123,7 +123,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await contentOf(prefix), WHOLE);
   });
 
-  it('fences legacy nodes, and includes what one committed just before', async (t) => {
+  it('the legacy etcd conversion fences old nodes, and includes what they committed just before', async (t) => {
     const prefix = await legacyPrefix();
     const at = (EVENTS.at(-1)?.at ?? 0) + 1;
     const event = {
@@ -149,7 +149,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await keysAt(`${prefix}fence/`), []);
   });
 
-  it('keeps the order of a history of several pages', async (t) => {
+  it('the legacy etcd conversion keeps the order of a history of several pages', async (t) => {
     const prefix = await legacyPrefix([['head', '5000']]);
     const events = Array.from({ length: 4500 }, (_, at) => ({ type: 'reservation_removed', network: 'n', at }));
     const puts = events.map((event) => ({
@@ -160,7 +160,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await contentOf(prefix), { allocations: 0, events });
   });
 
-  it('converts the keys of a node that has only started', async (t) => {
+  it('the legacy etcd conversion converts the keys of a node that has only started', async (t) => {
     const prefix = await legacyPrefix([['fence/a', 'x']]);
     await convert(site.client(t), prefix);
     assert.deepEqual(await contentOf(prefix), { allocations: 0, events: [] });
@@ -172,7 +172,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     ['a key of the history is damaged', 'ev/ffffffffffff/a/b/c', 'data_corrupt', /ev\/ffffffffffff/],
   ] as const;
   for (const [what, key, code, message] of refusals) {
-    it(`changes nothing if ${what}`, async (t) => {
+    it(`the legacy etcd conversion changes nothing if ${what}`, async (t) => {
       const prefix = await legacyPrefix([...KEYS, [key, '{']]);
       const keys = await keysAt(prefix);
       await assert.rejects(convert(site.client(t), prefix, 10_000), { code, message });
@@ -180,7 +180,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     });
   }
 
-  it('does not convert an unfinished migration of the legacy release, or start on it', async (t) => {
+  it('a node neither converts nor starts on an unfinished migration of the legacy release', async (t) => {
     const prefix = await legacyPrefix([...KEYS, ['moving', '0123456789abcdef']]);
     const keys = await keysAt(prefix);
     await convert(site.client(t), prefix);
@@ -189,14 +189,14 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await keysAt(prefix), keys);
   });
 
-  it('is not overwritten by a migration or a restore', async (t) => {
+  it('legacy etcd data is not overwritten by a migration or a restore', async (t) => {
     const prefix = await legacyPrefix();
     const engine = site.engine(prefix);
     t.after(() => engine.close());
     await assert.rejects(new ClusterState(engine, prefix, 'word').write([]), { code: 'data_mismatch' });
   });
 
-  it('marks a new log with the key that keeps legacy nodes away', async (t) => {
+  it('a new etcd log is marked with the key that keeps legacy nodes away', async (t) => {
     const prefix = site.prefix();
     const engine = site.engine(prefix);
     t.after(() => engine.close());

@@ -21,7 +21,7 @@ describe('a migration of 10,000 allocations in two VRFs', { skip: missingEtcd() 
   });
   after(() => site.stop());
 
-  it('leads to etcd and back to the same bytes', async (t) => {
+  it('10,000 allocations in two VRFs migrate to etcd and back, byte for byte', async (t) => {
     const [from, to] = [await Place.make(t), await Place.make(t)];
     const reducers = reducersOf();
     for (const event of events()) assert.equal(reducers.admit(event), undefined);

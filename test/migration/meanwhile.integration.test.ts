@@ -46,12 +46,12 @@ describe('a migration from etcd', { skip: missingEtcd() }, () => {
     );
   }
 
-  it('reads everything while no node runs', async (t) => {
+  it('a migration from etcd reads everything while no node runs', async (t) => {
     const { allocations } = await moving(t, 'quiet', () => Promise.resolve());
     assert.equal(allocations, 1);
   });
 
-  it('is refused if a node started during the read, even if it has published little about itself', async (t) => {
+  it('a migration from etcd is refused if a node started during the read, even if barely registered', async (t) => {
     const start = async (prefix: string) => {
       const late = site.store(t, { prefix, node: 'late' });
       await late.open(() => undefined);
@@ -61,7 +61,7 @@ describe('a migration from etcd', { skip: missingEtcd() }, () => {
     assert.equal(existsSync(join(folder, 'late')), false);
   });
 
-  it('is refused if a node registers only during the read', async (t) => {
+  it('a migration from etcd is refused if a node registers only during the read', async (t) => {
     const start = async (prefix: string) => {
       await new EtcdEngine(site.client(t), prefix).change({ put: [['node/n9', '{}']] });
     };

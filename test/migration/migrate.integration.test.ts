@@ -42,7 +42,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     client.close();
   };
 
-  it('moves every kind of state to etcd', async () => {
+  it('ippool migrate moves every kind of state to etcd', async () => {
     const { code, stdout, stderr } = await there(source, '--json');
     assert.equal(code, 0, stderr);
     moved = JSON.parse(stdout) as StateSummary;
@@ -50,14 +50,14 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     assert.deepEqual({ networks, reservations, allocations, remembered }, COUNTS);
   });
 
-  it('refuses an etcd that contains data, and changes nothing in it', async () => {
+  it('ippool migrate refuses an etcd that contains data, and changes nothing in it', async () => {
     const { code, stderr } = await there(source);
     assert.equal(code, 78);
     assert.match(stderr, /--etcd-prefix/);
     assert.match(stderr, NO_HISTORY, 'the warning comes before the copy');
   });
 
-  it('moves the state back, and prints the same checksums', async () => {
+  it('ippool migrate moves the state back from etcd, and prints the same checksums', async () => {
     const { code, stdout, stderr } = await back(join(folder, 'back'));
     assert.equal(code, 0, stderr);
     assert.ok(stdout.includes(moved.allocationsSum), stdout);
@@ -68,19 +68,19 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     assert.deepEqual(after, before);
   });
 
-  it('refuses a folder that contains data', async () => {
+  it('ippool migrate refuses a folder that contains data', async () => {
     const { code, stderr } = await back(source);
     assert.equal(code, 78);
     assert.ok(stderr.includes(source));
   });
 
-  it('refuses an empty prefix, and creates no folder', async () => {
+  it('ippool migrate refuses an empty prefix, and creates no folder', async () => {
     const { code } = await back(join(folder, 'none'), '--etcd-prefix', '/nothing/');
     assert.equal(code, 78);
     assert.equal((await there(join(folder, 'none'))).code, 78);
   });
 
-  it('includes what a cluster has changed since', async () => {
+  it('a later migration includes the changes that the cluster has made since', async () => {
     const args = ['--etcd', etcd.endpoints.join(','), '--node-id', 'a'];
     const server = await startServer({ args });
     const ippool = new Client({ server: server.url });
@@ -97,7 +97,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     await alone.stop();
   });
 
-  it('moves cooling addresses of a network that has shrunk, in both directions', async () => {
+  it('ippool migrate moves addresses in cool-down of a network that has shrunk, in both directions', async () => {
     const prefix = ['--etcd-prefix', '/shrunk/'];
     assert.equal((await there(source, ...prefix)).code, 0);
     const args = ['--etcd', etcd.endpoints.join(','), ...prefix, '--node-id', 'a'];
@@ -123,7 +123,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     assert.deepEqual(JSON.parse(again.stdout), JSON.parse(stdout));
   });
 
-  it('prevents a start from a partial copy, and starts over after an interruption', async () => {
+  it('no server starts from a partial migration, and an interrupted migration starts over', async () => {
     const prefix = ['--etcd-prefix', '/half/'];
     await write('/half/log/segment/0000000001', 'migration that was interrupted');
     const started = await runCli(['serve', '--port', '0', '--etcd', etcd.endpoints.join(','), ...prefix]);
@@ -134,7 +134,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     assert.deepEqual(JSON.parse(stdout), moved);
   });
 
-  it('starts over in the folder of an interrupted migration, and in no other', async () => {
+  it('ippool migrate starts over only in the folder of an interrupted migration', async () => {
     const prefix = ['--etcd-prefix', '/broken/'];
     const folderOf = join(folder, 'broken');
     assert.equal((await there(source, ...prefix)).code, 0);
@@ -156,7 +156,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     );
   });
 
-  it('does not affect a cluster whose prefix begins with the same path', async () => {
+  it('ippool migrate does not affect a cluster whose prefix begins with the same path', async () => {
     const args = ['--etcd', etcd.endpoints.join(','), '--etcd-prefix', '/outer/inner/', '--node-id', 'a'];
     const server = await startServer({ args });
     const ippool = new Client({ server: server.url });
@@ -171,7 +171,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     assert.equal((await there(join(folder, 'inner'), '--etcd-prefix', '/')).code, 0, 'the root is empty');
   });
 
-  it('refuses a command line without source or target', async () => {
+  it('ippool migrate refuses a command line without source or target', async () => {
     mkdirSync(join(folder, 'empty'));
     for (const args of [['--from', 'x'], ['--to', 'x'], ['--from', 'x', '--to', 'y'], []]) {
       assert.equal((await runCli(['migrate', ...args])).code, 2, args.join(' '));

@@ -47,7 +47,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
       (SELECT count(*) FROM ${schema}.reservation)::int AS reservations, (SELECT count(*) FROM ${schema}.v_address)::int AS allocations`);
   const { remembered, ...counts } = COUNTS;
 
-  it('moves every kind of state to PostgreSQL, and into the tables there', async () => {
+  it('ippool migrate moves every kind of state to PostgreSQL, and into the tables there', async () => {
     const { code, stderr, summary } = await there('one');
     assert.equal(code, 0, stderr);
     moved = summary;
@@ -57,7 +57,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.equal((await there('one')).code, 78, 'it has data');
   });
 
-  it('moves the state back, with the same checksums and the same export', async () => {
+  it('ippool migrate moves the state back from PostgreSQL, with the same checksums and export', async () => {
     const { code, stderr, summary } = await back('one', 'back');
     assert.equal(code, 0, stderr);
     assert.deepEqual(summary, moved);
@@ -65,7 +65,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.equal((await back('nothing', 'none')).code, 78);
   });
 
-  it('moves the state from PostgreSQL to etcd, and back', async () => {
+  it('ippool migrate moves the state from PostgreSQL to etcd, and back', async () => {
     const endpoints = etcd.endpoints.join(',');
     const on = await migrate('one', '--from-postgres', site.postgres.url, '--to-etcd', endpoints);
     assert.equal(on.code, 0, on.stderr);
@@ -76,7 +76,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.deepEqual(await rows('two'), [counts]);
   });
 
-  it('lets nodes continue, whose changes the database judges on the state that was moved', async () => {
+  it('nodes continue on state migrated to PostgreSQL, which checks their changes against that state', async () => {
     const server = await node('one');
     const { ip, allocations } = new Client({ server: server.url });
     const taken = await ip.get('vm-1');
@@ -92,7 +92,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.deepEqual(await rows('one'), [counts]);
   });
 
-  it('prevents a start from a partial copy, and starts over after an interruption', async () => {
+  it('no node starts from a partial PostgreSQL migration, and an interrupted migration starts over', async () => {
     const large = join(folder, 'large');
     await createDataFolder(large, { families: ['pool'], events: many() }, '2026-01-01T00:00:00.000Z');
     const words = ['migrate', '--from', large, '--to-postgres', site.postgres.url, '--postgres-schema', 'half'];
@@ -118,7 +118,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.deepEqual(await rows('half'), [counts]);
   });
 
-  it('refuses a command line with two sources, or with source and target of one kind', async () => {
+  it('ippool migrate refuses two sources, or a source and a target of the same kind', async () => {
     const url = site.postgres.url;
     for (const words of [
       ['--from', source, '--from-postgres', url, '--to-etcd', 'http://127.0.0.1:1'],

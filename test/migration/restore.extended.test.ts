@@ -8,7 +8,7 @@ import { Place } from '../store/journal/place.ts';
 import { reducersOf } from '../support/reducers.ts';
 
 describe('a restored data folder', () => {
-  it('refuses whoever continues from a position after the backup: what was there is lost', async (t) => {
+  it('a restored folder refuses a reader that resumes from a position after the backup', async (t) => {
     const place = await Place.make(t);
     const backup = await loadBackup(FIXTURE, reducersOf());
     await restoreFolder(backup, place.dir, 0, undefined);
