@@ -57,7 +57,8 @@ const refused = [
 ];
 
 describe('net.parseCidr', () => {
-  for (const text of refused) it(`refuses ${JSON.stringify(text)}`, () => assert.equal(parseCidr(text), undefined));
+  for (const text of refused)
+    it(`parseCidr refuses ${JSON.stringify(text)}`, () => assert.equal(parseCidr(text), undefined));
 
   for (const text of [
     '10.0.0.1/8',
@@ -68,10 +69,10 @@ describe('net.parseCidr', () => {
     '::1/64',
     'fd00::1/127',
   ]) {
-    it(`refuses host bits: ${text}`, () => assert.equal(parseCidr(text), undefined));
+    it(`parseCidr refuses host bits: ${text}`, () => assert.equal(parseCidr(text), undefined));
   }
 
-  it('reads the largest and the smallest of both families', () => {
+  it('parseCidr reads the largest and smallest networks of both IP families', () => {
     assert.deepEqual(parseCidr('0.0.0.0/0'), { family: 4, base: 0n, prefixLength: 0 });
     assert.deepEqual(parseCidr('255.255.255.255/32'), { family: 4, base: 0xffffffffn, prefixLength: 32 });
     assert.deepEqual(parseCidr('::/0'), { family: 6, base: 0n, prefixLength: 0 });
@@ -79,14 +80,14 @@ describe('net.parseCidr', () => {
     assert.deepEqual(parseCidr(last), { family: 6, base: endOf(6), prefixLength: 128 });
   });
 
-  it('reads what formatCidr writes', () => {
+  it('parseCidr reads what formatCidr writes', () => {
     fc.assert(fc.property(cidr, (network) => assert.deepEqual(parseCidr(formatCidr(network)), network)));
   });
 });
 
 describe('net.enclosingNetwork', () => {
   for (const text of refused) {
-    it(`refuses ${JSON.stringify(text)}`, () => assert.equal(enclosingNetwork(text), undefined));
+    it(`enclosingNetwork refuses ${JSON.stringify(text)}`, () => assert.equal(enclosingNetwork(text), undefined));
   }
 
   const table: readonly [string, string][] = [
@@ -101,11 +102,12 @@ describe('net.enclosingNetwork', () => {
     ['ffff::ffff/1', '8000::/1'],
   ];
   for (const [text, expected] of table) {
-    it(`finds ${expected} around ${text}`, () => assert.equal(formatCidr(enclosingNetwork(text)!), expected));
+    it(`enclosingNetwork finds ${expected} around ${text}`, () =>
+      assert.equal(formatCidr(enclosingNetwork(text)!), expected));
   }
 
   for (const family of FAMILIES) {
-    it(`clears exactly the host bits, IPv${family}`, () => {
+    it(`enclosingNetwork clears exactly the host bits, IPv${family}`, () => {
       fc.assert(
         fc.property(address(family), fc.integer({ min: 0, max: BITS[family] }), (value, length) => {
           const hosts = BigInt(BITS[family] - length);
@@ -135,7 +137,7 @@ describe('net: bounds of a network', () => {
     ['::/0', 128, 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff', '::1', 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff'],
   ] as const;
   for (const [text, bits, last, first, lastUsable] of table) {
-    it(text, () => {
+    it(`${text} has the expected size, last address, and usable range`, () => {
       const network = parseCidr(text)!;
       assert.equal(sizeOf(network), 2n ** BigInt(bits));
       assert.equal(formatAddress(network.family, lastAddress(network)), last);
@@ -144,7 +146,7 @@ describe('net: bounds of a network', () => {
     });
   }
 
-  it('contains its first and last address and not their neighbours', () => {
+  it('a network contains its first and last address, but not their neighbors', () => {
     fc.assert(
       fc.property(cidr, (network) => {
         const has = (value: bigint) => contains(network, { family: network.family, value });
@@ -156,7 +158,7 @@ describe('net: bounds of a network', () => {
     );
   });
 
-  it('contains exactly the addresses that it encloses', () => {
+  it('a network contains exactly the addresses that it encloses', () => {
     const near = cidr.chain((network) => {
       const by = fc.bigInt({ min: -3n, max: 3n }).map((step) => network.base + step);
       const within = by.map((value) => (value < 0n ? 0n : value > endOf(network.family) ? network.base : value));
@@ -173,7 +175,7 @@ describe('net: bounds of a network', () => {
     );
   });
 
-  it('contains nothing of the other family, not even the same number', () => {
+  it('a network contains no address of the other IP family, even with the same numeric value', () => {
     assert.ok(!contains(parseCidr('10.0.0.0/8')!, { family: 6, value: 0x0a000001n }));
     assert.ok(!contains(parseCidr('::/0')!, parseCidr('10.0.0.0/8')!));
   });
@@ -184,7 +186,7 @@ describe('net.overlaps', () => {
     .tuple(fc.constantFrom(...FAMILIES), fc.bigInt({ min: 0n, max: 63n }), fc.integer({ min: 0, max: 6 }))
     .map(([family, value, bits]) => enclosingNetwork(`${formatAddress(family, value)}/${BITS[family] - bits}`)!);
 
-  it('is having an address in common', () => {
+  it('two networks overlap exactly if they have an address in common', () => {
     fc.assert(
       fc.property(small, small, (a, b) => {
         const expected = a.family === b.family && a.base <= lastAddress(b) && b.base <= lastAddress(a);

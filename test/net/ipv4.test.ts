@@ -17,7 +17,7 @@ describe('net.parseIPv4', () => {
     ['172.16.0.254', 0xac1000fe],
     ['255.255.255.255', 0xffffffff],
   ];
-  for (const [text, value] of table) it(`reads ${text}`, () => assert.equal(parseIPv4(text), value));
+  for (const [text, value] of table) it(`parseIPv4 reads ${text}`, () => assert.equal(parseIPv4(text), value));
 
   // Each of these is an address to some library: inet_aton, a browser, ipaddr.js, a spreadsheet.
   const refused = [
@@ -56,10 +56,10 @@ describe('net.parseIPv4', () => {
     ['1．2.3.4', 'a full-width dot'],
   ] as const;
   for (const [text, why] of refused) {
-    it(`refuses ${why}: ${JSON.stringify(text)}`, () => assert.equal(parseIPv4(text), undefined));
+    it(`parseIPv4 refuses ${why}: ${JSON.stringify(text)}`, () => assert.equal(parseIPv4(text), undefined));
   }
 
-  it('agrees with node:net on mutated addresses', () => {
+  it('parseIPv4 agrees with node:net on mutated addresses', () => {
     fc.assert(
       fc.property(mutated(), (text) => {
         assert.equal(parseIPv4(text) !== undefined, isIPv4(text), JSON.stringify(text));
@@ -68,7 +68,7 @@ describe('net.parseIPv4', () => {
     );
   });
 
-  it('agrees with node:net on any text of its characters', () => {
+  it('parseIPv4 agrees with node:net on any text made of IPv4 characters', () => {
     const unit = fc.constantFrom('.', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9');
     fc.assert(
       fc.property(fc.string({ unit, minLength: 5, maxLength: 17 }), (text) => {
@@ -80,7 +80,7 @@ describe('net.parseIPv4', () => {
 });
 
 describe('net.formatIPv4', () => {
-  it('writes what parseIPv4 reads, for every address', () => {
+  it('formatIPv4 writes what parseIPv4 reads, for every address', () => {
     fc.assert(
       fc.property(address, (value) => {
         const text = formatIPv4(value);
@@ -91,7 +91,7 @@ describe('net.formatIPv4', () => {
     );
   });
 
-  it('is the only spelling that parseIPv4 accepts', () => {
+  it('formatIPv4 writes the only spelling that parseIPv4 accepts', () => {
     fc.assert(
       fc.property(mutated(), (text) => {
         const value = parseIPv4(text);

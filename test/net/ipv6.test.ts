@@ -41,7 +41,7 @@ describe('net.parseIPv6', () => {
     ['0000:0000:0000:0000:0000:0000:8000:0000', 0x80000000n], // the sign bit of a 32 bit integer
     ['8000::', 1n << 127n],
   ];
-  for (const [text, value] of table) it(`reads ${text}`, () => assert.equal(parseIPv6(text), value));
+  for (const [text, value] of table) it(`parseIPv6 reads ${text}`, () => assert.equal(parseIPv6(text), value));
 
   const refused = [
     ['', 'nothing'],
@@ -93,17 +93,17 @@ describe('net.parseIPv6', () => {
     ['0000:0000:0000:0000:0000:0000:0000:0000:0000:0000', 'more than fits'],
   ] as const;
   for (const [text, why] of refused) {
-    it(`refuses ${why}: ${JSON.stringify(text)}`, () => assert.equal(parseIPv6(text), undefined));
+    it(`parseIPv6 refuses ${why}: ${JSON.stringify(text)}`, () => assert.equal(parseIPv6(text), undefined));
   }
 
-  it('reads every spelling of an address', () => {
+  it('parseIPv6 reads every spelling of an address', () => {
     fc.assert(
       fc.property(spelled(), ({ value, text }) => assert.equal(parseIPv6(text), value, text)),
       { numRuns: sized(1000, 10_000) },
     );
   });
 
-  it('agrees with node:net on mutated addresses', () => {
+  it('parseIPv6 agrees with node:net on mutated addresses', () => {
     const numRuns = sized(1000, 30_000);
     let valid = 0;
     fc.assert(
@@ -118,7 +118,7 @@ describe('net.parseIPv6', () => {
     assert.ok(valid > 0.1 * numRuns && valid < 0.9 * numRuns, `${valid} of ${numRuns} were valid`);
   });
 
-  it('agrees with node:net on any text of its characters', () => {
+  it('parseIPv6 agrees with node:net on any text made of IPv6 characters', () => {
     const unit = fc.constantFrom(...Array.from('0123456789abcdefABCDEF::::::::::::....%/ g'));
     fc.assert(
       fc.property(fc.string({ unit, minLength: 1, maxLength: 24 }), (text) => {
@@ -128,7 +128,7 @@ describe('net.parseIPv6', () => {
     );
   });
 
-  it('agrees with node:net on every arrangement of single and double colons', () => {
+  it('parseIPv6 agrees with node:net on every arrangement of single and double colons', () => {
     let valid = 0;
     for (const text of arrangements()) {
       assert.equal(parseIPv6(text) !== undefined, isIPv6(text), text);
@@ -137,7 +137,7 @@ describe('net.parseIPv6', () => {
     assert.ok(valid > 50, String(valid));
   });
 
-  it('gives the value that the URL parser gives', () => {
+  it('parseIPv6 gives the same value as the URL parser', () => {
     let compared = 0;
     fc.assert(
       fc.property(mutated(), (text) => {
@@ -176,9 +176,10 @@ describe('net.formatIPv6', () => {
     [0xc0000201n, '::c000:201', 'IPv4-compatible, deprecated: as any other'],
     [0x0064ff9b0000000000000000c0000221n, '64:ff9b::c000:221', 'a translated one: as any other'],
   ];
-  for (const [value, text, why] of table) it(`writes ${text} (${why})`, () => assert.equal(formatIPv6(value), text));
+  for (const [value, text, why] of table)
+    it(`formatIPv6 writes ${text} (${why})`, () => assert.equal(formatIPv6(value), text));
 
-  it('writes what parseIPv6 reads', () => {
+  it('formatIPv6 writes what parseIPv6 reads', () => {
     fc.assert(
       fc.property(address(), (value) => {
         const text = formatIPv6(value);
@@ -189,7 +190,7 @@ describe('net.formatIPv6', () => {
     );
   });
 
-  it('writes as the URL parser does, but for mapped ones', () => {
+  it('formatIPv6 writes addresses as the URL parser does, except IPv4-mapped addresses', () => {
     fc.assert(
       fc.property(address(), (value) => {
         if (value >> 32n === MAPPED) return;
@@ -202,7 +203,7 @@ describe('net.formatIPv6', () => {
 });
 
 describe('net.words', () => {
-  it('splits an address, the highest first', () => {
+  it('words splits an address into 32-bit words, the highest first', () => {
     assert.deepEqual(words(0x00000001_80000000_ffffffff_00000002n), [1, 0x80000000, 0xffffffff, 2]);
   });
 });

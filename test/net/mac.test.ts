@@ -20,7 +20,7 @@ describe('net.parseMac', () => {
     ['fe:ff:ff:ff:ff:ff', 'fe:ff:ff:ff:ff:ff'],
     ['020000000000', '02:00:00:00:00:00'], // digits only, yet no number
   ];
-  for (const [text, mac] of table) it(`reads ${text}`, () => assert.equal(parseMac(text), mac));
+  for (const [text, mac] of table) it(`parseMac reads ${text}`, () => assert.equal(parseMac(text), mac));
 
   const refused = [
     ['', 'nothing'],
@@ -59,10 +59,10 @@ describe('net.parseMac', () => {
     ['53:54:00:ab:cd:01', 'a locally administered group'],
   ] as const;
   for (const [text, why] of refused) {
-    it(`refuses ${why}: ${JSON.stringify(text)}`, () => assert.equal(parseMac(text), undefined));
+    it(`parseMac refuses ${why}: ${JSON.stringify(text)}`, () => assert.equal(parseMac(text), undefined));
   }
 
-  it('gives one text to all spellings, and reads that text as itself', () => {
+  it('parseMac normalizes all spellings of a MAC to one text, and is idempotent', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 6, maxLength: 6 }), fc.boolean(), (octets, upper) => {
         const hex = Array.from(octets, (octet) => octet.toString(16).padStart(2, '0'));
@@ -85,12 +85,12 @@ describe('net.firstAttemptIn', () => {
     ['blue', 1_098_775_271],
     ['green', 9_369_183],
   ] as const) {
-    it(`is ${attempt} in the VRF ${vrf}`, () => {
+    it(`MAC derivation starts at attempt ${attempt} in the VRF ${vrf}`, () => {
       assert.equal(firstAttemptIn(vrf), attempt);
     });
   }
 
-  it('gives equal addresses of 5,000 VRFs different MACs', () => {
+  it('the same address in 5,000 VRFs gets 5,000 different derived MACs', () => {
     const macs = new Set(
       ['default', ...Array.from({ length: 5000 }, (_, i) => `tenant-${i}`)].map((vrf) =>
         deriveMac(4, 1n, firstAttemptIn(vrf)),
@@ -123,7 +123,7 @@ describe('net.macOf', () => {
     ['::a00:1', 1, 'e2:68:17:8d:4b:e9'],
   ];
   for (const [text, attempt, mac] of table) {
-    it(`gives ${mac} to ${text}, attempt ${attempt}`, () => {
+    it(`the MAC ${mac} is derived from ${text} at attempt ${attempt}`, () => {
       const quad = parseIPv4(text);
       assert.equal(
         quad === undefined ? deriveMac(6, parseIPv6(text)!, attempt) : deriveMac(4, BigInt(quad), attempt),
@@ -132,7 +132,7 @@ describe('net.macOf', () => {
     });
   }
 
-  it('is a locally administered unicast address of the quadrant x2, as parseMac writes it', () => {
+  it('a derived MAC is a locally administered unicast address in the x2 quadrant, in normal form', () => {
     fc.assert(
       fc.property(asked, ([family, address, attempt]) => {
         const mac = deriveMac(family, address, attempt);
@@ -143,7 +143,7 @@ describe('net.macOf', () => {
     );
   });
 
-  it('keeps the plain range to IPv4 at its first attempt', () => {
+  it('MAC derivation keeps the prefix 02:69 for the first attempt of IPv4 addresses', () => {
     fc.assert(
       fc.property(asked, ([family, address, attempt]) => {
         const mac = deriveMac(family, address, attempt);
@@ -154,7 +154,7 @@ describe('net.macOf', () => {
     );
   });
 
-  it('gives another one at each attempt', () => {
+  it('each attempt derives a different MAC', () => {
     fc.assert(
       fc.property(asked, attempt, ([family, address, first], second) => {
         if (first === second) return;
@@ -164,21 +164,21 @@ describe('net.macOf', () => {
     );
   });
 
-  it('gives different ones to the addresses of an IPv6 network', () => {
+  it('the addresses of an IPv6 network get different derived MACs', () => {
     const network = 0x20010db8_00010002_00030004_00000000n;
     const given = new Set<string>();
     for (let host = 0n; host < 50_000n; host++) given.add(deriveMac(6, network + host, 0));
     assert.equal(given.size, 50_000);
   });
 
-  it('gives different ones to the first addresses of many IPv6 networks', () => {
+  it('the first addresses of many IPv6 networks get different derived MACs', () => {
     const given = new Set<string>();
     for (let network = 0n; network < 50_000n; network++)
       given.add(deriveMac(6, (0xfd00n << 112n) | (network << 64n) | 1n, 0));
     assert.equal(given.size, 50_000);
   });
 
-  it('spreads over all first octets of its range', () => {
+  it('derived MACs spread over all first octets of their range', () => {
     const seen = new Map<string, number>();
     for (let host = 0n; host < 8000n; host++) {
       const first = deriveMac(6, (0x20010db8n << 96n) | host, 0).slice(0, 2);

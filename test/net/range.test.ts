@@ -26,7 +26,7 @@ describe('net.parseRange', () => {
     ['fd00::7/128', 'fd00::7'],
   ];
   for (const [text, expected] of table) {
-    it(`reads ${text}`, () => assert.equal(formatRange(parseRange(text)!), expected));
+    it(`parseRange reads ${text}`, () => assert.equal(formatRange(parseRange(text)!), expected));
   }
 
   const refused = [
@@ -48,9 +48,10 @@ describe('net.parseRange', () => {
     'fd00::20-fd00::9',
     'fd00::1/64',
   ];
-  for (const text of refused) it(`refuses ${JSON.stringify(text)}`, () => assert.equal(parseRange(text), undefined));
+  for (const text of refused)
+    it(`parseRange refuses ${JSON.stringify(text)}`, () => assert.equal(parseRange(text), undefined));
 
-  it('reads what formatRange writes', () => {
+  it('parseRange reads what formatRange writes', () => {
     const any = fc.oneof(range(4, 0xffff_ffffn), range(6, 2n ** 128n - 1n));
     fc.assert(fc.property(any, (value) => assert.deepEqual(parseRange(formatRange(value)), value)));
   });
@@ -58,24 +59,24 @@ describe('net.parseRange', () => {
 
 describe('net.normalizeRanges', () => {
   const table: readonly [string, string, string][] = [
-    ['sorts', '10.0.0.9,10.0.0.1', '10.0.0.1,10.0.0.9'],
+    ['sorts ranges', '10.0.0.9,10.0.0.1', '10.0.0.1,10.0.0.9'],
     ['joins neighbours', '10.0.0.1,10.0.0.2', '10.0.0.1-10.0.0.2'],
     ['joins overlaps', '10.0.0.1-10.0.0.5,10.0.0.3-10.0.0.9', '10.0.0.1-10.0.0.9'],
-    ['swallows what lies within', '10.0.0.0-10.0.0.9,10.0.0.3', '10.0.0.0-10.0.0.9'],
-    ['leaves a gap of one', '10.0.0.1,10.0.0.3', '10.0.0.1,10.0.0.3'],
+    ['absorbs a contained range', '10.0.0.0-10.0.0.9,10.0.0.3', '10.0.0.0-10.0.0.9'],
+    ['does not join across a gap of one', '10.0.0.1,10.0.0.3', '10.0.0.1,10.0.0.3'],
     ['joins across the sign bit', '127.255.255.255,128.0.0.0', '127.255.255.255-128.0.0.0'],
-    ['says each once', '10.0.0.1,10.0.0.1', '10.0.0.1'],
+    ['removes duplicates', '10.0.0.1,10.0.0.1', '10.0.0.1'],
     ['joins across 64 bits', 'fd00::ffff:ffff:ffff:ffff,fd00:0:0:1::', 'fd00::ffff:ffff:ffff:ffff-fd00:0:0:1::'],
     ['keeps families apart', '::,0.0.0.1,0.0.0.0,::1', '0.0.0.0-0.0.0.1,::-::1'],
   ];
   for (const [what, given, expected] of table) {
-    it(what, () => {
+    it(`normalizeRanges ${what}`, () => {
       const ranges = given.split(',').map((text) => parseRange(text)!);
       assert.equal(normalizeRanges(ranges).map(formatRange).join(), expected);
     });
   }
 
-  it('means the same addresses in the fewest ranges, and leaves its argument alone', () => {
+  it('normalizeRanges returns the same addresses in the fewest ranges, and leaves its argument alone', () => {
     fc.assert(
       fc.property(fc.array(fc.oneof(range(4, 60n), range(6, 60n)), { maxLength: 12 }), (ranges) => {
         const before = structuredClone(ranges);
