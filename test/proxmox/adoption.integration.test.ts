@@ -27,7 +27,7 @@ describe('a Proxmox node with existing VMs', { skip: missingHypervisor() }, () =
   });
   after(() => node.stop());
 
-  it('changes nothing while two VMs have one address', async () => {
+  it('Proxmox adoption changes nothing while two VMs have the same address', async () => {
     await assertFails(node, SETUP, /copy at 10\.1\.0\.20 \(web100 has the same address\)/);
     const { vms } = JSON.parse(
       await node.run(`qm set 104 --ipconfig0 ip=dhcp; ${SETUP} --dry-run --json; test ! -e /etc/ippool`),
@@ -44,7 +44,7 @@ describe('a Proxmox node with existing VMs', { skip: missingHypervisor() }, () =
     );
   });
 
-  it('asks once about a match by name, and keeps every address', async () => {
+  it('Proxmox adoption asks once about a match by name, and keeps every address', async () => {
     const output = await node.run(`echo y | script -qec '${SETUP}' /dev/null`);
     assert.equal(output.match(/web103\. Use them\?/g)?.length, 1);
     assert.equal(await node.lease('vmbr0', macOf(101)), '10.1.0.21');
@@ -56,7 +56,7 @@ describe('a Proxmox node with existing VMs', { skip: missingHypervisor() }, () =
     assert.match(await node.run(SETUP), /^Nothing to do/);
   });
 
-  it('is undone while its VMs run', async () => {
+  it('the setup of a Proxmox node can be undone while its VMs run', async () => {
     await assertFails(node, 'ippool setup proxmox --undo', /add --force/);
     assert.doesNotMatch(
       await node.run('ippool setup proxmox --undo --force >&2; cat /etc/pve/qemu-server/*'),

@@ -61,7 +61,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
   });
   after(() => Promise.all([pve1.stop(), pve2.stop()]));
 
-  it('adopts existing containers only when it is asked to', async () => {
+  it('setup proxmox adopts existing containers only on request', async () => {
     const setup = `${IPPOOL} setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1 --domain vm.test`;
     const links = [{ address: macOf(301), addr_info: [{ local: '10.1.0.150', prefixlen: 24 }] }];
     pve1.write('bin/lxc-attach', `#!/bin/sh\necho '${JSON.stringify(links)}'\n`);
@@ -77,7 +77,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     );
   });
 
-  it('gives new guests their addresses and names', async () => {
+  it('new Proxmox guests get their addresses and names with --all-guests', async () => {
     await pve1.run(`${each((guest) => create(guest))}; ${all('start')}`);
     original = await settledOn('pve1');
     await assertLeases(pve1);
@@ -85,7 +85,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
       assert.deepEqual(await pve1.resolve('10.1.0.11', `g${vmid}.vm.test`), [original[index][1]]);
   });
 
-  it('treats a clone as another guest, and releases a template', async () => {
+  it('a Proxmox clone is treated as a separate guest, and a template is released', async () => {
     await pve1.run(each(({ tool, vmid }) => `${tool} clone ${vmid} ${vmid + 1}`));
     const clones = await settledOn(
       'pve1',
@@ -96,7 +96,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     await vmsBecome(6);
   });
 
-  it('names both containers if a clone has inherited a static address', async () => {
+  it('ippool names both containers if a Proxmox clone has inherited a static address', async () => {
     await pve1.run('pct clone 300 302');
     await pve1.machine.until(`${API}/hosts/pve1 | grep claimed`);
     // pve2 may report the conflict first, but the service finds a VMID only in the report of its own node.
@@ -108,7 +108,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     await pve1.run('pct destroy 302');
   });
 
-  it('follows the live migration of VMs, and the restart of containers on another node', async () => {
+  it('ippool follows the live migration of Proxmox VMs, and container restarts on another node', async () => {
     await pve1.run('qm set 100 --lock migrate; qm set 110 --lock migrate; pct stop 200; pct stop 210');
     await pve2.run('qm start 100 --migratedfrom pve1; qm start 110 --migratedfrom pve1');
     await pve1.run(all('migrate', 'pve2'));
@@ -117,7 +117,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     await assertLeases(pve2);
   });
 
-  it('lets HA recover them while the service is down', async () => {
+  it('Proxmox HA recovers guests while the service is down', async () => {
     await pve1.run('kill $(cat service.pid)');
     await pve1.machine.until('! kill -0 $(cat service.pid)');
     await pve2.run(`systemctl stop ippool-agent; ip link set eth0 down; ${all('migrate', 'pve1')}`);
@@ -129,7 +129,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     assert.deepEqual(await settledOn('pve1'), original);
   });
 
-  it('keeps them through a backup and a restore', async () => {
+  it('Proxmox guests keep their addresses through a backup and a restore', async () => {
     for (const step of [`${all('backup')}; ${all('stop')}`, all('begin-restore'), all('end-restore')]) {
       await pve1.run(step);
       await reconciled(pve1);
@@ -139,7 +139,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     assert.deepEqual(await settledOn('pve1'), original);
   });
 
-  it('keeps them through a rollback, which removes a later NIC', async () => {
+  it('Proxmox guests keep their addresses through a rollback, which removes a later NIC', async () => {
     const device = ({ tool, vmid }: Guest) =>
       `${tool === 'qm' ? 'virtio' : 'name=eth1,ip=dhcp,hwaddr'}=${macOf(vmid, 1)},bridge=vmbr0`;
     await pve1.run(
@@ -152,12 +152,12 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     assert.deepEqual(await settledOn('pve1'), original);
   });
 
-  it('forces the start of a container by its name while the agent is down', async () => {
+  it('ippool force starts a Proxmox container by its name while the agent is down', async () => {
     await pve1.run(`pct stop 210; systemctl stop ippool-agent; echo IPPOOL_HOOK_WAIT=0 >> /etc/ippool/hook.conf
       ippool force g210; pct start 210; test -e /var/lib/ippool-agent/forced/${original[3][0]}; systemctl start ippool-agent`);
   });
 
-  it('releases destroyed guests, and takes a reused VMID for another guest', async () => {
+  it('destroyed Proxmox guests are released, and a reused VMID counts as a new guest', async () => {
     for (const guest of GUESTS) {
       const { tool, vmid } = guest;
       await pve1.run(`${tool} stop ${vmid}; ${tool} destroy ${vmid}; ${create(guest, macOf(vmid, 2))}`);
@@ -168,7 +168,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     await pve1.machine.until(`${API}/hosts | jq -e 'all(.in_step and .held_addresses == 0)'`);
   });
 
-  it('gives a VM from RVTools its old address, with and without the hook', async () => {
+  it('a VM imported from RVTools gets its old address on Proxmox, with and without the hook', async () => {
     for (const [vmid, hook] of [
       [180, ''],
       [181, HOOKSCRIPT],

@@ -33,13 +33,13 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
       jq -e '.host == "${host}" and .migrating_to == null and [.nics[].addresses[].ip] == ${JSON.stringify(ips)}'`);
   const unserved = (node: Hypervisor) => node.machine.until(`! grep -ri ${macOf(100)} /var/lib/ippool-dnsmasq/*/dhcp`);
 
-  it('keys an address by the UUID, and follows a rename', async () => {
+  it("a Proxmox VM's address is keyed by its UUID, and follows a rename", async () => {
     await pve1.run(`${create(100)} --smbios1 uuid=${UUID.toUpperCase()}; qm start 100; qm set 100 --name shop`);
     await settled('pve1');
     await pve2.machine.until(`nslookup -type=A shop.vm.test 10.1.0.12 | grep ${FIRST}`);
   });
 
-  it('keeps it when a live migration is aborted', async () => {
+  it('a Proxmox VM keeps its address when a live migration is aborted', async () => {
     await pve2.run('qm start 100 --migratedfrom pve1');
     await reconciled(pve2);
     assert.equal(JSON.parse(await pve1.run(`${API}/vms/${UUID}`)).migrating_to, 'pve2');
@@ -49,7 +49,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(await pve1.lease('vmbr0', macOf(100)), FIRST);
   });
 
-  it('keeps it over a live migration, after which only the target serves it', async () => {
+  it('a Proxmox VM keeps its address over a live migration, after which only the target serves it', async () => {
     await pve2.run('qm start 100 --migratedfrom pve1');
     await pve1.run('qm migrate 100 pve2');
     await settled('pve2');
@@ -57,7 +57,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(await pve2.lease('vmbr0', macOf(100)), FIRST);
   });
 
-  it('keeps it for a stopped VM that has moved, which then starts on the other node', async () => {
+  it('a stopped Proxmox VM keeps its address when it moves, and starts on the other node', async () => {
     await pve2.run('qm stop 100; qm migrate 100 pve1');
     await reconciled(pve2);
     await settled('pve2');
@@ -66,7 +66,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     await unserved(pve2);
   });
 
-  it('lets HA recover the VM of a node that has failed', async () => {
+  it('Proxmox HA recovers the VM of a failed node', async () => {
     await pve1.run('systemctl stop ippool-agent; qm migrate 100 pve2');
     await pve2.run('qm start 100');
     await pve1.run('systemctl start ippool-agent');
@@ -75,7 +75,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(await pve2.lease('vmbr0', macOf(100)), FIRST);
   });
 
-  it('refuses a restored copy while the original may run, on either node', async () => {
+  it('a restored copy of a Proxmox VM is refused on either node while the original may be running', async () => {
     for (const node of [pve1, pve2]) {
       await node.run(`cp /etc/pve/nodes/pve2/qemu-server/100.conf ${fileOf(110)}; qm list`);
       await assertFails(node, 'qm start 110', /VM 100 on pve2 has the same UUID as VM 110/);
@@ -85,7 +85,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     await settled('pve2');
   });
 
-  it('takes a VM from a host outside the cluster only by force', async () => {
+  it('Proxmox takes a VM from a host outside the cluster only by force', async () => {
     await pve2.run(`qm stop 100; mv /etc/pve/nodes/pve2/qemu-server/100.conf /etc/pve/nodes/pve1/qemu-server; qm list`);
     await pve1.run(`echo '${members('pve1', ['pve1'])}' > /etc/pve/.members`);
     await assertFails(pve1, 'qm start 100', /belong to host pve2.*ippool force 100/);
@@ -93,7 +93,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     await settled('pve1');
   });
 
-  it('serves a NIC that is plugged in, and keeps its address while a snapshot has it', async () => {
+  it('a hot-plugged Proxmox NIC is served, and keeps its address while a snapshot has it', async () => {
     const device = `virtio=${macOf(100, 1)},bridge=vmbr0`;
     await pve1.run(`qm set 100 --net1 ${device}`);
     await settled('pve1', [FIRST, SECOND]);
@@ -106,7 +106,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     await settled('pve1');
   });
 
-  it('releases nothing that it cannot be sure about', async () => {
+  it('the Proxmox agent releases nothing that it cannot be sure about', async () => {
     await pve1.run(`qm stop 100; cp ${fileOf(100)} backup.conf`);
     const restore = `cp backup.conf ${fileOf(100)}; qm list`;
     for (const [damage, complaint, repair] of [
@@ -122,7 +122,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(await reconciled(pve1), null);
   });
 
-  it('gives the address of a destroyed VM to the next one with its VMID and MAC, at the first try', async () => {
+  it("a destroyed VM's address goes to the next VM with its VMID and MAC, at the first try", async () => {
     await pve1.run(`${create(101)}; qm start 101; qm start 100`);
     assert.equal(await pve1.lease('vmbr0', macOf(100)), FIRST);
     await assertFails(pve1, `${create(102)}; qm start 102`, /is full .*destroy one/);
@@ -131,14 +131,14 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(JSON.parse(await pve1.run(`${API}/vms/${UUID}`)).status, 404);
   });
 
-  it('reclaims a VM that is destroyed on a node where it never ran', async () => {
+  it('the Proxmox agent releases a VM that is destroyed on a node where it never ran', async () => {
     await pve1.run('qm stop 101; qm migrate 101 pve2');
     await pve2.run(`qm destroy 101; ${create(103)}`);
     await pve2.machine.until('qm start 103');
     assert.equal(await pve2.lease('vmbr0', macOf(103)), SECOND);
   });
 
-  it('passes the address of a new template to a running VM that gets the hookscript', async () => {
+  it("a new Proxmox template's address passes to a running VM that gets the hookscript", async () => {
     await pve2.run(`qm stop 103; qm set 103 --template 1; ${create(104)} --delete hookscript; qm start 104`);
     await reconciled(pve2);
     assert.equal(await pve2.run('cat /var/lib/ippool-dnsmasq/*/dhcp/* 2>/dev/null || true'), '');

@@ -32,7 +32,7 @@ describe(
     });
     after(() => node.stop());
 
-    it('leases its IPv6 address, although its DUID does not contain its MAC', async () => {
+    it('a Proxmox container leases its IPv6 address, although its DUID does not contain its MAC', async () => {
       node.write('dhclient.conf', 'timeout 30; send dhcp6.client-id 00:02:00:00:ab:11:01:02:03:04:05:06:07:08;');
       node.write(
         'bound',
@@ -48,7 +48,7 @@ describe(
       assert.equal(await node.run('ip link delete veth200i0; cat ip6'), 'fd00::100\n');
     });
 
-    it('is released when most guests are destroyed between two passes', async () => {
+    it('a Proxmox container is released even if most guests are destroyed between two polls', async () => {
       await node.run([201, 202, 203].map(create).join('\n'));
       await vmsBecome(4);
       await reconciled(node);
@@ -59,7 +59,7 @@ describe(
       await vmsBecome(1);
     });
 
-    it('keeps its address after a downgrade to an agent that knows no containers', async () => {
+    it('a container keeps its address after a downgrade to an agent without container support', async () => {
       await node.run('ippool setup proxmox --filter off');
       await node.install(earlier());
       await node.run(`jq 'del(.all_guests, .bindings[].observe)' /etc/ippool/agent.json > agent.json

@@ -45,7 +45,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
   });
   after(() => Promise.all([pve1.stop(), pve2.stop()]));
 
-  it('works through the earlier service, and offers addresses once that is upgraded', async () => {
+  it('Proxmox nodes work with an older service, and offer addresses for takeover once it is upgraded', async () => {
     await pve2.run(`${create(100)} --smbios1 uuid=${UUID}; qm start 100; qm stop 100; qm migrate 100 pve1`);
     await pve1.run('qm start 100');
     assert.equal(await reconciled(pve1), null);
@@ -59,14 +59,14 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     assert.ok(Number(await pve1.run('cat /etc/pve/nodes/pve1/ippool/* | wc -c')) < 1200);
   });
 
-  it('starts a VM with its address after the node with the service has died', async () => {
+  it('Proxmox starts a VM with its address after the node with the service has died', async () => {
     await stopService();
     await pve1.run('systemctl stop ippool-agent; qm migrate 100 pve2; ip link set eth0 down');
     assert.match(await pve2.run('qm start 100'), /VM 100 has 10\.1\.0\.100/);
     assert.equal(await pve2.lease('vmbr0', macOf(100)), IP);
   });
 
-  it('keeps that address when a backup is restored that lacks the VM', async () => {
+  it('a failed-over Proxmox VM keeps its address when a backup without that VM is restored', async () => {
     await pve1.run('ip link set eth0 up; ippool restore before.gz --db restored');
     await serve(PACKAGE, 'restored');
     await pve1.run('systemctl start ippool-agent');
@@ -75,7 +75,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     await offeredBy('pve2');
   });
 
-  it('passes the VM to and from an earlier agent, and leaves no outdated offer', async () => {
+  it('a Proxmox VM moves to and from a node with an older agent, and leaves no outdated offer', async () => {
     await pve1.run(`${IPPOOL} setup proxmox --filter off`);
     await pve1.install(earlier());
     await pve1.run('systemctl restart ippool-agent');
@@ -89,7 +89,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     await offeredBy('pve2');
   });
 
-  it('removes the files of a node whose setup is undone', async () => {
+  it("undoing a Proxmox node's setup removes its failover files", async () => {
     await pve2.run(`qm stop 100; ${IPPOOL} setup proxmox --undo; test ! -e /etc/pve/nodes/pve2/ippool`);
   });
 });

@@ -24,13 +24,13 @@ describe('ippool force on Proxmox', { skip: missingHypervisor() }, () => {
       new RegExp(`If the VM starts anyway, [^.]+\\. To accept that, run: ippool force ${vmid}`),
     );
 
-  it('starts a new VM without the service', async () => {
+  it('ippool force starts a new Proxmox VM without the service', async () => {
     await node.run('systemctl stop ippool');
     await refused(101);
     assert.match(await node.run('ippool force 101; qm start 101'), /without DHCP.*VM 101 has no address/s);
   });
 
-  it('starts a VM once by its name while the agent is down too', async () => {
+  it('ippool force starts a Proxmox VM once by its name while the agent is down too', async () => {
     await node.run('systemctl stop ippool-agent');
     await refused(100);
     await node.run('ippool force web100; qm start 100');
@@ -39,24 +39,24 @@ describe('ippool force on Proxmox', { skip: missingHypervisor() }, () => {
     await refused(100);
   });
 
-  it('ends the permit with a start that fails after the hookscript', async () => {
+  it('a force permit ends with a Proxmox start that fails after the hookscript', async () => {
     await node.run('ippool force 100; /var/lib/vz/snippets/ippool 100 pre-start');
     await refused(100);
   });
 
-  it('refuses a VM that is unknown or ambiguous', async () => {
+  it('ippool force refuses a Proxmox VM that is unknown or ambiguous', async () => {
     await assertFails(node, 'ippool force 999', /no VM 999/);
     await assertFails(node, "ippool force 'web.*'", /no VM named/);
     await assertFails(node, 'qm set 102 --name web100; ippool force web100', /both named "web100"/);
   });
 
-  it('is recorded when both return, and the new VM gets an address', async () => {
+  it('a forced Proxmox start is recorded when agent and service return, and a new VM gets an address', async () => {
     await node.run('systemctl start ippool; systemctl start ippool-agent');
     await node.machine.until("ippool audit --action start_forced --json | jq -e 'length == 2'");
     await node.machine.until(`grep -ri ${macOf(101)} /var/lib/ippool-dnsmasq/*/dhcp`);
   });
 
-  it('starts a VM with the static address of another', async () => {
+  it("ippool force starts a Proxmox VM that has another VM's static address", async () => {
     await node.run('qm set 102 --ipconfig0 ip=10.1.0.100/24');
     await refused(102);
     await node.run('ippool force 102; qm start 102');

@@ -28,7 +28,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
   const runNextBlock = () => runBlock(node, blocks.shift() ?? assert.fail('the guide has no further block'));
   const faults = () => brokenLinks(node, 'Proxmox');
 
-  it('changes nothing for a dry run or bad input', async () => {
+  it('setup proxmox changes nothing in a dry run or for bad input', async () => {
     const files = await node.run(FILES);
     assert.match(await node.run(`${SETUP} --dry-run`), /Install \/var\/lib\/vz\/snippets\/ippool/);
     await assertFails(node, 'ippool setup proxmox', /--bridge is missing/);
@@ -38,7 +38,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.equal(await node.run(`mount --bind pve /etc/pve; ${FILES}`), files);
   });
 
-  it("names a program that has one of dnsmasq's ports, before it changes anything", async () => {
+  it("setup proxmox names a program that uses one of dnsmasq's ports, before it changes anything", async () => {
     const files = await node.run(FILES);
     const other = (flags: string) =>
       node.run(`dnsmasq --conf-file=/dev/null --leasefile-ro --pid-file=/run/other.pid ${flags}`);
@@ -59,7 +59,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.equal(await node.run(FILES), files);
   });
 
-  it('answers the first DISCOVER, and resolves the name', async () => {
+  it("a Proxmox node answers a VM's first DISCOVER, and resolves its name", async () => {
     await runNextBlock();
     assert.equal(await node.lease('vmbr0', macOf(100)), '10.1.0.100');
     assert.deepEqual(await node.resolve('10.1.0.11', 'web1.vm.example.com'), ['10.1.0.100']);
@@ -68,14 +68,14 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await assertFails(node, 'ippool setup libvirt', /has been set up for proxmox/);
   });
 
-  it('tells a script the address, and makes a start wait with the hookscript', async () => {
+  it("a Proxmox node tells a script a VM's address, and the hookscript makes a start wait", async () => {
     await runNextBlock();
     node.write('program', /<<-END\n(.*)/.exec(pageText('docs/guides/proxmox.md'))?.[1] ?? '');
     assert.deepEqual(JSON.parse(await node.run('sh -c "$(cat program)" 100')), { ip: '10.1.0.100' });
     await runNextBlock();
   });
 
-  it('serves a NIC by its VLAN tag, and leaves other tags alone', async () => {
+  it('a Proxmox node serves a NIC by its VLAN tag, and leaves other tags alone', async () => {
     await runNextBlock();
     await node.run(`${create(120, 'bridge=vmbr0,tag=20')} --net1 e1000=${macOf(120, 1)},bridge=vmbr0,tag=30`);
     assert.equal(await node.run('qm start 120'), 'ippool: VM 120 has 10.20.0.100\n');
@@ -83,7 +83,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await node.run('qm stop 120');
   });
 
-  it('sets ipconfig0, and refuses a clone that has inherited it', async () => {
+  it("ippool sets a Proxmox VM's ipconfig0, and refuses a clone that has inherited it", async () => {
     await runNextBlock();
     assert.match(await node.run('qm config 101'), /^nameserver: 10\.1\.0\.11$/m);
     assert.match(await node.run(`${HOOK} 101 show`), /^VM_NIC0_IP='?10\.1\.0\.101/m);
@@ -91,7 +91,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.match(await node.run(`${HOOK} 102 ipconfig; qm start 102; qm stop 102`), /has 10\.1\.0\.102/);
   });
 
-  it('warns of what ipconfig0 cannot hold, and sends an older hookscript only arguments', async () => {
+  it('ippool warns of settings that ipconfig0 cannot hold, and sends an older hookscript only arguments', async () => {
     await node.run(`ippool network update 10.20.0.0/24 --mtu 1400
       sed "s/--header 'X-Hook-Version: 2'//" ${HOOK} > older-hook`);
     assert.match(await node.run(`${HOOK} 120 ipconfig 2>&1 >/dev/null`), /^ippool: warning: .* the MTU$/m);
@@ -99,7 +99,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.doesNotMatch(await node.run('sh older-hook 120 ipconfig 2>&1; qm set 120 --delete ipconfig0'), /warning/);
   });
 
-  it('leaves templates and containers without an address alone, and explains bad calls', async () => {
+  it('the hookscript ignores templates and containers without an address, and explains invalid calls', async () => {
     // The agent reports what it has seen every 30 seconds.
     const allocations = async () =>
       JSON.parse(await node.run('ippool list --json')).map(({ last_seen: _, ...allocation }) => allocation);
@@ -112,7 +112,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await allocations(), former);
   });
 
-  it('lets doctor name each broken link, and setup repair it', async () => {
+  it('doctor names each fault on a Proxmox node, and setup repairs it', async () => {
     await node.run(`chmod -x ${HOOK}; chmod 555 cluster/nodes; systemctl stop ippool-dnsmasq@vmbr0`);
     await reconciled(node);
     assert.deepEqual(
@@ -124,7 +124,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await faults(), []);
   });
 
-  it("lets doctor print the guide's rules for Proxmox's firewall", async () => {
+  it("doctor prints the guide's rules for Proxmox's firewall", async () => {
     await node.run(`iptables -N PVEFW-HOST-IN; iptables -A INPUT -i vmbr0 -j PVEFW-HOST-IN
       iptables -A PVEFW-HOST-IN -s 10.1.0.0/24 -j RETURN; iptables -A PVEFW-HOST-IN -j DROP`);
     const { stdout } = await node.machine.run('ippool doctor --json');
@@ -137,7 +137,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await node.run('iptables -D INPUT -i vmbr0 -j PVEFW-HOST-IN');
   });
 
-  it('starts a known VM without the service, and only a backup without the agent', async () => {
+  it('a known Proxmox VM starts without the service, but without the agent only for a backup', async () => {
     await node.run('qm stop 100; systemctl stop ippool; qm start 100');
     assert.equal(await node.lease('vmbr0', macOf(100)), '10.1.0.100');
     await node.run('qm stop 100; systemctl stop ippool-agent');
@@ -146,7 +146,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
       systemctl start ippool; systemctl start ippool-agent`);
   });
 
-  it('is undone, so that its VMs start without ippool', async () => {
+  it("undoing a Proxmox node's setup lets its VMs start without ippool", async () => {
     await assertFails(node, 'ippool setup proxmox --undo', /Stop or migrate them first: 100, 101/);
     await runNextBlock();
     assert.deepEqual(blocks, []);

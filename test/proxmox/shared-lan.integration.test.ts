@@ -147,7 +147,7 @@ describe('two Proxmox nodes on a LAN with a router', { skip: missingHypervisor()
     }
   }
 
-  it('follow the guide', async () => {
+  it('two Proxmox nodes on a LAN with a router are set up by following the guide', async () => {
     await added[0].create();
     await added[0].plugIn();
     await runBlock(nodes[0], first);
@@ -156,7 +156,7 @@ describe('two Proxmox nodes on a LAN with a router', { skip: missingHypervisor()
     await runBlock(nodes[0], calling);
   });
 
-  it("give twenty new guests ippool's addresses, and leave the router its devices", async () => {
+  it("twenty new Proxmox guests get ippool's addresses, while the router still serves its devices", async () => {
     for (const guest of added.slice(1)) {
       await guest.create();
       await guest.start();
@@ -165,7 +165,7 @@ describe('two Proxmox nodes on a LAN with a router', { skip: missingHypervisor()
     await assertHealthy();
   });
 
-  it('do the same when the port filter enforces', async () => {
+  it("Proxmox guests and the router's devices are still served when the port filter enforces", async () => {
     for (const node of nodes) {
       await node.run('ippool setup proxmox --filter enforce');
       await reconciled(node);
@@ -173,7 +173,7 @@ describe('two Proxmox nodes on a LAN with a router', { skip: missingHypervisor()
     await assertHealthy();
   });
 
-  it('serve a VLAN with a router of its own, for guests with a tag and guests in an SDN vnet', async () => {
+  it('Proxmox nodes serve a VLAN with its own router, for tagged guests and guests in an SDN vnet', async () => {
     const [node] = nodes;
     node.write('sdn', sdnConfig({ office: 20 }));
     // As Proxmox connects a vnet to a bridge that is not VLAN-aware.

@@ -13,7 +13,7 @@ server.listen('/run/ippool-agent/agent.sock');
 `;
 
 it(
-  'leaves the guests of a vnet alone after an upgrade, until setup adopts them',
+  'an upgrade leaves the guests of a Proxmox vnet alone until setup adopts them',
   { skip: missingHypervisor() },
   async (t) => {
     const node = await makeNode('pve1');
