@@ -33,7 +33,7 @@ function assertClean(fixture: Fixture): void {
 }
 
 describe('the test runner leaves nothing behind', { skip: missingTools({ setsid: 'util-linux' }) }, () => {
-  it('after a file that passes', async (t) => {
+  it('the test runner leaves nothing behind after a file that passes', async (t) => {
     const fixture = new Fixture(t, { 'a.integration.test.ts': `${LITTERS} it('passes', () => publish());` });
     assert.equal((await fixture.run(INTEGRATION)).status, 0);
     assertClean(fixture);
@@ -43,7 +43,7 @@ describe('the test runner leaves nothing behind', { skip: missingTools({ setsid:
     ['SIGINT', 130],
     ['SIGTERM', 143],
   ] as const) {
-    it(`after ${signal}, spares other processes, and keeps the results so far`, async (t) => {
+    it(`after ${signal}, the runner cleans up, spares other processes, and keeps the results so far`, async (t) => {
       const fixture = new Fixture(t, { 'a.integration.test.ts': HANGS, 'b.integration.test.ts': `it('b', () => {});` });
       const { child, printed, ended } = fixture.start(INTEGRATION);
       const bystander = spawn('sleep', ['600'], { env: { ...process.env, TMPDIR: join(fixture.folder, 'tmp') } });
@@ -61,7 +61,7 @@ describe('the test runner leaves nothing behind', { skip: missingTools({ setsid:
     });
   }
 
-  it('after a file that exceeds its time limit', async (t) => {
+  it('the test runner leaves nothing behind after a file that exceeds its time limit', async (t) => {
     const fixture = new Fixture(t, { 'a.integration.test.ts': HANGS });
     // On a busy machine, the limit may pass before the file has begun to hang.
     for (let minutes = 0.05; !existsSync(join(fixture.folder, 'pids')); minutes *= 2) {
@@ -73,7 +73,7 @@ describe('the test runner leaves nothing behind', { skip: missingTools({ setsid:
   });
 
   const skip = missingTools({ mount: 'mount' }) || (process.getuid?.() !== 0 && 'mounting needs root');
-  it('after a file that leaves a mount, and keeps what was mounted', { skip }, async (t) => {
+  it('the test runner removes a mount that a file has left, and keeps what was mounted', { skip }, async (t) => {
     const mounts = `it('mounts', () => {
       execSync('mkdir "$TMPDIR/a b" && mount --bind ' + path('kept') + ' "$TMPDIR/a b"');
       publish();

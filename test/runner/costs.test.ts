@@ -6,14 +6,14 @@ import { describe, it } from 'node:test';
 import { limitOf, readCosts, saveCosts } from './costs.ts';
 
 describe('the costs of the test files', () => {
-  it('name only files that exist', () => {
+  it('the table of test costs names only files that exist', () => {
     const missing = Object.values(readCosts())
       .flatMap((costs) => Object.keys(costs))
       .filter((file) => !existsSync(file));
     assert.deepEqual(missing, [], `Rename or remove these in test/runner/costs.json: ${missing.join(' ')}`);
   });
 
-  it('are replaced for the measured files and size only', (t) => {
+  it('recorded test costs are replaced only for the measured files and size', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-costs-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const [path, a, b] = [join(folder, 'costs.json'), 'test/errors.test.ts', 'test/timing/retry.test.ts'];
@@ -26,7 +26,7 @@ describe('the costs of the test files', () => {
     assert.deepEqual(readCosts(path), { quick: { [a]: { cpu: 1.2, elapsed: 5.7 }, [b]: old }, full: { [a]: old } });
   });
 
-  it('give a file several times its cost before it is killed, and a new file a limit too', () => {
+  it('a test file is killed after several times its recorded cost, and a new file has a limit too', () => {
     const costs = { short: { elapsed: 0.1 }, long: { cpu: 1, elapsed: 600 } };
     assert.ok(limitOf(costs, 'quick', 'short') >= 300);
     assert.ok(limitOf(costs, 'quick', 'long') >= 4 * 600);

@@ -25,7 +25,7 @@ function saved(fixture: Fixture, pattern: RegExp): string[] {
 }
 
 describe('a failed test', { skip: missingMachine() }, () => {
-  it('shows the logs of its hosts and keeps their folders, but not those of tests that pass', async (t) => {
+  it("a failed test shows its hosts' logs and keeps their folders, unlike a passing test", async (t) => {
     const fixture = new Fixture(t, {
       'a.faults.test.ts': `${HOSTS}
         it('passes', async (t) => { await host(t, 'earlier'); });
@@ -46,7 +46,7 @@ describe('a failed test', { skip: missingMachine() }, () => {
     assert.deepEqual(saved(fixture, /file$|\.log$/), []);
   });
 
-  it('shows them too if only the removal of its host fails', async (t) => {
+  it("a test shows its hosts' logs even if only the removal of a host fails", async (t) => {
     const test = `${HOSTS} it('leaves a corrupt journal', async (t) => {
       const machine = await host(t, 'hv1');
       await machine.run('echo nonsense > state/snapshot-1.json');
@@ -54,7 +54,7 @@ describe('a failed test', { skip: missingMachine() }, () => {
     assert.match((await new Fixture(t, { 'a.faults.test.ts': test }).run(FAULTS)).stdout, /^ +hv1 100$/m);
   });
 
-  it('shows a host that it has stopped before another test passed beside it', async (t) => {
+  it('a failed test shows the log of a host that it stopped before a concurrent test passed', async (t) => {
     const test = `${HOSTS} describe('at once', { concurrency: true }, () => {
       let onStopped, onPassed;
       const [stopped, passed] = [new Promise((resolve) => (onStopped = resolve)), new Promise((resolve) => (onPassed = resolve))];
@@ -69,7 +69,7 @@ describe('a failed test', { skip: missingMachine() }, () => {
     assert.match((await new Fixture(t, { 'a.faults.test.ts': test }).run(FAULTS)).stdout, /^ +hv1 100$/m);
   });
 
-  it('keeps only the last servers of many rounds', async (t) => {
+  it('a failed test with many rounds keeps only the folders of its last servers', async (t) => {
     const test = `import { discard, evidenceFolder } from '${SUPPORT}/evidence.ts';
       it('fails', () => {
         for (let round = 100; round < 200; round++) {
@@ -87,14 +87,14 @@ describe('a failed test', { skip: missingMachine() }, () => {
     );
   });
 
-  it('shows them if its process is killed', async (t) => {
+  it("a test's logs are shown if its process is killed", async (t) => {
     const test = `${HOSTS} it('dies', async (t) => { await host(t, 'hv1'); process.kill(process.pid, 'SIGKILL'); });`;
     const fixture = new Fixture(t, { 'a.faults.test.ts': test });
     assert.match((await fixture.run(FAULTS)).stdout, /^ +hv1 100$/m);
     assert.deepEqual([saved(fixture, /state\/file$/), fixture.leftovers()], [['hv1\n'], []]);
   });
 
-  it('shows the logs of ippool and its databases, and keeps a journal that the test has deleted', async (t) => {
+  it('a failed test shows the logs of ippool and its databases, and keeps a journal that it deleted', async (t) => {
     const test = `import { startServer } from '${SUPPORT}/server.ts';
       import { startEtcd } from '${SUPPORT}/programs/etcd.ts';
       import { Postgres } from '${SUPPORT}/programs/postgres.ts';

@@ -12,9 +12,10 @@ describe('a failure that concerns an address', () => {
     'a canceled test': ['Promise resolution is still pending', false],
   } as const;
   for (const [name, [error, expected]] of Object.entries(failures))
-    it(`is ${expected ? '' : 'not '}${name}`, () => assert.equal(concernsAddress('a guest > boots', error), expected));
+    it(`${name} is ${expected ? '' : 'not '}an address failure`, () =>
+      assert.equal(concernsAddress('a guest > boots', error), expected));
 
-  it('is any failure of a test about an address, a lease, or a refusal', () => {
+  it('every failure of a test about an address, a lease, or a refusal concerns an address', () => {
     for (const title of ['keeps its address', 'renews the lease', 'refuses a clone', 'starts no second guest'])
       assert.ok(concernsAddress(title, new Error('timed out')), title);
   });

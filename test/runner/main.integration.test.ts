@@ -14,7 +14,7 @@ const numbered = (count: number, code: string) =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [`${1000 + index}.test.ts`, code]));
 
 describe('the test runner', () => {
-  it('prints the seed, gives it to fast-check, and prints the time of each file', async (t) => {
+  it("the test runner prints the seed, passes it to fast-check, and prints each file's time", async (t) => {
     const test = `import fc from ${JSON.stringify(import.meta.resolve('fast-check'))};
       it('seed is ' + fc.readConfigureGlobal().seed, () => {});`;
     const { status, stdout } = await new Fixture(t, { 'a.test.ts': test }).run(['--times'], { IPPOOL_SEED: '42' });
@@ -24,7 +24,7 @@ describe('the test runner', () => {
     assert.match(stdout, /^ +\d+\.\d +\d+\.\d {2}.*a\.test\.ts$/m);
   });
 
-  it('finishes a file, with its hooks, before it loads the next one into the same process', async (t) => {
+  it('the runner finishes a file and its hooks before it loads the next file into the same process', async (t) => {
     const test = `if (globalThis.isOpen) throw new Error('the previous file is still open');
       globalThis.isOpen = true;
       after(() => { globalThis.isOpen = false; });
@@ -35,7 +35,7 @@ describe('the test runner', () => {
     assert.match(stdout, new RegExp(`^ℹ pass ${TWO_EACH}$`, 'm'));
   });
 
-  it('prints the output of a failure only, lists all failures, and ends with the totals', async (t) => {
+  it('the test runner prints output only for failures, lists all failures, and ends with the totals', async (t) => {
     const files = { 'a.test.ts': FAILS, 'b.test.ts': `console.log('noise'); ${PASSES}`, 'c.test.ts': FAILS };
     const { status, stdout, stderr } = await new Fixture(t, files).run();
     assert.equal(status, 1);
@@ -46,13 +46,13 @@ describe('the test runner', () => {
     assert.match(stdout, /\nℹ tests 3\nℹ pass 1\nℹ fail 2\nℹ skipped 0\nℹ duration_ms \d+\n$/);
   });
 
-  it('says in the list of failures why and where a test failed, however long its message is', async (t) => {
+  it('the list of failures says why and where a test failed, however long its message is', async (t) => {
     const test = String.raw`it('fails', () => { throw new Error('a reason\n\n' + 'a log line\n'.repeat(100)); });`;
     const { stderr } = await new Fixture(t, { 'a.test.ts': test }).run();
     assert.match(stderr, /a\.test\.ts: fails\n +Error: a reason( \| a log line){7}\n +at .*a\.test\.ts:3:\d+\)?\n$/);
   });
 
-  it('runs a file with a process of its own without tsx, and as if from its own folder', async (t) => {
+  it('the runner runs an isolated file without tsx, and as if from its own folder', async (t) => {
     const test = `import { url } from './helper.ts';
       it('fails', () => { console.log(process.execArgv.includes('tsx'), url, 'import.meta.url'); throw new Error(); });`;
     const fixture = new Fixture(t, {
@@ -65,7 +65,7 @@ describe('the test runner', () => {
     assert.deepEqual(fixture.leftovers(), []);
   });
 
-  it('lets such a file import a unit as text', async (t) => {
+  it('the runner lets an isolated test file import a systemd unit as text', async (t) => {
     const test = `import unit from './a.service'; it(unit.trim(), () => {});`;
     const fixture = new Fixture(t, { 'a.integration.test.ts': test });
     writeFileSync(join(fixture.folder, 'tests/a.service'), '[Unit]\n');
@@ -73,7 +73,7 @@ describe('the test runner', () => {
   });
 
   const skip = missingMachine();
-  it('counts the CPU time of the processes of a machine, which nobody waits for', { skip }, async (t) => {
+  it("the runner counts the CPU time of a test machine's processes, which nobody waits for", { skip }, async (t) => {
     const test = `import { Machine } from '${SUPPORT}/programs/machine.ts';
       it('keeps a machine busy', async (t) => {
         const machine = await Machine.make();
@@ -85,7 +85,7 @@ describe('the test runner', () => {
     assert.ok(Number(/^ +([\d.]+) +[\d.]+ {2}total$/m.exec(stdout)?.[1]) >= 4, stdout);
   });
 
-  it('replays the journal of a server in such a file', async (t) => {
+  it('the runner replays the journal of a server in an isolated test file', async (t) => {
     const test = `import { open } from '${join(import.meta.dirname, '../../src/library/open.ts')}';
       it('loses its journal', async () => {
         const pool = await open({ data: path('data') });
@@ -97,7 +97,7 @@ describe('the test runner', () => {
     assert.match(stdout, /✖ loses its journal\n.*(does not replay|differs from the live state)/);
   });
 
-  it('reports a file that does not compile, and runs the others', async (t) => {
+  it('the test runner reports a file that does not compile, and runs the others', async (t) => {
     const files = { 'a.integration.test.ts': 'it(;', 'b.integration.test.ts': PASSES };
     const { stdout } = await new Fixture(t, files).run(INTEGRATION);
     assert.deepEqual(endsIn(stdout).sort(), ['a FAILED', 'a RETRY', 'b passed']);
@@ -116,7 +116,7 @@ describe('the test runner', () => {
     ],
   } as const;
   for (const [name, [test, message]] of Object.entries(failures)) {
-    it(`fails when ${name}`, async (t) => {
+    it(`the test runner fails when ${name}`, async (t) => {
       const { status, stderr } = await new Fixture(t, { 'a.test.ts': test }).run();
       assert.match(stderr, message);
       assert.equal(status, 1);
@@ -130,7 +130,7 @@ describe('the test runner', () => {
     'rejection during the exit': [`process.once('beforeExit', () => setImmediate(async () => culprit()))`, ''],
   } as const;
   for (const [name, [code, origin]] of Object.entries(lateErrors)) {
-    it(`describes a late ${name} in the list of failures`, async (t) => {
+    it(`the test runner describes a late ${name} in the list of failures`, async (t) => {
       const test = `function culprit() { throw new Error('too' + ' late'); } it('leaks', () => { ${code}; });`;
       const { status, stderr } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
       const error = String.raw`Error: too late.* at \S*culprit .*1000\.test\.ts:3:`;
@@ -147,14 +147,14 @@ describe('the test runner', () => {
     }),
   };
   for (const [name, test] of Object.entries(endings)) {
-    it(`runs the rest of a batch after a file that ${name}`, async (t) => {
+    it(`the test runner runs the rest of a batch after a file that ${name}`, async (t) => {
       const { stdout } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
       assert.ok(endsIn(stdout).includes('1000 FAILED'), stdout);
       assert.match(stdout, new RegExp(`^ℹ pass ${TWO_EACH - 1}$`, 'm'));
     });
   }
 
-  it('lets another tier skip, except in CI', async (t) => {
+  it('the test runner allows skipped integration tests, except in CI', async (t) => {
     const fixture = new Fixture(t, { 'a.integration.test.ts': SKIPS });
     assert.equal((await fixture.run(INTEGRATION)).status, 0);
     const { status, stderr } = await fixture.run(INTEGRATION, { CI: 'true' });
@@ -162,7 +162,7 @@ describe('the test runner', () => {
     assert.equal(status, 1);
   });
 
-  it('resumes with the files that failed or have not run at this size', async (t) => {
+  it('the test runner resumes with the files that failed or have not run at this size', async (t) => {
     const fixture = new Fixture(t, { 'a.test.ts': PASSES, 'b.test.ts': FAILS });
     await fixture.run();
     for (const name of ['b.test.ts', 'c.test.ts']) fixture.write(name, PASSES);
@@ -178,7 +178,7 @@ describe('the test runner', () => {
     ['--shard', '3/2'],
     ['--budget', 'soon'],
   ]) {
-    it(`rejects ${args.join(' ')}`, async (t) => {
+    it(`the test runner rejects ${args.join(' ')}`, async (t) => {
       const { status, stderr } = await new Fixture(t, {}).run(args);
       assert.ok(stderr.includes(`"${args[1]}"`), stderr);
       assert.equal(status, 2);

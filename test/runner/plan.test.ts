@@ -19,7 +19,7 @@ const task = (file: string, more: Partial<Task> = {}): Task => ({
 const filesIn = (batches: readonly Batch[]) => batches.map((batch) => batch.map(({ file }) => file));
 
 describe('shards', () => {
-  it('have equal CPU times, also of their heavy files', () => {
+  it('test shards have equal CPU times, also for their heavy files', () => {
     const light = Object.entries({ a: 1, b: 9, c: 4, d: 4 }).map(([file, cpu]) =>
       task(file, { cost: { cpu, elapsed: 10 } }),
     );
@@ -30,7 +30,7 @@ describe('shards', () => {
     ]);
   });
 
-  it('together have each file once', () => {
+  it('every test file is in exactly one shard', () => {
     const options = parseOptions(['test/net']);
     const shards = [1, 2, 3].map((index) => tasksOf({ ...options, shard: { index, count: 3 } }));
     assert.deepEqual(filesIn(shards).flat().sort(), options.files);
@@ -38,7 +38,7 @@ describe('shards', () => {
 });
 
 describe('the plan of a run', () => {
-  it('shares processes only among files that need only Node, and starts the longest first', () => {
+  it('the runner shares processes only among files that need only Node, and starts the longest first', () => {
     const simulation = 'test/store/replicated/simulation/s.test.ts';
     const minutes = {
       'a.test.ts': 2,
@@ -57,7 +57,7 @@ describe('the plan of a run', () => {
     ]);
   });
 
-  it('gives the test that counts steps a process of its own', () => {
+  it('the runner gives the step-counting test its own process', () => {
     const files = [
       'a.test.ts',
       'test/http/large-ranges.extended.test.ts',
@@ -73,7 +73,7 @@ describe('the plan of a run', () => {
     );
   });
 
-  it('begins with the essential files, and goes on with the folders that recent commits have changed', () => {
+  it('the runner begins with the essential files, then the folders that recent commits have changed', () => {
     const files = [
       'test/faults/lock.integration.test.ts',
       'test/cli/tls.integration.test.ts',
@@ -90,7 +90,7 @@ describe('the plan of a run', () => {
     assert.deepEqual(order('test/web/site.ts'), [files[0], files[2], files[1]]);
   });
 
-  it('takes a change of the agent for a change of the hypervisors too', () => {
+  it('the runner treats a change to the agent as a change to the hypervisor tests too', () => {
     assert.deepEqual(changedFolders(['src/agent/agent.ts', 'test/agent/site.ts', 'package.json']), [
       'test/agent/',
       'test/dnsmasq/',
@@ -100,7 +100,7 @@ describe('the plan of a run', () => {
     ]);
   });
 
-  it('lets the commit order files of about the same length, so that a budget does not always leave out the same', () => {
+  it('the commit shuffles test files of similar length, so a budget does not always skip the same', () => {
     const tasks = [...'abcdefgh'].map((name, index) => task(`${name}.faults.test.ts`, busy(1 + index)));
     const order = (commit: string) => filesIn(plan(tasks, 2, commit)).flat();
     assert.deepEqual(order('1'), order('1'));
@@ -130,11 +130,11 @@ describe('the schedule', () => {
   }
   const tasksFor = (files: string, more?: Partial<Task>) => [...files].map((file) => task(file, more));
 
-  it('runs three busy files at a time', async () => {
+  it('the test scheduler runs three busy files at a time', async () => {
     assert.deepEqual(await run(tasksFor('abcd')), ['a', 'ab', 'abc', 'bcd']);
   });
 
-  it('runs as many files as fill the cores', async () => {
+  it('the test scheduler runs as many files as it takes to fill the cores', async () => {
     assert.deepEqual(await run(tasksFor('abcde', { cost: { cpu: 1, elapsed: 2 } })), [
       'a',
       'ab',
@@ -144,25 +144,25 @@ describe('the schedule', () => {
     ]);
   });
 
-  it('adds files while the processors are idle, up to three for each core', async () => {
+  it('the test scheduler adds files while the processors are idle, up to three for each core', async () => {
     assert.deepEqual((await run(tasksFor('abcdefg'), { isIdle: true })).slice(-2), ['abcdef', 'bcdefg']);
   });
 
-  it('runs one file with guests or a cluster for each core, and lets the others pass', async () => {
+  it('the scheduler runs one guest or cluster file per core, and lets other files overtake', async () => {
     const tasks = [...tasksFor('XY', { kind: 'guest' }), task('Z', { kind: 'cluster' }), task('a')];
     assert.deepEqual(await run(tasks), ['X', 'XY', 'XYa', 'YaZ']);
   });
 
-  it('gives other files no slot of their own', async () => {
+  it('the scheduler does not limit ordinary files by the slots for guests and clusters', async () => {
     assert.deepEqual(await run(tasksFor('abc', { kind: undefined })), ['a', 'ab', 'abc']);
   });
 
-  it('repeats files last, and alone', async () => {
+  it('the test scheduler repeats failed files last, and alone', async () => {
     const tasks = [...tasksFor('RS', { repeatedAfter: ['a failure'] }), ...tasksFor('ab')];
     assert.deepEqual(await run(tasks, { isIdle: true }), ['a', 'ab', 'R', 'S']);
   });
 
-  it('leaves out a file whose time has passed, and goes on with the others', async () => {
+  it('the test scheduler skips a file whose time has run out, and continues with the others', async () => {
     assert.deepEqual(await run(tasksFor('ab'), { canceled: 'a' }), ['b']);
   });
 });

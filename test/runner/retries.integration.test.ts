@@ -25,13 +25,13 @@ const LOSES_JOURNAL = `const { open } = await import('${join(SUPPORT, '../../src
 
 describe('after the crash of an outside program, the runner', () => {
   const cases = {
-    'retries a file': [crash('SIGSEGV') + failsOnce(), ['a RETRY', 'a passed'], 0],
-    'retries only once': [crash('SIGABRT') + FAILS, ['a RETRY', 'a FAILED'], 1],
-    'does not retry if the program was killed': [crash('SIGKILL') + failsOnce(), ['a FAILED'], 1],
+    'retries a file after an outside crash': [crash('SIGSEGV') + failsOnce(), ['a RETRY', 'a passed'], 0],
+    'retries a file only once after outside crashes': [crash('SIGABRT') + FAILS, ['a RETRY', 'a FAILED'], 1],
+    'does not retry if an outside program was killed': [crash('SIGKILL') + failsOnce(), ['a FAILED'], 1],
     'does not retry if the test itself crashed': [`process.kill(process.pid, 'SIGBUS');`, ['a FAILED'], 1],
   } as const;
   for (const [name, [test, ends, code]] of Object.entries(cases)) {
-    it(name, async (t) => {
+    it(`the runner ${name}`, async (t) => {
       const { status, stdout } = await new Fixture(t, { 'a.faults.test.ts': test }).run(FAULTS);
       assert.deepEqual([endsIn(stdout), status], [ends, code]);
       assert.equal(/^Retried once.*\n.*test\.ts: QEMU crashed with SIG/m.test(stdout), ends.length === 2);
@@ -40,7 +40,7 @@ describe('after the crash of an outside program, the runner', () => {
 });
 
 describe('a failed integration file', () => {
-  it('runs once more at the end, and is listed as flaky with its first failure if it passes', async (t) => {
+  it('a failed integration file is rerun at the end, and is listed as flaky if it then passes', async (t) => {
     const files = { 'a.integration.test.ts': failsOnce(), 'b.integration.test.ts': PASSES };
     const { status, stdout } = await new Fixture(t, files).run(INTEGRATION);
     assert.deepEqual(
@@ -50,18 +50,18 @@ describe('a failed integration file', () => {
     assert.match(stdout, /^Flaky.*\n.*a\.integration\.test\.ts: fails once\n +Error: the first time$/m);
   });
 
-  it('fails the run if it fails again', async (t) => {
+  it('an integration file that fails a second time fails the run', async (t) => {
     const { status, stdout } = await new Fixture(t, { 'a.integration.test.ts': FAILS }).run(INTEGRATION);
     assert.deepEqual([endsIn(stdout), status], [['a RETRY', 'a FAILED'], 1]);
     assert.doesNotMatch(stdout, /^Flaky/m);
   });
 
-  it('gets no third attempt after a crash', async (t) => {
+  it('a failed integration file gets no third attempt after a crash', async (t) => {
     const { stdout } = await new Fixture(t, { 'a.integration.test.ts': crash('SIGABRT') + FAILS }).run(INTEGRATION);
     assert.deepEqual(endsIn(stdout), ['a RETRY', 'a FAILED']);
   });
 
-  it('is not repeated if five others are', async (t) => {
+  it('a failed integration file is not repeated if five other files are already being repeated', async (t) => {
     const files = Object.fromEntries([...'abcdef'].map((name) => [`${name}.integration.test.ts`, failsOnce()]));
     const { status, stdout } = await new Fixture(t, files).run(INTEGRATION);
     assert.deepEqual(
@@ -85,7 +85,7 @@ describe('a failed integration file', () => {
     'its title is about an address': ['integration', failsOnce(undefined, 'keeps its address')],
   } as const;
   for (const [name, [suffix, test]] of Object.entries(findings)) {
-    it(`is not repeated if ${name}`, async (t) => {
+    it(`a failed file is not repeated if ${name}`, async (t) => {
       const { status, stdout } = await new Fixture(t, { [`a.${suffix}.test.ts`]: test }).run([
         ...INTEGRATION,
         ...FAULTS,

@@ -23,13 +23,13 @@ describe(
   'the stages of CI',
   { skip: missingTools({ bash: 'bash', timeout: 'coreutils', setsid: 'util-linux' }) },
   () => {
-    it('pass if every stage passes', async () => {
+    it('CI passes if every stage passes', async () => {
       const { status, stdout, failures } = await run('stage one 1 echo first');
       assert.deepEqual([status, failures], [0, undefined]);
       assert.match(stdout, /^== one\nfirst\n +\d+ s {2}one$/m);
     });
 
-    it('all end when one fails, and list only that failure', async () => {
+    it('all CI stages end when one fails, and only that failure is listed', async () => {
       const { status, stdout, failures } = await run(String.raw`mkfifo "$scratch/begun"
       stage beside 10 sh -c 'echo > "$0"; exec sleep 600' "$scratch/begun" &
       read -r < "$scratch/begun"
@@ -41,19 +41,19 @@ describe(
       assert.deepEqual([status, failures], [1, 'tests FAILED\n  Tests failed.\n    a.test.ts: a\n']);
     });
 
-    it('end when one in the background fails', async () => {
+    it('CI stages end when a background stage fails', async () => {
       const { status, failures } = await run('stage beside 1 false & stage slow 10 sleep 600');
       assert.deepEqual([status, failures], [1, 'beside FAILED\n']);
     });
 
-    it('repeat at the end which files were flaky or not reached, and pass', async () => {
+    it('CI lists flaky and unreached files again at the end, and passes', async () => {
       const lists = String.raw`Not reached (1):\n  a.test.ts\n\nFlaky: passed alone:\n  b.test.ts: b\n\ntotals\n`;
       const { status, stdout } = await run(`stage tests 1 printf '${lists}'`);
       const warnings = '  Not reached (1):\n    a.test.ts\n  Flaky: passed alone:\n    b.test.ts: b\n';
       assert.deepEqual([status, stdout.split('== Warnings\n')[1]], [0, warnings]);
     });
 
-    it('end at the hard limit', async () => {
+    it('CI stages end at the hard time limit', async () => {
       const { status, stdout, failures } = await run(
         'hard_limit=1; stage slow 10 sleep 600; stage late 1 echo reached',
       );
@@ -61,13 +61,13 @@ describe(
       assert.deepEqual([status, failures], [1, 'slow FAILED (out of time)\n']);
     });
 
-    it('do not begin after the hard limit', async () => {
+    it('no CI stage begins after the hard time limit', async () => {
       const { stdout, failures } = await run('hard_limit=0; stage late 1 echo reached');
       assert.doesNotMatch(stdout, /reached/);
       assert.equal(failures, 'late FAILED (out of time)\n');
     });
 
-    it('let a stage clean up when they are interrupted', async () => {
+    it('an interrupted CI stage gets time to clean up', async () => {
       const waits = `sh -c 'trap "echo cleaned; exit" TERM; echo begun; while :; do sleep 1; done'`;
       const { status, stdout } = await run(
         `{ stage waits 10 ${waits}; stage late 1 echo reached; } & wait; stage later 1 echo reached`,

@@ -41,20 +41,20 @@ function site(t: TestContext) {
 }
 
 describe('scripts/test-setup.sh', { skip: missingTools({ 'apt-get': 'apt', 'dpkg-deb': 'dpkg' }) }, () => {
-  it('installs the other programs if a package has left the mirror, and says what to do', (t) => {
+  it('test-setup.sh installs the other programs if a package has left the mirror, and gives advice', (t) => {
     const { install, has, oldPackage } = site(t);
     const { status, stderr } = install(`${oldPackage}; cached later mkdir`);
     assert.deepEqual([status, has('old/.complete'), has('later/.complete')], [1, false, true]);
     assert.match(stderr, /set IPPOOL_DEBIAN_ARCHIVE.*\n.*could not install: old\./);
   });
 
-  it('takes such a package from the archive, if its checksum is right', (t) => {
+  it('test-setup.sh takes a package that has left the mirror from the archive, if its checksum matches', (t) => {
     const { install, has, oldPackage, archive } = site(t);
     assert.equal(install(`cached old unpack_from_pool old.deb ${'0'.repeat(64)}`, archive).status, 1);
     assert.deepEqual([install(oldPackage, archive).status, has('old/program')], [0, true]);
   });
 
-  it('installs only what the named tests need', (t) => {
+  it('test-setup.sh installs only what the named tests need', (t) => {
     const { install, has } = site(t);
     const { status } = install(
       'cached generators mkdir; cached moto mkdir',
@@ -64,7 +64,7 @@ describe('scripts/test-setup.sh', { skip: missingTools({ 'apt-get': 'apt', 'dpkg
     assert.deepEqual([status, has('generators'), has('moto')], [0, true, false]);
   });
 
-  it('installs nothing if an argument is invalid', (t) => {
+  it('test-setup.sh installs nothing if an argument is invalid', (t) => {
     const { install, has } = site(t);
     for (const argument of ['test/nowhere', '', 'src', 'test/..', 'test/run.mjs', '--all', '--cache']) {
       const { status, stderr } = install('cached generators mkdir', '', 'test/api', argument);
@@ -72,7 +72,7 @@ describe('scripts/test-setup.sh', { skip: missingTools({ 'apt-get': 'apt', 'dpkg
     }
   });
 
-  it('lists an optional package that is missing, and fails only for other programs', (t) => {
+  it('test-setup.sh lists an optional package that is missing, and fails only for other programs', (t) => {
     const { install, oldPackage, archive } = site(t);
     const optional = oldPackage.replace('cached', 'optional');
     const { status, stdout } = install(optional);
@@ -82,7 +82,7 @@ describe('scripts/test-setup.sh', { skip: missingTools({ 'apt-get': 'apt', 'dpkg
     assert.doesNotMatch(install(optional, archive).stdout, /Not installed/);
   });
 
-  it('does not take a half-finished installation for a complete one', (t) => {
+  it('test-setup.sh does not mistake a half-finished installation for a complete one', (t) => {
     const { install, has } = site(t);
     const { status } = install('half() { mkdir "$1"; false; true; }; has no-such-program || cached half half');
     assert.deepEqual([status, has('half/.complete')], [1, false]);
@@ -115,18 +115,18 @@ const COMPUTED = {
 } as const;
 
 describe('the programs that scripts/test-setup.sh chooses', () => {
-  it('gives CI its three programs, and nothing to tests that need only Node', () => {
+  it('test-setup.sh chooses three programs for CI, and none for tests that need only Node', () => {
     assert.deepEqual(programsFor('.ci', 'test/net').sort(), ['actionlint', 'nodejs-org-24', 'shellcheck']);
   });
 
-  it('builds a release before it installs that release with npm', () => {
+  it('test-setup.sh builds a release before it installs that release with npm', () => {
     const programs = programsFor('test/real-host/package.integration.test.ts').filter((name) =>
       name.endsWith('568267cc'),
     );
     assert.deepEqual(programs, ['release-568267cc', 'npm-568267cc']);
   });
 
-  it('combines folders and files, and leaves out what their neighbors need', () => {
+  it('test-setup.sh combines the needs of given folders and files, but not those of their neighbors', () => {
     const programs = programsFor('./test/provider/neighbor/', 'test/site-dns/powerdns.integration.test.ts');
     const some = ['iproute2', 'chroot-neighbor', 'powerdns', 'bind', 'chroot-openstack', 'moto', 'valgrind'];
     assert.deepEqual(
@@ -135,9 +135,9 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
     );
   });
 
-  it('finds a test for every program', () => assert.deepEqual(programsFor('test', '.ci'), programsFor()));
+  it('each installed program has a test', () => assert.deepEqual(programsFor('test', '.ci'), programsFor()));
 
-  it('knows every program that test code takes from the cache', () => {
+  it('test-setup.sh knows every program that test code takes from the cache', () => {
     const [known, reached] = [[...programsFor(), ...Object.keys(COMPUTED)], wordsOf('sources_of test', [])];
     const files = readdirSync('test', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
     for (const file of files.map((name) => join('test', name))) {
@@ -152,5 +152,5 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
   });
 
   for (const [path, program] of Object.values(COMPUTED))
-    it(`finds ${program} for ${path}`, () => assert.ok(programsFor(path).includes(program)));
+    it(`test-setup.sh finds ${program} for ${path}`, () => assert.ok(programsFor(path).includes(program)));
 });

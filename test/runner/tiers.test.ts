@@ -8,7 +8,7 @@ import { kindOf, MODULES } from './kinds.ts';
 import { filesOf, needsOnlyNode, type Size, type Tier, tierOf } from './tiers.ts';
 
 describe('the tiers', () => {
-  it('select the files of a folder by suffix, and a named file in any case', (t) => {
+  it("a test tier selects a folder's files by suffix, and always includes a named file", (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-tiers-'));
     t.after(() => rmSync(folder, { recursive: true }));
     for (const name of ['a.test.ts', 'b.integration.test.ts', 'c.faults.test.ts', 'helper.ts'])
@@ -25,20 +25,20 @@ describe('the tiers', () => {
     assert.throws(() => names('default', 'quick', join(folder, 'missing')), /missing does not exist/);
   });
 
-  it('leave an extended test out of npm test, let it share a process, and always run it in CI', () => {
+  it('an extended test is left out of npm test, may share a process, and always runs in CI', () => {
     const file = 'test/new/a.extended.test.ts';
     assert.deepEqual([tierOf(file), needsOnlyNode(file), isEssential(file)], ['integration', true, true]);
   });
 });
 
 describe('the essential tests', () => {
-  it('include the fault tests and the compatibility tests', () => {
+  it('the essential tests include the fault tests and the compatibility tests', () => {
     assert.ok(isEssential('test/faults/kill.faults.test.ts'));
     assert.ok(isEssential('test/compatibility/hook.integration.test.ts'));
     assert.ok(!isEssential('test/faults-elsewhere/a.faults.test.ts'));
   });
 
-  it('exist', () => {
+  it('every test that is listed as essential exists', () => {
     const files = (['integration', 'faults'] as const).flatMap((tier) => filesOf(tier, 'quick', ['test']));
     const long = files.filter((file) => !needsOnlyNode(file));
     assert.deepEqual(
@@ -56,9 +56,9 @@ describe('the kind of a test', () => {
     'test/faults/kill.faults.test.ts': undefined,
   };
   for (const [file, kind] of Object.entries(kinds))
-    it(`is ${kind ?? 'none'} for ${file}`, () => assert.equal(kindOf(file), kind));
+    it(`the kind of test is ${kind ?? 'none'} for ${file}`, () => assert.equal(kindOf(file), kind));
 
-  it('follows from modules that exist', () => {
+  it("the modules that determine a test's kind all exist", () => {
     assert.deepEqual(
       Object.keys(MODULES).filter((path) => !existsSync(path)),
       [],

@@ -20,31 +20,31 @@ const imageOf = (job?: Job) => (typeof job?.container === 'object' ? job.contain
 describe('the workflows', () => {
   const [test, release] = [jobsOf('test'), jobsOf('release')];
 
-  it('build no file of a release before the tests have passed', () => {
+  it('the CI workflows build no release file before the tests have passed', () => {
     const followsTests = (job?: Job): boolean =>
       job?.needs === undefined ? job?.uses === './.github/workflows/test.yml' : followsTests(release[job.needs]);
     for (const [name, job] of Object.entries(release)) assert.ok(followsTests(job), name);
   });
 
-  it('run the long tiers on the Node.js that we ship', () => {
+  it('the CI workflows run the long tiers on the Node.js that we ship', () => {
     const shipped = Number(/BASE=\S*node:(\d+)/.exec(read('Dockerfile'))?.[1]);
     assert.deepEqual(test.quick?.strategy?.matrix.node, [shipped]);
     for (const job of [test.full, release.package]) assert.equal(imageOf(job), `node:${shipped}-bookworm`);
   });
 
-  it('measure the coverage once a week', () => {
+  it('the CI workflows measure the coverage once a week', () => {
     const job = Object.values(test).find(({ steps }) => steps?.some(({ run }) => run === 'npm run coverage'));
     assert.match(job?.if ?? '', /== 'schedule'/);
   });
 
-  it('upload what failed and flaky tests have left', () => {
+  it('the CI workflows upload what failed and flaky tests have left', () => {
     for (const [name, { steps = [] }] of Object.entries(test)) {
       const upload = steps.find(({ uses }) => uses?.startsWith('actions/upload-artifact@'));
       assert.match(upload?.if ?? '', /always\(\)/, name);
     }
   });
 
-  it('use no action that needs Node.js 20', () => {
+  it('the CI workflows use no action that needs Node.js 20', () => {
     // Versions whose action.yml says `using: node24`.
     const checked: Record<string, number> = {
       'actions/checkout': 7,
