@@ -28,7 +28,7 @@ function exportedNames(): Map<string, string[]> {
 }
 
 describe('the exports of src/', () => {
-  it('have unique names', () => {
+  it('the exports of src/ have unique names', () => {
     const exceptions = [...ALSO_SCHEMAS, ...RELEASED_TWICE];
     const names = exportedNames();
     const shared = [...names].filter(([name, files]) => {

@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { inflect, plural } from '../../src/base/plural.ts';
 
 describe('plural', () => {
-  it('distinguishes one from any other number', () => {
+  it('plural distinguishes one from any other number', () => {
     assert.deepEqual(
       [0, 1, 2, 1000].map((count) => plural(count, 'row')),
       ['0 rows', '1 row', '2 rows', '1000 rows'],
     );
   });
 
-  it('takes an irregular plural, and prints a bigint exactly', () => {
+  it('plural takes an irregular plural, and prints a bigint exactly', () => {
     assert.deepEqual(
       [1n, 2n ** 64n].map((count) => plural(count, 'address', 'addresses')),
       ['1 address', '18446744073709551616 addresses'],
@@ -19,7 +19,7 @@ describe('plural', () => {
 });
 
 describe('inflect', () => {
-  it('returns the word without the count', () => {
+  it('inflect returns the word without the count', () => {
     assert.deepEqual([inflect(1, 'is', 'are'), inflect(0, 'is', 'are'), inflect(2, 'tag')], ['is', 'are', 'tags']);
   });
 });

@@ -6,7 +6,7 @@ import { changesSince, latestChanges } from '../../scripts/check/changed-paths.t
 import { makeRepository } from './repository.ts';
 
 describe('the changes that npm run check finds', () => {
-  it('lists edited, staged, untracked, deleted, and renamed files, but no ignored ones', (t) => {
+  it('npm run check finds edited, staged, untracked, deleted, and renamed files, but no ignored ones', (t) => {
     const { root, write, git, commit } = makeRepository(t, { '.gitignore': 'ignored' });
     commit({ deleted: '1', edited: '2', old: '3', same: '4' });
     write({ edited: '', ignored: '', staged: '', 'untracked/"ä"\n b': '' });
@@ -16,7 +16,7 @@ describe('the changes that npm run check finds', () => {
     assert.deepEqual(latestChanges(root).paths, ['deleted', 'edited', 'new', 'old', 'staged', 'untracked/"ä"\n b']);
   });
 
-  it('takes the commits of a branch if the tree is clean or a revision is given', (t) => {
+  it("npm run check examines a branch's commits if the tree is clean or a revision is given", (t) => {
     const { root, write, git, commit } = makeRepository(t, {});
     commit({ first: '' });
     commit({ theirs: '' });
@@ -28,7 +28,7 @@ describe('the changes that npm run check finds', () => {
     assert.deepEqual(changesSince(root, 'main').paths, ['next', 'ours']);
   });
 
-  it('takes the commits of main that are not pushed yet', (t) => {
+  it('npm run check examines the commits of main that are not pushed yet', (t) => {
     const { root, git, commit } = makeRepository(t, {});
     commit({ first: '' });
     commit({ second: '' });

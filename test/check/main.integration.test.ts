@@ -37,13 +37,13 @@ function makeProject(t: TestContext) {
 }
 
 describe('npm run check', () => {
-  it('passes in a clean tree, and rejects an unknown revision', (t) => {
+  it('npm run check passes in a clean tree, and rejects an unknown revision', (t) => {
     const { check } = makeProject(t);
     assert.equal(check().status, 0);
     assert.equal(check('--since', 'unknown').status, 2);
   });
 
-  it('passes a correct change, and then finds a mistake of each kind despite its caches', (t) => {
+  it('npm run check passes a correct change, and then finds a mistake of each kind despite its caches', (t) => {
     const { write, check } = makeProject(t);
     write({ 'src/net/size.ts': 'export const SIZE = 2;\n', '--version.js': '', 'a; $HOME.json': '{}\n' });
     const correct = check();

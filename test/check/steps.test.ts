@@ -22,7 +22,7 @@ describe('the steps of npm run check', () => {
     'src/http/deleted.ts': ['types', 'unused code', 'tests'],
     'link.json': ['tests'],
   })) {
-    it(`checks ${names.join(', ')} for ${path}`, (t) => {
+    it(`npm run check runs ${names.join(', ')} for ${path}`, (t) => {
       const { root } = makeRepository(t, FILES);
       symlinkSync('README.md', join(root, 'link.json'));
       assert.deepEqual(
@@ -44,7 +44,7 @@ describe('the steps of npm run check', () => {
     'scripts/lint/layers.js': ['imports'],
     'package-lock.json': ['format', 'lint', 'typed lint', 'imports', 'tests'],
   })) {
-    it(`checks ${names.join(', ')} of all files when ${path} changes`, (t) => {
+    it(`npm run check runs ${names.join(', ')} on all files when ${path} changes`, (t) => {
       const steps = stepsFor(makeRepository(t, FILES).root, [path, 'src/http/a.ts']);
       const complete = steps.filter(({ command }) => ['.', 'src', 'test'].includes(command.at(-1)!));
       assert.deepEqual(
@@ -63,12 +63,12 @@ describe('the tests of npm run check', () => {
     'src/pool/deleted/a.ts': ['faults', 'pool'],
     'test/http/limits/fixtures/a.json': ['http/limits'],
   })) {
-    it(`runs ${['the general tests', ...folders].join(', ')} for ${path}`, (t) => {
+    it(`npm run check runs ${['the general tests', ...folders].join(', ')} for ${path}`, (t) => {
       assert.deepEqual(quickTestsOf(makeRepository(t, FILES).root, [path]), ['.', 'docs', ...folders].map(testIn));
     });
   }
 
-  it('include an extended test if it has changed, or if its folder has no quick test', (t) => {
+  it('npm run check runs an extended test if it has changed, or if its folder has no quick test', (t) => {
     const files = ['test/a/x.test.ts', 'test/a/y.extended.test.ts', 'test/b/z.extended.test.ts'];
     const { root } = makeRepository(t, Object.fromEntries(files.map((file) => [file, ''])));
     assert.deepEqual(quickTestsOf(root, ['src/a/x.ts', 'src/b/z.ts']), [files[0], files[2]]);

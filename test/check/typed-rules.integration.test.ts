@@ -68,14 +68,14 @@ function lint(t: TestContext, files: Record<string, string>): string[] {
 }
 
 describe('the lint rules that need types', () => {
-  it('has an example for each such rule of strictTypeChecked', () => {
+  it('every type-aware rule of strictTypeChecked has an example violation', () => {
     const rules = tseslint.configs.strictTypeCheckedOnly
       .flatMap((config) => Object.keys(config.rules ?? {}))
       .flatMap((name) => name.split('@typescript-eslint/').slice(1));
     assert.deepEqual(Object.keys(VIOLATIONS), rules.sort());
   });
 
-  it('reports each example in the source, the console, and the scripts', (t) => {
+  it('the type-aware linter reports each example violation in the source, console, and scripts', (t) => {
     const cases = Object.entries(VIOLATIONS).flatMap(([rule, code]) =>
       [`src/${rule}.ts`, `src/web/${rule}.tsx`, `scripts/${rule}.ts`].map((path) => ({ path, rule, code })),
     );
@@ -84,7 +84,7 @@ describe('the lint rules that need types', () => {
     assert.deepEqual(missed, []);
   });
 
-  it("obeys a disable comment, warns of an unused one, and ignores tests and ESLint's comments", (t) => {
+  it("the type-aware linter obeys disable comments, warns of unused ones, and skips tests and ESLint's", (t) => {
     const comment = '// oxlint-disable-next-line typescript/only-throw-error -- a reason\n';
     const findings = lint(t, {
       'src/used.ts': `${comment}throw 1`,

@@ -14,12 +14,12 @@ describe('the build context of the image', () => {
   );
   const isIncluded = (path: string): boolean => included.some((pattern) => pattern.test(path));
 
-  it('contains only the paths that .dockerignore lists as exceptions', () => {
+  it("the image's build context contains only the paths that .dockerignore lists as exceptions", () => {
     assert.equal(first, '*');
     for (const line of exceptions) assert.match(line, /^![\w./*-]+$/);
   });
 
-  it('contains every file that one of its files imports', () => {
+  it("the image's build context contains every file that its files import", () => {
     const files = ['src', 'scripts']
       .flatMap((folder) => readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true }))
       .filter((entry) => entry.isFile() && /\.(?:tsx?|[cm]?js)$/.test(entry.name))

@@ -16,5 +16,5 @@ describe('ownerIn', () => {
     ['diversion by libc6 from: /lib64/ld-linux-x86-64.so.2\n', undefined],
   ];
   for (const [found, owner] of rows)
-    it(`finds ${owner} in ${found.length} characters`, () => assert.equal(ownerIn(found), owner));
+    it(`ownerIn finds ${owner} in ${found.length} characters`, () => assert.equal(ownerIn(found), owner));
 });

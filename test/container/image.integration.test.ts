@@ -46,14 +46,14 @@ describe('the image of the Dockerfile', { skip }, () => {
   });
   after(() => buildah.remove());
 
-  it('runs ippool as process 1, so that SIGTERM reaches it, as a user that is a number', () => {
+  it('the image runs ippool as process 1, so that SIGTERM reaches it, under a numeric user ID', () => {
     assert.deepEqual(image.Entrypoint, ['ippool']);
     assert.deepEqual(image.Cmd ?? [], []);
     assert.match(image.User ?? '', /^[1-9]\d*:[1-9]\d*$/);
     assert.equal(image.StopSignal, 'SIGTERM');
   });
 
-  it('listens on all addresses of the container, and keeps its data in the one volume', async () => {
+  it('the image listens on all addresses of the container, and keeps its data in one volume', async () => {
     const { IPPOOL_HOST, IPPOOL_DATA, NODE_ENV } = environmentOf(image);
     assert.deepEqual([IPPOOL_HOST, NODE_ENV], ['0.0.0.0', 'production']);
     assert.deepEqual(Object.keys(image.Volumes ?? {}), [IPPOOL_DATA]);
@@ -63,7 +63,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.equal(mode & 0o777, 0o700);
   });
 
-  it('has no programs but Node, busybox, and ours', async () => {
+  it("the image contains no programs except Node, busybox, and ippool's own", async () => {
     const programs = await readdir(join(root, 'usr/bin'), { withFileTypes: true });
     const files = programs.filter((entry) => entry.isFile()).map(({ name }) => name);
     // flock: the busybox of Debian, which stands in for the official one, lacks it.
@@ -74,18 +74,18 @@ describe('the image of the Dockerfile', { skip }, () => {
     );
   });
 
-  it('has one time for all files, so that an unchanged layer keeps its digest', async () => {
+  it('all files in the image have the same timestamp, so that an unchanged layer keeps its digest', async () => {
     for (const name of ['node', 'ippool', 'sh']) {
       assert.equal((await lstat(join(root, 'usr/bin', name))).mtimeMs, 0, name);
     }
   });
 
-  it('has the binary of Node unchanged, so that its published checksum matches', async () => {
+  it("the image contains Node's binary unchanged, so that its published checksum matches", async () => {
     const base = await readFile(join(buildah.folder, 'base/root/usr/bin/node'));
     assert.ok(base.equals(await readFile(join(root, 'usr/bin/node'))));
   });
 
-  it('tells scanners what is in it', async () => {
+  it('the image lists its contents for vulnerability scanners', async () => {
     const purls = (
       await Promise.all(
         ['ippool', 'system'].map(async (name) => {
@@ -114,7 +114,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.match(await readFile(join(root, 'var/lib/dpkg/status.d/libc6'), 'utf8'), /^Version: /m);
   });
 
-  it('has the address of a VM again after SIGTERM and a new container on the same volume', async (t) => {
+  it("a new container on the same volume still has a VM's address after SIGTERM", async (t) => {
     const volume = await newVolume('kept');
     const first = await start(t, volume);
     const given = await allocate(first, 'vm-1');
@@ -127,7 +127,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.equal(await second.stop(), 0);
   });
 
-  it('needs nothing that config/compose.yaml takes away', async (t) => {
+  it('the image works with the restrictions of config/compose.yaml', async (t) => {
     const server = await start(t, await newVolume('strict'));
     const status = await readFile(`/proc/${server.pid}/status`, 'utf8');
     const [uid = '', gid = ''] = (image.User ?? '').split(':');
@@ -145,7 +145,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.equal((await allocate(server, 'vm-1')).status, 201);
   });
 
-  it('has a health check that times out before the next one begins', () => {
+  it("the image's health check times out before the next check begins", () => {
     const { Test, Interval = 0, Timeout = 0 } = image.Healthcheck ?? {};
     assert.deepEqual(Test, ['CMD', 'healthcheck']);
     assert.ok(Interval <= 30e9 && Timeout <= 5e9 && Timeout < Interval);
@@ -163,7 +163,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     "under the README's docker run": readmeOptions,
   };
   for (const [how, optionsFor] of Object.entries(checked)) {
-    it(`leaves no process behind after health checks ${how}, even if they hang or are killed`, async (t) => {
+    it(`the image leaves no process behind after health checks ${how}, even if they hang or are killed`, async (t) => {
       const volume = await newVolume(how);
       const server = create(t, volume, optionsFor(volume));
       await server.untilReady();
@@ -182,7 +182,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     });
   }
 
-  it('keeps the CA of --tls-auto in the volume, where its command line finds it', async (t) => {
+  it('the image keeps the CA of --tls-auto in the volume, where the CLI finds it', async (t) => {
     const volume = await newVolume('tls-auto');
     const auto = { IPPOOL_TLS_AUTO: 'true', IPPOOL_TLS_NAME: 'ippool.example.com' };
     const first = await start(t, volume, [], auto);
@@ -204,7 +204,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.match(networks, /"172\.16\.0\.0\/24"/);
   });
 
-  it('is checked without the proxy of the environment, and not on the port of the metrics', async (t) => {
+  it("the image's health check ignores proxy variables, and does not use the metrics port", async (t) => {
     const volume = await newVolume('metrics');
     const proxy = 'http://127.0.0.1:3128';
     const withProxy = ['env', `http_proxy=${proxy}`, `HTTPS_PROXY=${proxy}`, 'NODE_USE_ENV_PROXY=1'];
@@ -215,7 +215,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     }
   });
 
-  it('names a file that root has left in the volume, and the command that repairs it', async (t) => {
+  it('the container names a file that root has left in the volume, and the command to repair it', async (t) => {
     const volume = await newVolume('foreign-file');
     await (await start(t, volume)).stop();
     for (const name of [
@@ -235,7 +235,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.equal((await allocate(await start(t, volume), 'vm-1')).status, 201);
   });
 
-  it('has the command line, time zones, and the certificates of public authorities', async (t) => {
+  it('the image includes the CLI, time zones, and the certificates of public CAs', async (t) => {
     const server = await start(t, await newVolume('used'), ['--port', '8081']);
     await allocate(server, 'vm-1', 8081);
     const { stdout, stderr } = await server.exec(['ippool', 'list', '--json']); // though a flag sets the port
@@ -245,21 +245,21 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.equal(known.trim(), "[ 9, true, 'ippool' ]");
   });
 
-  it('uses its compile cache, and limits the young generation', async (t) => {
+  it("the image uses its compile cache, and limits V8's young generation", async (t) => {
     const server = await start(t, await newVolume('cached'));
     assert.match(await readFile(`/proc/${server.pid}/cmdline`, 'utf8'), /--max-semi-space-size=4/);
     const { stderr } = await server.exec(['env', 'NODE_DEBUG_NATIVE=COMPILE_CACHE', 'ippool', 'list']);
     assert.match(stderr, /connection-\w+\.js was accepted/);
   });
 
-  it('runs ippool by each path that a script may use', async (t) => {
+  it('the image runs ippool by each path that a script may use', async (t) => {
     const server = await start(t, await newVolume('paths'));
     for (const command of [['/bin/ippool'], ['/usr/bin/ipam'], ['node', '/usr/bin/ippool']]) {
       assert.match((await server.exec([...command, 'version'])).stdout, /^ippool, /, command.join(' '));
     }
   });
 
-  it('names the cause when the root file system has no /dev/null', async () => {
+  it('the container names the cause if its root file system has no /dev/null', async () => {
     await rm(join(root, 'dev'), { recursive: true, force: true });
     const { status, stderr } = spawnSync('/usr/sbin/chroot', [root, 'ippool', '--port', '0', '--data', '/tmp/data'], {
       env: environmentOf(image),

@@ -184,13 +184,13 @@ for (const [page, header, checks] of [
     const rows = tableRows(page, header, 'reason').map(([difference = '']) => difference);
     const beginnings = Object.keys(checks).sort((a, b) => b.length - a.length);
 
-    it('has a check, and each check has a row', () => {
+    it('every documented difference from another product has a check, and every check has a table row', () => {
       const checked = rows.map((row) => beginnings.find((beginning) => row.startsWith(beginning)) ?? row);
       assert.deepEqual(checked.sort(), beginnings.sort());
     });
 
     for (const [beginning, check] of Object.entries(checks)) {
-      it(beginning, async (t) => {
+      it(`this documented difference is real: ${beginning}`, async (t) => {
         await check(await startSite(), t);
       });
     }

@@ -15,7 +15,7 @@ const API = 'http://localhost:8080/api/v1';
 const guides = new GuideCommands();
 
 describe('the guides of other products', { skip: missingEtcd() || missingMachine({ jq: 'jq', make: 'make' }) }, () => {
-  it('start the Rust ippool, and allocate the address of a VM', async (t) => {
+  it("the Rust ippool's documented commands start the service, and allocate a VM's address", async (t) => {
     const { run, start } = await make(t);
     await run('mkdir -p target/release && cp bin/ippool target/release');
     await start(guides.find('./target/release/ippool'), 8080);
@@ -27,7 +27,7 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     assert.match(await run('curl -s localhost:9000/api/v1/ip/stats'), /"network":"192\.168\.1\.0\/24"/);
   });
 
-  it('get the address of a VM in a hook, and release it', async (t) => {
+  it("the Rust ippool's documented hook gets a VM's address, and releases it", async (t) => {
     const { run } = await make(t);
     await run('cp bin/ippool .');
     const [flags] = /--retry [^`]+/.exec(pageText('docs/migrate/rust-ippool.md')) ?? assert.fail('no --retry');
@@ -38,7 +38,7 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     assert.match(await run('cat 8080.log'), /"DELETE"/);
   });
 
-  it('build go-ipam, and use it on one machine', async (t) => {
+  it("go-ipam's documented commands build ippool, and use it on one machine", async (t) => {
     const { run, start, inClone } = await make(t);
     await start(await inClone('./ipam server'), 8080);
     const lines = ['network add', '--hostname web-server', '-k 5', './ipam list', './ipam stats', './ipam release'];
@@ -49,14 +49,14 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     assert.match(await run(guides.find(`curl ${API}/health`)), /"healthy"/);
   });
 
-  it('start a cluster of one node', async (t) => {
+  it("go-ipam's documented commands start a cluster of one node", async (t) => {
     const { run, start, inClone } = await make(t);
     await run(await inClone('--single-node'));
     await start(await inClone('--config ipam-cluster-data'), 8080);
     assert.match(await run(guides.find(`curl ${API}/cluster/status`)), /"responds":true/);
   });
 
-  it('start three nodes on one machine, by a script', async (t) => {
+  it("go-ipam's documented commands start three nodes on one machine, by a script", async (t) => {
     const { machine, run, inClone } = await make(t);
     await machine.start(await inClone('./scripts/3-node-cluster.sh'), 'script.log');
     for (const port of [8081, 8082, 8083]) {
@@ -65,7 +65,7 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     }
   });
 
-  it('start three nodes on one machine, one by one', async (t) => {
+  it("go-ipam's documented commands start three nodes on one machine, one by one", async (t) => {
     const { machine, run, inClone } = await make(t);
     const nodes = [1, 2, 3];
     for (const node of nodes) await run(await inClone(`--raft-addr localhost:500${node} --data-dir`));
@@ -74,7 +74,7 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     assert.match(await run(await inClone('./ipam cluster status')), /Cluster ID: +100/);
   });
 
-  it('start three machines with names, use them, add one, and remove it', async (t) => {
+  it("go-ipam's documented commands start and use three named machines, and add and remove a node", async (t) => {
     const { machine, run, start, inClone } = await make(t);
     // One machine plays all of them, so that only the ports of the API differ from the guide.
     const names = [1, 2, 3, 4].map((node) => `node${node}.example.com`);
@@ -99,19 +99,19 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     assert.equal(nodesIn(await run(`curl -s ${API}/cluster/status`)), 3);
   });
 
-  it("set DotMac's variables, which do no harm", async (t) => {
+  it("setting DotMac's documented variables does no harm", async (t) => {
     const { start } = await make(t);
     await start(`env ${guides.variables.join(' ')} ippool`, 8080);
   });
 
-  it('name flags that ippool has', async (t) => {
+  it('ippool has the flags that the guides of other products name', async (t) => {
     const { run } = await make(t);
     const help = await run('ippool serve --help');
     assert.ok(guides.flags.length > 0);
     for (const flag of guides.flags) assert.match(help, new RegExp(`--${flag}\\b`));
   });
 
-  it('have no other commands than those that the migration pages list', () => {
+  it('the guides of other products use only commands that the migration pages list', () => {
     const listed = ['rust-ippool', 'go-ipam', 'dotmac']
       .flatMap((product) => tableRows(`docs/migrate/${product}.md`, 'command', 'in ippool'))
       .flatMap(([cell = '']) => [...cell.matchAll(/`([^`]+)`/g)].map(([, text = '']) => text));

@@ -10,7 +10,7 @@ import { pageText } from '../support/page.ts';
 const ROOT = new URL('../../', import.meta.url);
 
 describe('the generated reference', () => {
-  it('matches the code', async () => {
+  it('the generated reference matches the code', async () => {
     const pages = await generatedPages();
     const changed = [...pages.keys()].filter(
       (path) => !existsSync(new URL(path, ROOT)) || pageText(path) !== pages.get(path),
@@ -22,7 +22,7 @@ describe('the generated reference', () => {
     assert.ok(outdated.length === 0, `Out of date: ${outdated.join(', ')}. Run \`npm run docs\`.`);
   });
 
-  it('has API examples that succeed without a warning', async (t) => {
+  it('the API examples in the generated reference succeed without a warning', async (t) => {
     const config = loadConfig({ memory: true, port: '0', 'log-level': 'error' }, undefined, {});
     const service = await start(config, (error) => assert.fail(error));
     t.after(() => service.stop());

@@ -43,7 +43,7 @@ describe('the commands of the manual', { skip: missingTools({ bash: 'bash', curl
     const script = scriptOf(page);
     if (script.length === 0 || TESTED_ELSEWHERE.includes(page)) continue;
 
-    it(`work as written in ${page}`, async (t) => {
+    it(`the commands in ${page} work as written`, async (t) => {
       const terminal = await openTerminal(t, { flags: SERVER_FLAGS[page] });
       for (const [name, value] of Object.entries(INPUTS[page] ?? {})) terminal.write(name, JSON.stringify(value));
       await terminal.follow(script);

@@ -43,7 +43,7 @@ function linksOf(page: string): Link[] {
 }
 
 describe('README.md', () => {
-  it('leads to every file in docs/', () => {
+  it('every file in docs/ can be reached by links from README.md', () => {
     const reached = new Set(['README.md']);
     for (const page of reached) {
       if (isPage(page) && existsSync(join(ROOT, page))) for (const { path } of linksOf(page)) reached.add(path);
@@ -58,7 +58,7 @@ describe('README.md', () => {
 describe('every link leads to a file, and to a heading of it,', () => {
   const anchors = new Map(pages.map((page) => [page, anchorsIn(pageText(page))]));
   for (const page of pages) {
-    it(`in ${page}`, () => {
+    it(`every link in ${page} leads to an existing file and heading`, () => {
       const broken = linksOf(page).filter(
         ({ path, fragment }) =>
           !existsSync(join(ROOT, path)) || (fragment !== undefined && anchors.get(path)?.includes(fragment) !== true),
@@ -72,7 +72,7 @@ describe('every link leads to a file, and to a heading of it,', () => {
 });
 
 describe('a page that a file in src/ or config/ names', () => {
-  it('exists, and has the section that the file names', () => {
+  it('every manual page and section that src/ or config/ refers to exists', () => {
     assert.deepEqual(brokenReferences(ROOT, ['src', 'config']), []);
   });
 });
@@ -84,7 +84,7 @@ describe('a page that an earlier release names', () => {
 });
 
 describe('the table of folders in ARCHITECTURE.md', () => {
-  it('has exactly the files and folders of src/', () => {
+  it('the folder table in ARCHITECTURE.md lists exactly the files and folders of src/', () => {
     const listed = tableRows('ARCHITECTURE.md', 'in `src/`').flatMap(([cell = '']) =>
       [...cell.matchAll(/`([^`]+)`/g)].map(([, name]) => name),
     );

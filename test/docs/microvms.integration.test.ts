@@ -15,11 +15,11 @@ const PAGE = 'docs/guides/microvms.md';
 const skip = missingQemu() || missingTools({ iptables: 'iptables' }) || missingProgram(() => cached('nftables'));
 
 describe(PAGE, { skip }, () => {
-  it('keeps the default parameters with which Firecracker ends after a panic', () => {
+  it('the microVM guide keeps the default boot parameters that make Firecracker exit after a panic', () => {
     assert.match(pageText(PAGE), /"boot_args": ".*reboot=k panic=1 /);
   });
 
-  it("boots guests on a bridge, with NAT, and as a clone, after the README and sidecar.md and behind Docker's firewall", async (t) => {
+  it("the microVM guide boots guests on a bridge, with NAT, and as a clone, behind Docker's firewall", async (t) => {
     const host = await Host.make(['nft', 'iptables'], ['nftables']);
     t.after(() => host.machine.stop());
     await installQemu(host);

@@ -39,7 +39,7 @@ function runAsCron(host: Hypervisor, index: number): Promise<string> {
 }
 
 describe(PAGE, { skip: missingHypervisor() }, () => {
-  it('sets up TLS, tokens, and backups, from which another machine takes over', async (t) => {
+  it('the production checklist sets up TLS, tokens, and backups, from which another machine takes over', async (t) => {
     const host = await makeHost(t);
     const lines = blocksFrom(PAGE, '1. Set up the server').slice(0, 4).join('\n').split('\n');
     const doctor = lines.pop();
@@ -75,7 +75,7 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     await other.run('ippool stats; systemctl start ippool-backup');
   });
 
-  it('tells a person of a missing backup by mail or ntfy, and is otherwise silent', async (t) => {
+  it("the production checklist's backup alert is sent by mail or ntfy only if a backup is missing", async (t) => {
     const host = await makeHost(t);
     await host.run('ippool setup server');
     for (const index of [0, 1]) assert.match(await runAsCron(host, index), /^exit 0/);
@@ -91,7 +91,7 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     assert.match(await runAsCron(host, 0), /^exit 0/);
   });
 
-  it("keeps the user's own certificate, also when the setup is undone", async (t) => {
+  it("the production checklist keeps the user's own certificate, even when the setup is undone", async (t) => {
     const host = await makeHost(t);
     const { ca, cert, key } = makeCertificates(join(host.machine.folder, 'own'), { names: 'DNS:ippool.example.com' });
     await host.run(`cp ${ca} ca.pem; cp ${cert} server.pem; cp ${key} server.key; ippool setup server`);

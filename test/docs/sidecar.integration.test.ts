@@ -20,7 +20,7 @@ const PUBLISHED_PORT = `
   }).listen(8080, '127.0.0.1');`;
 
 describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' }) }, () => {
-  it('boots a QEMU guest with its address, releases it, and cleans up after a crash', async (t) => {
+  it('the sidecar guide boots a QEMU guest with its address, releases it, and cleans up after a crash', async (t) => {
     const host = await Host.make(['iptables']);
     t.after(() => host.machine.stop());
     await installQemu(host);
@@ -51,7 +51,7 @@ describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq:
     assert.equal(await host.run("ippool list --json | jq -r '.[] | .vm_id + .missing_since' | sort"), 'db5\nother\n');
   });
 
-  it('starts a VM through a port that resets connections, ignores a proxy, shows errors, and deletes a killed VM', async (t) => {
+  it('the sidecar guide survives reset connections and a proxy, shows errors, and deletes a killed VM', async (t) => {
     const host = await Host.make(['iptables']);
     t.after(() => host.machine.stop());
     await installQemu(host, '-S');
@@ -80,7 +80,7 @@ describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq:
 });
 
 describe('each bridge that the manual creates', { skip: missingMachine() }, () => {
-  it('has a random MAC, which stays when its ports change', async (t) => {
+  it('each bridge that the manual creates has a random MAC, which stays when its ports change', async (t) => {
     const machine = await Machine.make();
     t.after(() => machine.stop());
     const commands = readdirSync('docs', { recursive: true, encoding: 'utf8' })

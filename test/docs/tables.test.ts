@@ -10,7 +10,7 @@ import { CONFLICT_SEVERITIES } from '../../src/service/reports/verification.ts';
 import { tableRows } from '../support/page.ts';
 
 describe('the table of exit codes in docs/reference/cli-conventions.md', () => {
-  it('has every exit code', () => {
+  it("the manual's table of exit codes lists every exit code", () => {
     const documented = tableRows('docs/reference/cli-conventions.md', 'exit code').map(([code]) => Number(code));
     const errors = (Object.keys(STATUS) as (keyof typeof STATUS)[]).map((code) => new PoolError(code, ''));
     const unreachable = new Unreachable('http://127.0.0.1:8080', new Error('refused'));
@@ -19,7 +19,7 @@ describe('the table of exit codes in docs/reference/cli-conventions.md', () => {
 });
 
 describe('the table of jobs in docs/reference/health-checks.md', () => {
-  it('has every job with its schedule', () => {
+  it('health-checks.md lists every job with its schedule', () => {
     const documented = tableRows('docs/reference/health-checks.md', 'job', 'default').map(([job = '', schedule = '']) =>
       [job, schedule].map((text) => text.replaceAll('`', '')),
     );
@@ -28,7 +28,7 @@ describe('the table of jobs in docs/reference/health-checks.md', () => {
 });
 
 describe('the table of rules in docs/reference/health-checks.md', () => {
-  it('has every rule with its severity', () => {
+  it('health-checks.md lists every rule with its severity', () => {
     const documented = tableRows('docs/reference/health-checks.md', 'rule', 'severity').map(([rule = '', severity]) => [
       rule.replaceAll('`', ''),
       severity,
@@ -36,7 +36,7 @@ describe('the table of rules in docs/reference/health-checks.md', () => {
     assert.deepEqual(Object.fromEntries(documented), RULE_SEVERITIES);
   });
 
-  it('is followed by every kind of conflict', () => {
+  it('health-checks.md lists every kind of conflict with its severity', () => {
     const documented = tableRows('docs/reference/health-checks.md', 'conflict', 'severity');
     const kinds = documented.map(([kind = '', severity]) => [kind.replaceAll('`', ''), severity]);
     assert.deepEqual(Object.fromEntries(kinds), CONFLICT_SEVERITIES);

@@ -4,13 +4,13 @@ import { packageVersion } from '../../src/process/version.ts';
 import { pageText } from '../support/page.ts';
 
 describe('the version in package.json', () => {
-  it('is the only one with notes in docs/operate/upgrade.md, which begin with the exit codes', () => {
+  it('upgrade.md has notes only for the current version, and they begin with the exit codes', () => {
     const page = pageText('docs/operate/upgrade.md');
     assert.deepEqual(page.match(/(?<=^## Version ).+/gm), [packageVersion()]);
     assert.equal(/^## Version [^]*?^### (.+)/m.exec(page)?.[1], 'Changed exit codes');
   });
 
-  it('is the tag of the image that docs/operate/kubernetes.md pushes, which the chart then pulls', () => {
+  it("the Kubernetes guide pushes the image with the current version's tag, which the chart pulls", () => {
     const tags = pageText('docs/operate/kubernetes.md').match(/(?<=registry\.example\.com\/ippool:)\d\S*/g);
     assert.deepEqual(new Set(tags), new Set([packageVersion()]));
   });

@@ -20,7 +20,7 @@ function commandLines(text: string): string[] {
 }
 
 describe('the commands in code blocks', () => {
-  it(`fit in ${COLUMNS} columns`, () => {
+  it(`the commands in the manual's code blocks fit in ${COLUMNS} columns`, () => {
     const below = (folder: string) =>
       readdirSync(new URL(folder, ROOT), { recursive: true, encoding: 'utf8' }).map((name) => folder + name);
     const files = [

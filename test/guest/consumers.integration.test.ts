@@ -29,7 +29,7 @@ describe('the consumers of a guest configuration', { skip: missingChroot('guest'
     assert.equal(second.match(/Gateway=/g)?.length, 1, second);
   }
 
-  it("cloud-init's net-convert accepts it for networkd and ifupdown", async () => {
+  it("cloud-init's net-convert accepts the guest configuration for networkd and ifupdown", async () => {
     chroot.write('network-config', renderConfig(FULL_VM, 'cloud-init').text);
     const convert = 'cloud-init devel net-convert --network-data network-config --kind yaml --distro debian';
     await chroot.run(`for kind in networkd eni; do ${convert} --directory $kind --output-kind $kind; done`);
@@ -56,7 +56,7 @@ print(json.dumps([read_seeded("file:///tmp/" + name + "-")[0] for name in sys.ar
     );
   });
 
-  it('netplan generates the same addresses and routes, without a warning', async () => {
+  it('netplan generates the same addresses and routes from the guest configuration, without a warning', async () => {
     chroot.write('ippool.yaml', renderConfig(FULL_VM, 'netplan').text);
     await chroot.run('install -D -m 600 ippool.yaml root/etc/netplan/ippool.yaml');
     assert.equal(await chroot.run('netplan generate --root-dir /tmp/root 2>&1'), '');
@@ -66,7 +66,7 @@ print(json.dumps([read_seeded("file:///tmp/" + name + "-")[0] for name in sys.ar
     assertLines(first, ['Destination=0.0.0.0/0', 'Destination=::/0']);
   });
 
-  it("klibc's ipconfig configures the interface", async () => {
+  it("klibc's ipconfig configures the interface from the generated kernel parameter", async () => {
     const vm = { ...FULL_VM, nics: [...simpleVm(null, 'k0').nics, FULL_VM.nics[1]!] };
     await chroot.run('ip link add k0 type bridge');
     // Only a VM with several NICs names the device.

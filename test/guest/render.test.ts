@@ -20,7 +20,7 @@ const withAddresses = (...addresses: GuestVm['nics'][number]['addresses']): Gues
 });
 
 describe('a guest configuration', () => {
-  it('for cloud-init has every setting, and one default route for each family', () => {
+  it('a cloud-init configuration has every setting, and one default route for each IP family', () => {
     assert.deepEqual(yamlOf(FULL_VM, 'cloud-init'), {
       version: 2,
       ethernets: {
@@ -43,14 +43,14 @@ describe('a guest configuration', () => {
     });
   });
 
-  it('for networkd describes one NIC, as a part of the whole', () => {
+  it('a networkd configuration describes one chosen NIC of the VM', () => {
     refuses('nic', FULL_VM, 'networkd');
     refuses('nic', FULL_VM, 'networkd', { nic: 'eth7' });
     const expected = `[Match]\nMACAddress=${MACS[1]}\nType=ether\n\n[Network]\nAddress=10.2.0.2/25\n\n[Route]\nDestination=10.8.0.0/16\nGateway=10.2.0.1\n`;
     assert.equal(textOf(FULL_VM, 'networkd', { nic: 'no' }), expected);
   });
 
-  it('for the kernel refuses to drop an address, and warns about other settings', () => {
+  it("a guest's kernel parameter refuses to drop an address, and warns about other settings", () => {
     refuses('family', FULL_VM, 'kernel-ip', { nic: 'eth0' });
     refuses('format', withAddresses(address('10.1.0.2', 24), address('10.2.0.2', 24)), 'kernel-ip');
     assert.deepEqual(renderConfig(FULL_VM, 'kernel-ip', { nic: 'eth0', family: 4 }), {
@@ -59,7 +59,7 @@ describe('a guest configuration', () => {
     });
   });
 
-  it('for Proxmox numbers NICs by position, or by device name', () => {
+  it('a Proxmox guest configuration numbers NICs by position, or by device name', () => {
     const lines = ['ipconfig0: ip=10.1.0.2/24,gw=10.1.0.1,ip6=fd00:1::2/64,gw6=fd00:1::1', 'ipconfig1: ip=10.2.0.2/25'];
     assert.equal(
       textOf(FULL_VM, 'proxmox'),
@@ -68,7 +68,7 @@ describe('a guest configuration', () => {
     assert.match(textOf(simpleVm(null, 'net3'), 'proxmox'), /^ipconfig3: /);
   });
 
-  it('for Proxmox has several search domains only if the name has a dot', () => {
+  it('a Proxmox guest configuration has several search domains only if the name has a dot', () => {
     const vm = withAddresses({ ...address('10.1.0.2', 24), domain: 'a.test', search_domains: ['b.test'] });
     const short = renderConfig({ ...vm, hostname: 'db1' }, 'proxmox');
     assert.match(short.text, /^searchdomain: a\.test$/m);
@@ -76,7 +76,7 @@ describe('a guest configuration', () => {
     assert.match(textOf({ ...vm, hostname: 'db1.a.test' }, 'proxmox'), /^searchdomain: a\.test b\.test$/m);
   });
 
-  it('for Firecracker lists NICs by MAC', () => {
+  it('a Firecracker guest configuration lists NICs by MAC', () => {
     refuses('format', simpleVm(null, 'eth0', null), 'firecracker');
     const nic = { 'device-number': '0', 'local-ipv4s': '10.1.0.2', addresses: '10.1.0.2/24', gateway: '10.1.0.1' };
     const macs = { [MACS[0]]: { ...nic, 'dns-servers': '10.9.0.53\n10.9.0.54' } };
@@ -85,7 +85,7 @@ describe('a guest configuration', () => {
     });
   });
 
-  it('leaves out addresses that may go to another VM, and warns about a lease', () => {
+  it('a guest configuration omits addresses that may go to another VM, and warns about a lease', () => {
     const moving = [
       address('10.1.0.2', 24, { replaced_by: '10.2.0.2', gateway: '10.1.0.1' }),
       address('10.1.0.9', 24, { floating: true }),
@@ -98,14 +98,14 @@ describe('a guest configuration', () => {
     assert.match(warnings.join(), /10\.2\.0\.2 expires at 2030/);
   });
 
-  it("uses a network's default route as the gateway", () => {
+  it("a guest configuration uses a network's default route as the gateway", () => {
     const vm = withAddresses(
       address('fd00:1::2', 64, { gateway: 'fd00:1::1', routes: [{ to: '::/0', via: 'fe80::1' }] }),
     );
     assert.match(textOf(vm, 'cloud-init'), /gateway6: "fe80::1"\n$/);
   });
 
-  it('marks a next hop outside the prefixes as on the link, or warns that it cannot', () => {
+  it('a guest configuration marks a next hop outside its prefixes as on-link, or warns that it cannot', () => {
     const vm = withAddresses(address('203.0.113.7', 32, { routes: [{ to: '0.0.0.0/0', via: '198.51.100.254' }] }));
     assert.match(textOf(vm, 'networkd'), /Destination=0.0.0.0\/0\nGateway=198.51.100.254\nGatewayOnLink=yes/);
     assert.match(textOf(vm, 'netplan'), /via: "198.51.100.254", on-link: true/);
@@ -116,7 +116,7 @@ describe('a guest configuration', () => {
       assert.match(renderConfig(vm, format).warnings.join(), /on the link/);
   });
 
-  it('has the NTP servers, or warns that it does not', () => {
+  it('a guest configuration includes the NTP servers, or warns that it does not', () => {
     const vm = withAddresses(address('10.1.0.2', 24, { ntp_servers: ['10.9.0.123'] }));
     for (const format of ['cloud-init', 'netplan', 'networkd', 'kernel-ip', 'proxmox', 'firecracker', 'env'] as const) {
       const { text, warnings } = renderConfig(vm, format);
@@ -125,7 +125,7 @@ describe('a guest configuration', () => {
     assert.equal(textOf(vm, 'kernel-ip').split(':')[9], '10.9.0.123\n');
   });
 
-  it('gives the primary NIC the default route of each family in which it has a gateway', () => {
+  it("a guest's primary NIC gets the default route of each IP family in which it has a gateway", () => {
     const [first, second] = FULL_VM.nics;
     const nics = [first!, { ...second!, addresses: [{ ...second!.addresses[0]!, primary: true }] }];
     assert.deepEqual(textOf({ ...FULL_VM, nics }, 'proxmox').split('\n', 2), [
@@ -134,7 +134,7 @@ describe('a guest configuration', () => {
     ]);
   });
 
-  it("keeps a NIC's number when an earlier NIC has no address to configure", () => {
+  it("a guest configuration keeps a NIC's number when an earlier NIC has no address to configure", () => {
     const declared = { name: 'lan', mac: MACS[1], addresses: [address('10.2.0.2', 24, { declared: true })] };
     const floating = { name: 'wan', mac: MACS[0], addresses: [address('10.1.0.2', 24, { floating: true })] };
     for (const nics of [[{ ...declared, position: 1 }], [floating, declared]]) {
@@ -147,7 +147,7 @@ describe('a guest configuration', () => {
     assert.match(warnings.join(), /"eth1" has the number 0/);
   });
 
-  it('for the kernel names no device for a single undeclared NIC, whatever its name is', () => {
+  it('the kernel parameter names no device for a single undeclared NIC, whatever its name is', () => {
     for (const name of ['net1', 'eth1']) {
       const { text, warnings } = renderConfig(simpleVm(null, name), 'kernel-ip');
       assert.equal(text.split(':')[5], '');
@@ -155,7 +155,7 @@ describe('a guest configuration', () => {
     }
   });
 
-  it('warns if the number of an undeclared NIC is a guess', () => {
+  it('a guest configuration warns if the number of an undeclared NIC is a guess', () => {
     for (const format of ['proxmox', 'firecracker'] as const) {
       const guessesFor = (...names: string[]) => {
         const nics = names.flatMap((name, index) => simpleVm(null, name, MACS[index]).nics);
@@ -167,7 +167,7 @@ describe('a guest configuration', () => {
     }
   });
 
-  it('never has the zero address as its gateway, nor does DHCP', () => {
+  it('neither a guest configuration nor DHCP ever uses the zero address as the gateway', () => {
     const routes = [{ to: '0.0.0.0/0', via: '0.0.0.0' }];
     const [cidr, gateway] = [parseCidr('10.1.0.0/24')!, '10.1.0.254'];
     const { text, warnings } = renderConfig(withAddresses(address('10.1.0.2', 24, { gateway, routes })), 'proxmox');
@@ -178,13 +178,13 @@ describe('a guest configuration', () => {
     assert.deepEqual([direct.router, direct.routes], [undefined, routes]);
   });
 
-  it('warns of an MTU that turns IPv6 off, and of routes that it leaves out', () => {
+  it('a guest configuration warns of an MTU that disables IPv6, and of routes that it omits', () => {
     const four = address('10.1.0.2', 24, { mtu: 1200, routes: [{ to: 'fd08::/16', via: 'fd01::1' }] });
     assert.match(renderConfig(withAddresses(four), 'netplan').warnings.join(), /^The route to fd08::\/16 is left out/);
     assert.match(renderConfig(withAddresses(four, address('fd01::2', 64)), 'netplan').warnings.join(), /^The MTU 1200/);
   });
 
-  it('refuses NICs that a guest cannot tell apart', () => {
+  it('a guest configuration refuses NICs that a guest cannot tell apart', () => {
     const [nic] = simpleVm(null).nics;
     refuses('nic', { ...FULL_VM, nics: [nic!, { ...nic!, name: '' }] }, 'netplan');
     refuses('nic', { ...FULL_VM, nics: [nic!, { ...nic!, mac: MACS[1] }] }, 'netplan');
@@ -204,14 +204,14 @@ describe("a user's text", () => {
     'a'.repeat(65),
   ];
 
-  it('stays text as a host name', () => {
+  it("a user's host name stays plain text in a guest configuration", () => {
     for (const name of ['ignore', '4711', '12h', 'no', '1.5', 'web.example']) {
       assert.deepEqual(yamlOf(simpleVm(name), 'meta-data'), { 'instance-id': '4711', 'local-hostname': name });
       assert.equal(textOf(simpleVm(name), 'kernel-ip').split(':')[4], name);
     }
   });
 
-  it('is left out with a warning if no guest can have it as its host name', () => {
+  it('a guest configuration omits an invalid host name, with a warning', () => {
     for (const name of HOSTILE) {
       for (const format of ['meta-data', 'kernel-ip'] as const) {
         const { text, warnings } = renderConfig(simpleVm(name), format);
@@ -220,7 +220,7 @@ describe("a user's text", () => {
     }
   });
 
-  it('does not become the name of an interface unless Linux accepts it', () => {
+  it("a user's NIC name becomes the interface name only if Linux accepts it", () => {
     for (const name of [...HOSTILE, '', '4711', 'lo']) {
       for (const format of ['cloud-init', 'netplan', 'networkd'] as const) {
         assert.equal(textOf(simpleVm(null, name), format), textOf(simpleVm(null, 'eth0'), format), name);
@@ -239,7 +239,7 @@ describe("a user's text", () => {
     refuses('nic', vm, 'kernel-ip', { nic: 'a:b', family: 4 });
   });
 
-  it('stays text in shell variables', () => {
+  it("a user's text stays text in shell variables", () => {
     const print = String.raw`printf '%s|%s|%s\0' "$VM_HOSTNAME" "$VM_NIC0_NAME" "$VM_NIC0_NETMASK"`;
     const script = HOSTILE.map((name) => `${textOf(simpleVm(name, name), 'env')}${print}\n`).join('');
     const printed = execFileSync('/bin/sh', ['-euc', script], { encoding: 'utf8' });

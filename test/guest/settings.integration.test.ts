@@ -60,7 +60,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
     for (const [vm, each] of CASES.entries()) {
       // DHCPv6 has no gateways or prefixes, and static files do not depend on the writer.
       for (const consumer of [...(familyOf(each) === 4 ? DHCP : []), ...(isAgent ? [] : STATIC)]) {
-        it(`gets ${each.title} with ${consumer}`, async () => {
+        it(`a guest gets ${each.title} with ${consumer}`, async () => {
           const { outcome, warnings } = await site.boot(consumer, `vm${vm}`, nicsOf(each, vm));
           const [, differences, warning] = each.except?.find(([consumers]) => consumers.includes(consumer)) ?? [];
           assert.deepEqual(outcome, { ...USUAL, ...each.expected, ...differences });
@@ -71,7 +71,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
     }
 
     if (!isAgent) {
-      it('reaches the gateway of a /32, and a next hop of the configuration, with cni-1.1.0', async () => {
+      it('a guest reaches the gateway of a /32, and a configured next hop, with CNI 1.1.0', async () => {
         const vm = CASES.findIndex(({ networks }) => 'rented' in networks);
         await site.plug([]);
         await site.attach(`vm${vm}`, nicsOf(CASES[vm]!, vm), '1.1.0', [{ dst: `${FAR[4]}/32`, gw: '10.88.0.1' }]);
@@ -79,7 +79,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       });
     }
 
-    it('has two default routes until a NIC is primary, and follows each choice while dnsmasq runs', async () => {
+    it('a guest has two default routes until a NIC is primary, and follows each change of that choice', async () => {
       const routers = async () => [(await site.lease(macOf(20))).router, (await site.lease(macOf(20, 1))).router];
       const choose = (first?: boolean, second?: boolean) =>
         declare(20, [
@@ -100,7 +100,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       assert.deepEqual(await routers(), ['10.5.0.1', '10.6.0.1']);
     });
 
-    it('gets a routed address on which another guest has left a lease', async () => {
+    it('a guest gets a routed address on which another guest has left a lease', async () => {
       for (const vm of [21, 22]) {
         assert.equal(await declare(vm, [{ networks: ['rented'], ips: ['203.0.113.11'] }]), '');
         await served(`grep -r ${macOf(vm)} dhcp`);
@@ -110,7 +110,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       }
     });
 
-    it('gets the lease time, and the boot file of its firmware as text', async () => {
+    it('a guest gets the lease time, and the boot file for its firmware as plain text', async () => {
       const [boot_file, boot_file_uefi] = ['bios, "a" \\n #1.0', '12s'];
       await declare(23, [{ networks: ['default'] }]);
       const settings = { dhcp_lease_seconds: 600, boot_server: '10.9.0.69', boot_file, boot_file_uefi };
@@ -129,7 +129,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       }
     });
 
-    it('gets a URL with the vendor class HTTPClient if it boots by HTTP', async () => {
+    it('a guest that boots by HTTP gets a URL with the vendor class HTTPClient', async () => {
       const url = 'http://10.9.0.69/boot.efi';
       const offerTo = async (architecture: string) => {
         // The firmware asks for option 60 too.
@@ -154,7 +154,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
     });
 
     if (isAgent) {
-      it('gets its own host and another one as resolvers', async () => {
+      it('a guest gets its own host and another host as DNS resolvers', async () => {
         await site.api('PUT', 'hosts/hv2', {
           bindings: [{ networks: ['default', 'v6'] }],
           addresses: ['10.88.0.250', 'fd88::250'],
@@ -168,7 +168,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       });
     }
 
-    it('gets routes that are too long for a line of dnsmasq as text', async () => {
+    it('a guest gets routes that are too long to write as text in one dnsmasq line', async () => {
       const routes = Array.from({ length: 33 }, (_, index) => ({
         to: `100.${100 + index}.0.0/16`,
         via: '192.168.100.254',
@@ -181,7 +181,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       assert.equal(staticroutes, `192.168.100.254/32 0.0.0.0 ${listed} 0.0.0.0/0 10.4.0.1`);
     });
 
-    it('gets search domains, NTP servers, the lease time, and the boot file by DHCPv6', async () => {
+    it('a guest gets search domains, NTP servers, the lease time, and the boot file by DHCPv6', async () => {
       await declare(25, [{ networks: ['v6'] }]);
       const settings = {
         domain: 'vm.test',

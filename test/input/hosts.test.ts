@@ -35,9 +35,9 @@ describe("Kea's configuration", () => {
     ["no vendor's option", option({ space: 'vendor-4491', data: '10.7.0.1' }), undefined],
     ['no router of another network', { ...routers('10.8.0.1'), ...subnet() }, undefined],
   ] as const)
-    it(`gives the gateway from ${what}`, () => assert.deepEqual(gatewaysOf(JSON.stringify({ Dhcp4 })), [gateway]));
+    it(`Kea's gateway is read from ${what}`, () => assert.deepEqual(gatewaysOf(JSON.stringify({ Dhcp4 })), [gateway]));
 
-  it("may have Kea's own numbers, commas, and comments, or be a response of the control agent", () => {
+  it("a Kea file may use Kea's own numbers, commas, and comments, or be a control agent response", () => {
     const body = '"reservations": [{ "ip-address": "10.7.0.10", "hostname": "007" }]';
     for (const text of [
       `{"Dhcp4": { "a": [.5, -.5, +1, 007, 5., 1.e3,, true, false],, ${body} }}`,
@@ -49,7 +49,7 @@ describe("Kea's configuration", () => {
   });
 });
 
-it('a subnet of dhcpd has the router of any level around or in it', () => {
+it('a dhcpd subnet takes its router from any enclosing or nested level', () => {
   const subnet = (body = '') => `subnet 10.7.0.0 netmask 255.255.255.0 { ${body} }`;
   for (const text of [
     `option routers 10.7.0.1;\ngroup { option routers 10.8.0.1; ${subnet()} }`,
@@ -59,7 +59,7 @@ it('a subnet of dhcpd has the router of any level around or in it', () => {
     assert.deepEqual(gatewaysOf(text), ['10.7.0.1'], text);
 });
 
-it('finds the addresses in options and DNS records, but not those in comments', () => {
+it('the hosts reader finds addresses in options and DNS records, but not in comments', () => {
   for (const text of [
     'host a { fixed-address 10.7.0.10; } # 10.7.0.9\noption ntp-servers 10.7.0.2, 10.7.0.10;',
     'dhcp-range=10.7.0.100,10.7.0.199 # 10.7.0.9\naddress=/#/10.7.0.2',
@@ -82,9 +82,10 @@ describe('a list of hosts', () => {
       ['10.7.0.10 fir', 'fd00::b'],
     ],
   ] as const)
-    it(`is read from ${JSON.stringify(text.slice(0, 30))}`, () => assert.deepEqual(hostsOf(text), hosts));
+    it(`a list of hosts is read from ${JSON.stringify(text.slice(0, 30))}`, () =>
+      assert.deepEqual(hostsOf(text), hosts));
 
-  it('is not assumed for a table', () => {
+  it('a table is not mistaken for a list of hosts', () => {
     for (const text of [
       'Gateway,10.7.0.1\nIP,Host\n10.7.0.10,fir',
       '10.7.0.10,free',

@@ -40,7 +40,7 @@ type Host = { ip: string; mac: string; name: string };
 const lines = (write: (host: Host) => string) => (all: Host[]) => `${all.map(write).join('\n')}\n`;
 
 describe('what is written reads back equal', () => {
-  it('in a table, with any separator, encoding, and title', () => {
+  it('a written table reads back unchanged, with any separator, encoding, and title', () => {
     const unit = fc.constantFrom('a', 'ü', ' ', ',', ';', '\t', '|', '"', "'", '\n', '#');
     const cell = fc.string({ unit }).map((text) => text.trim());
     const rows = fc.array(fc.tuple(fc.constant('x'), cell, cell));
@@ -70,7 +70,7 @@ describe('what is written reads back equal', () => {
     hosts: lines(({ ip, name }) => `${ip}\t${name}`),
   };
   for (const [format, write] of Object.entries(configurations)) {
-    it(`in the format ${format}`, () => {
+    it(`data written in the format ${format} reads back unchanged`, () => {
       fc.assert(
         fc.property(hosts, saved, (all, save) => {
           const { text } = decode(save(write(all)), 'f');
@@ -97,7 +97,7 @@ describe('what is written reads back equal', () => {
       ),
   };
   for (const [server, write] of Object.entries(leases)) {
-    it(`in a lease file of ${server}`, async () => {
+    it(`a written lease file of ${server} reads back unchanged`, async () => {
       await fc.assert(
         fc.asyncProperty(hosts, saved, async (all, save) => {
           writeFileSync(file, save(write(all)));
@@ -143,7 +143,7 @@ describe('a damaged file gives a result or a coded error', () => {
     () => Promise.resolve(file).then(readPlan),
   ];
   for (const [name, sample] of Object.entries(samples)) {
-    it(name, async () => {
+    it(`a damaged file gives a result or a coded error: ${name}`, async () => {
       await fc.assert(
         fc.asyncProperty(edits, async (all) => {
           const damaged = all.reduce((bytes, [position, removed, inserted]) => {

@@ -12,9 +12,9 @@ import { CONFIGURATIONS, SAVED } from './samples.ts';
 
 describe('decode', () => {
   for (const [how, save] of Object.entries(SAVED))
-    it(`reads ${how}`, () => assert.equal(decode(save('a\nGröße\n'), 'f').text, 'a\nGröße\n'));
+    it(`the text decoder reads ${how}`, () => assert.equal(decode(save('a\nGröße\n'), 'f').text, 'a\nGröße\n'));
 
-  it('reads the characters in which Windows-1252 differs from Latin-1', () => {
+  it('the text decoder reads the characters in which Windows-1252 differs from Latin-1', () => {
     assert.deepEqual(decode(Uint8Array.of(0x35, 0x80, 0x20, 0x96), 'f'), { text: '5€ –', encoding: 'windows-1252' });
   });
 
@@ -25,14 +25,15 @@ describe('decode', () => {
     [Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0), /\.xls workbook/],
     [Uint8Array.of(0x1f, 0x8b), /gzip/],
   ] as const)
-    it(`refuses ${message.source}`, () => assert.throws(() => decode(bytes, 'f'), { code: 'import_refused', message }));
+    it(`the text decoder refuses ${message.source}`, () =>
+      assert.throws(() => decode(bytes, 'f'), { code: 'import_refused', message }));
 });
 
 describe('readCsv', () => {
   const count = headingCounter({ ip: [], note: [], network: [] }, ['ip', 'network'], []);
   const read = (text: string) => [...readCsv(text, 'f', count).rows].map(({ line, cells }) => [line, ...cells]);
 
-  it('names the line in which a row begins', () => {
+  it('readCsv reports the line on which a row begins', () => {
     assert.deepEqual(read('ip,note\n10.0.0.1,one\n\n10.0.0.2,"two\nlines"\n , \n10.0.0.3\n'), [
       [2, '10.0.0.1', 'one'],
       [4, '10.0.0.2', 'two\nlines'],
@@ -48,9 +49,9 @@ describe('readCsv', () => {
     ['quotes inside of a cell', 'ip,note\n10.0.0.1,3.5" and 2.5" disks', [2, '10.0.0.1', '3.5" and 2.5" disks']],
     ['a blank before a quote', 'ip, note\n10.0.0.1, "a, b"', [2, '10.0.0.1', 'a, b']],
   ] as const)
-    it(`reads ${what}`, () => assert.deepEqual(read(text), [row]));
+    it(`readCsv reads ${what}`, () => assert.deepEqual(read(text), [row]));
 
-  it('reads a quoted cell that is longer than a chunk', () => {
+  it('readCsv reads a quoted cell that is longer than a chunk', () => {
     const note = 'a\n'.repeat(20_000).trim();
     assert.deepEqual(read(`ip,note\n1,"${note}"\n2,b`), [
       [2, '1', note],
@@ -66,7 +67,7 @@ describe('readCsv', () => {
     [`ip\n${'x'.repeat(2 ** 21)}`, /line 2 is longer than the limit/],
     [`ip${'\n'.repeat(ROW_LIMIT + 1)}`, /more than the limit of 2000000 lines/],
   ] as const)
-    it(`refuses ${JSON.stringify(text.slice(0, 40))}`, () =>
+    it(`readCsv refuses ${JSON.stringify(text.slice(0, 40))}`, () =>
       assert.throws(() => read(text), { code: 'import_refused', message }));
 });
 
@@ -81,30 +82,31 @@ describe('formatOf', () => {
     ['table', 'host name;ip\nfir;10.7.0.10\n'],
     ['table', '2031 addresses\nip\n10.7.0.10\n'],
   ] as const)
-    it(`recognizes ${format} in ${JSON.stringify(text.slice(0, 20))}`, () => assert.equal(textFormatOf(text), format));
+    it(`formatOf recognizes ${format} in ${JSON.stringify(text.slice(0, 20))}`, () =>
+      assert.equal(textFormatOf(text), format));
 });
 
 describe('dateIn', () => {
-  it('reads dates that have one meaning', () => {
+  it('the date reader accepts unambiguous dates', () => {
     const texts = ['2031/6/30', '30.06.2031', '30.6.31', '6/30/2031', '30-06-2031', '30-Jun-31', 'June 30, 2031'];
     for (const text of [...texts, '2031-06-30 00:00:00']) assert.equal(dateIn(text, {}), '2031-06-30', text);
     assert.equal(dateIn('6/30/2031 1:05 PM +0200', {}), '2031-06-30T13:05:00+02:00');
     assert.equal(dateIn('2031-06-30T12:00:00.250Z', {}), '2031-06-30T12:00:00.250Z');
   });
 
-  it('guesses neither the order nor the time zone', () => {
+  it('the date reader guesses neither the order of day and month nor the time zone', () => {
     assert.match(JSON.stringify(dateIn('03/04/2031', {})), /2031-04-03 or 2031-03-04.*--date-order/);
     assert.equal(dateIn('03/04/2031', { order: 'mdy' }), '2031-03-04');
     assert.match(JSON.stringify(dateIn('2031-03-04 12:00', {})), /--utc-offset/);
     assert.equal(dateIn('2031-03-04 12:00', { offset: '-05:00' }), '2031-03-04T12:00:00-05:00');
   });
 
-  it('leaves other text for the service to refuse', () => {
+  it('the date reader leaves other text for the service to refuse', () => {
     for (const text of ['soon', '31.02.2031', '48029']) assert.equal(dateIn(text, {}), text);
   });
 });
 
-it('macIn reads the usual spellings, and no others', () => {
+it('macIn reads the usual spellings of a MAC, and no others', () => {
   for (const text of ['52-54-00-AB-0D-01', '5254.00ab.0d01', '525400-ab0d01', '52 54 00 ab 0d 01', '52:54:0:ab:d:1'])
     assert.equal(parseLooseMac(text), '52:54:00:ab:0d:01', text);
   for (const text of ['52:54:00:ab:0d', '5254:0:ab0d01', '5.25E+11', ''])

@@ -31,7 +31,7 @@ async function assertShared(store: object): Promise<void> {
 }
 
 describe('the library in another program', () => {
-  it('leaves the process alone: no signal handler, port, variable, or output', async () => {
+  it('the library leaves its host process alone: no signal handler, port, variable, or output', async () => {
     const program = `
       const before = process.eventNames();
       const pool = await open({ memory: true });
@@ -43,7 +43,7 @@ describe('the library in another program', () => {
     assert.deepEqual(await run(program, env), { ip: '172.16.0.2', listeners: [], servers: [] });
   });
 
-  it('expires leases in the background, and ends a watch at close', async () => {
+  it('the library expires leases in the background, and ends a watch when it is closed', async () => {
     const program = `
       const pool = await open({ memory: true });
       const since = new Date().toISOString();
@@ -59,13 +59,13 @@ describe('the library in another program', () => {
     assert.deepEqual(await run(program), ['ip_allocated', 'ip_released', 'Unreachable']);
   });
 
-  it('shares etcd', async (t) => {
+  it('the library can share its state through etcd', async (t) => {
     const etcd = await startEtcd();
     t.after(() => etcd.stop());
     await assertShared({ etcd: etcd.endpoints });
   });
 
-  it('shares PostgreSQL', async (t) => {
+  it('the library can share a PostgreSQL database', async (t) => {
     const postgres = await Postgres.start();
     t.after(() => postgres.stop());
     await assertShared({ postgres: postgres.url });

@@ -13,7 +13,7 @@ function folder(t: TestContext): string {
 }
 
 describe('open', () => {
-  it('finishes the current calls at close, and finds their addresses again', async (t) => {
+  it('closing the library finishes running calls, and their addresses are there after reopening', async (t) => {
     const data = folder(t);
     const pool = await open({ data, network: '10.5.0.0/24', exclude: ['10.5.0.2-10.5.0.9'], sticky: 0, actor: 'me' });
     const calls = Promise.all(['a', 'b', 'c'].map((vm_id) => pool.ip.allocate({ vm_id })));
@@ -28,7 +28,7 @@ describe('open', () => {
     await again.close();
   });
 
-  it('refuses a folder that is in use or has another network, and leaves it usable', async (t) => {
+  it('the library refuses a folder that is in use or has another network, and leaves it usable', async (t) => {
     const data = folder(t);
     const pool = await open({ data, network: '10.5.0.0/24' });
     await pool.ip.allocate({ vm_id: 'a' });
@@ -38,7 +38,7 @@ describe('open', () => {
     await (await open({ data })).close();
   });
 
-  it('refuses unknown and invalid options', async () => {
+  it('the library refuses unknown and invalid options', async () => {
     await assert.rejects(open({ memory: true, netwrok: '10.5.0.0/24' }), { code: 'usage', message: /mean network/ });
     await assert.rejects(open({ memory: true, port: 80 }), { code: 'usage' });
     await assert.rejects(open({ memory: true, network: '10.5.0.0/33' }), { code: 'usage' });
@@ -47,14 +47,14 @@ describe('open', () => {
     await assert.rejects(open({ memory: true, exclude: ['x'] }), { code: 'usage', message: /--exclude \["x"\] must/ });
   });
 
-  it('needs no token, and throws the errors of the client', async (t) => {
+  it('the library needs no token, and throws the same errors as the client', async (t) => {
     const pool = await open({ memory: true });
     t.after(() => pool.close());
     await pool.tokens.create({ name: 'admin', role: 'admin' });
     await assert.rejects(pool.vms.get('a'), (error) => error instanceof ApiError && error.status === 404);
   });
 
-  it('rejects the current call and all later ones when the disk fails', async (t) => {
+  it('the library rejects the current call and all later ones when the disk fails', async (t) => {
     const data = folder(t);
     const pool = await open({ data });
     const failure = Object.assign(new Error('EIO'), { code: 'EIO' });

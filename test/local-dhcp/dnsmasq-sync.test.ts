@@ -71,7 +71,7 @@ async function open(t: TestContext) {
 }
 
 describe('DnsmasqSync', () => {
-  it('takes the router from a NIC while its VM has a primary NIC elsewhere, but not for a namesake', async (t) => {
+  it("DHCP omits a NIC's router while its VM has a primary NIC elsewhere, but not for a namesake VM", async (t) => {
     const { dir, sync, commit, delegate } = await open(t);
     await sync.start();
     const isWithheld = async (...events: PoolEvent[]) => {
@@ -92,21 +92,21 @@ describe('DnsmasqSync', () => {
     assert.equal(await isWithheld(primary('ip_released', 'eth0'), primary('ip_allocated', 'eth1')), false);
   });
 
-  it('does not serve a network that gives each VM its own subnet', async (t) => {
+  it('the dnsmasq sync does not serve a network that gives each VM its own subnet', async (t) => {
     const { sync, commit } = await open(t);
     await sync.start();
     const allocated = address('ip_allocated', '10.200.0.2', { network: 'micro', mac: A });
     assert.deepEqual(await commit(added('micro', '10.200.0.0/24', { subnet_length: 30 }), allocated), []);
   });
 
-  it('touches no file until the pool is loaded', async (t) => {
+  it('the dnsmasq sync touches no file until the pool is loaded', async (t) => {
     const { dir, sync } = await open(t);
     await sync.served(REQUEST);
     assert.deepEqual(readdirSync(dir), []);
   });
 
   for (const domain of ['vm.test', undefined]) {
-    it(`leaves a name with the tenant that has it, in ${domain ?? 'networks without a domain'}`, async (t) => {
+    it(`the dnsmasq sync leaves a name with the tenant that has it, in ${domain ?? 'networks without a domain'}`, async (t) => {
       const { sync, delegate, names } = await open(t);
       await sync.start();
       const web = domain === undefined ? 'web' : `web.${domain}`;
@@ -125,7 +125,7 @@ describe('DnsmasqSync', () => {
     });
   }
 
-  it("keeps a name that is another tenant's domain, and serves no name below that domain for others", async (t) => {
+  it("the dnsmasq sync keeps a name that is another tenant's domain, but serves others no name below it", async (t) => {
     const { sync, delegate, names } = await open(t);
     await sync.start();
     const before = await names(
@@ -140,7 +140,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(await names(), ['10.1.0.2 web.vm.test', '10.2.0.2 db.web.vm.test']);
   });
 
-  it('serves the MAC of one VM its oldest address, and the next one when that is gone', async (t) => {
+  it("the dnsmasq sync serves a VM's MAC its oldest address, and the next when that is released", async (t) => {
     const { sync, commit } = await open(t);
     await sync.start();
     await commit(address('ip_allocated', '10.0.0.9', { mac: A }));
@@ -149,7 +149,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(await commit(address('ip_released', '10.0.0.9', {})), [`${A},id:*,10.0.0.2`]);
   });
 
-  it('serves no address to a MAC that several VMs share, until only one has it', async (t) => {
+  it('the dnsmasq sync serves no address to a MAC that several VMs share, until only one has it', async (t) => {
     const { sync, warnings, commit } = await open(t);
     await sync.start();
     await commit(address('ip_allocated', '10.0.0.9', { mac: A }));
@@ -161,7 +161,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(await commit(released), [`${A},id:*,10.0.0.2`, `${B},id:*,10.0.0.9`]);
   });
 
-  it('leaves out ranges, other VRFs, and networks that accept duplicate MACs', async (t) => {
+  it('the dnsmasq sync omits ranges, other VRFs, and networks that accept duplicate MACs', async (t) => {
     const { sync, commit } = await open(t);
     await sync.start();
     await commit(
@@ -177,7 +177,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(lines, [`${A},id:*,10.0.0.2`]);
   });
 
-  it('removes its stale files at the start, and no others', async (t) => {
+  it('the dnsmasq sync removes its stale files at the start, and no others', async (t) => {
     const { dir, sync, commit } = await open(t);
     await sync.start();
     await commit(address('ip_allocated', '10.0.0.2', { mac: A }));
@@ -189,7 +189,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(await restarted.commit(), ['mine']);
   });
 
-  it('keeps the names of a /28 in one file, and removes it with the last name', async (t) => {
+  it('the dnsmasq sync keeps the names of a /28 in one file, and removes it with the last name', async (t) => {
     const { dir, sync, commit } = await open(t);
     await sync.start();
     const names = () => readFileSync(join(dir, 'hosts/ippool-10.0.0.0_28'), 'utf8');
@@ -202,7 +202,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(readdirSync(join(dir, 'hosts')), []);
   });
 
-  it('spreads the names of a /64 over a limited number of files', async (t) => {
+  it('the dnsmasq sync spreads the names of a /64 over a limited number of files', async (t) => {
     const { dir, sync, commit } = await open(t);
     await sync.start();
     const ips = ['fd00::2', 'fd00::f', 'fd00::7:0:4001', 'fd00::10'];
@@ -213,7 +213,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(readdirSync(join(dir, 'hosts')).sort(), ['ippool-fd00::10_124', 'ippool-fd00::_124']);
   });
 
-  it("keeps a network's names out of the domain of another one", async (t) => {
+  it("the dnsmasq sync keeps a network's names out of another network's domain", async (t) => {
     const { dir, sync, commit } = await open(t);
     await sync.start();
     await commit(
@@ -228,7 +228,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(names, ['10.1.0.5 db.other.test\n', '10.2.0.2 db.vm.test\n']);
   });
 
-  it("looks at the machine's own addresses once for requests that arrive together", async (t) => {
+  it("the dnsmasq sync reads the machine's own addresses once for requests that arrive together", async (t) => {
     const { sync } = await open(t);
     const reserveAddresses = t.mock.fn(() => Promise.resolve());
     await sync.start({ reserveAddresses });
@@ -238,7 +238,7 @@ describe('DnsmasqSync', () => {
     assert.ok(count > 0 && count < 5, `${count} calls`);
   });
 
-  it('returns a problem to every caller, and logs it once', async (t) => {
+  it('the dnsmasq sync returns a problem to every caller, and logs it once', async (t) => {
     const { sync, warnings } = await open(t);
     await sync.start();
     for (const warning of await Promise.all([sync.served(REQUEST), sync.served(REQUEST)]))

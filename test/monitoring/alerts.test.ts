@@ -11,13 +11,13 @@ describe('the alerts', () => {
   const text = readFileSync(RULES, 'utf8');
   const alerts = [...text.matchAll(/- alert: (\w+)/g)].map(([, name = '']) => name);
 
-  it('all have a test', () => {
+  it('every alert has a test', () => {
     const tests = readFileSync(TESTS, 'utf8');
     const tested = [...tests.matchAll(/alertname="(\w+)"/g)].map(([, name = '']) => name);
     assert.deepEqual(alerts, tested);
   });
 
-  it('link to their runbooks, and each runbook has an alert', () => {
+  it('every alert links to its runbook, and every runbook has an alert', () => {
     const links = [...text.matchAll(/runbook_url: \S+\/docs\/operate\/runbooks\.md#(\w+)/g)].map(
       ([, anchor = '']) => anchor,
     );

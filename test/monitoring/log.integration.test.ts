@@ -13,7 +13,7 @@ const READY = /ready on (http:\S+):/;
 type Line = Readonly<Record<string, unknown>>;
 
 describe('the log', () => {
-  it('has a line for each change at the level debug, and none by default', async () => {
+  it('the log has a line for each change at debug level, and none by default', async () => {
     for (const [level, count] of [
       ['debug', 2],
       ['info', 0],
@@ -46,7 +46,7 @@ describe('the log', () => {
     }
   });
 
-  it('has the trace of a request that brings an id of its own, on both paths', async () => {
+  it('the log includes the trace of a request that has its own request ID, on both allocation routes', async () => {
     const server = await startServer({ args: ['--memory', '--log-level', 'debug', '--network', '10.0.0.0/30'] });
     for (const [index, path] of ['ip/allocate', 'ip/allocate', 'allocations'].entries()) {
       const headers = { ...JSON_TYPE, 'X-Request-Id': `own-${index}`, traceparent: TRACEPARENT };
@@ -65,7 +65,7 @@ describe('the log', () => {
     );
   });
 
-  it('has the network and the duration of a change, also as text', async (t) => {
+  it('the log includes the network and the duration of a change, also in text format', async (t) => {
     const server = spawnCli(['serve', '--memory', '--port', '0', '--log-level', 'debug', '--log-format', 'text'], {});
     t.after(() => server.kill());
     await server.printed(READY);
@@ -74,12 +74,12 @@ describe('the log', () => {
     assert.match(server.stdout(), /Allocated 172\S+ to vm-1 \(network default, \d+ ms\)/);
   });
 
-  it('is text for people on demand', async () => {
+  it('the log is human-readable text on request', async () => {
     const server = spawnCli(['serve', '--memory', '--port', '0', '--log-format', 'text'], {});
     await server.printed(/^\[\d\d:\d\d:\d\d\] INFO: ready on http/m).finally(() => server.kill());
   });
 
-  it('has no line or escape sequence that a client has written, also as text', async (t) => {
+  it('a client cannot inject lines or escape sequences into the log, even in text format', async (t) => {
     const server = spawnCli(['serve', '--memory', '--port', '0', '--log-level', 'debug', '--log-format', 'text'], {});
     t.after(() => server.kill());
     await server.printed(READY);
@@ -100,7 +100,7 @@ describe('the log', () => {
   });
 
   // startServer looks for secrets in the logs of every server in all tests. Here, clients send them where they do not belong.
-  it('has no tokens, cookies, or secrets, wherever a client sends them', async () => {
+  it('the log contains no tokens, cookies, or secrets, wherever a client sends them', async () => {
     const server = await startServer({ args: ['--memory', '--debug'] });
     const post = (path: string, body: object, headers: object = {}) =>
       fetch(server.url + path, { method: 'POST', headers: { ...JSON_TYPE, ...headers }, body: JSON.stringify(body) });

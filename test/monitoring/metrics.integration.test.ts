@@ -22,13 +22,13 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
   });
   after(() => site.stop());
 
-  it('pass promtool check metrics', () => {
+  it("the service's metrics pass promtool check metrics", () => {
     for (const text of texts) {
       assert.deepEqual(promtool(['check', 'metrics'], text), { status: 0, text: '' });
     }
   });
 
-  it('are those of docs/reference/metrics.md', () => {
+  it("the service's metrics match docs/reference/metrics.md", () => {
     const rows = tableRows('docs/reference/metrics.md', 'metric', 'labels');
     const documented = new Map(
       rows.flatMap(([names = '', labels = '']) =>
@@ -48,7 +48,7 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
     }
   });
 
-  it('answer every query of the dashboard in a live Prometheus', async (context) => {
+  it("the service's metrics answer every query of the dashboard in a live Prometheus", async (context) => {
     const prometheus = await startPrometheus({ folder: site.folder, targets: site.urls, rules: ALERTS });
     context.after(() => prometheus.stop());
     const { panels } = JSON.parse(readFileSync(DASHBOARD, 'utf8')) as {
@@ -66,7 +66,7 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
     await until('all queries have data', allHaveData, { everyMs: 20, details: () => open.join('\n') });
   });
 
-  it('make a live Prometheus alert for a network that is full, and for one that will be', async (context) => {
+  it('a live Prometheus alerts for a full network, and for a network that is about to fill up', async (context) => {
     const folder = mkdtempSync(join(site.folder, 'alerts-'));
     const { server, client } = await startSample(Date.now());
     context.after(() => server.kill('SIGKILL'));

@@ -51,7 +51,7 @@ async function startCollector() {
 }
 
 describe('--otlp', () => {
-  it('sends a span for each request of a trace that its caller records', async (context) => {
+  it('--otlp sends a span for each request of a trace that its caller records', async (context) => {
     const collector = await startCollector();
     context.after(() => collector.close());
     const began = Date.now();
@@ -81,7 +81,7 @@ describe('--otlp', () => {
     }
   });
 
-  it('sends a span for each call of a provider', async (context) => {
+  it('--otlp sends a span for each call of a provider', async (context) => {
     const collector = await startCollector();
     context.after(() => collector.close());
     const server = await startServer({ args: ['--memory', '--otlp', collector.url] });
@@ -97,7 +97,7 @@ describe('--otlp', () => {
     );
   });
 
-  it('names the package that is missing', async () => {
+  it('--otlp names the optional package if it is missing', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-alone-'));
     try {
       const started = startServer({

@@ -37,7 +37,7 @@ describe('people who sign in with OpenID Connect', () => {
   };
   const refused = { code: 'unauthorized' };
 
-  it('are known by their access token until it expires', async () => {
+  it('an OpenID Connect user is recognized by an access token until it expires', async () => {
     const authenticator = await peopleOf();
     const token = await site.accessToken({ roles: ['operator'] });
     assert.deepEqual(await authenticator.byAccessToken(token), { actor: 'oidc:ippool', role: 'operator' });
@@ -48,7 +48,7 @@ describe('people who sign in with OpenID Connect', () => {
     now += 3_600_000;
   });
 
-  it('are refused with a token for another audience, or of another issuer', async () => {
+  it('an OpenID Connect token for another audience, or from another issuer, is refused', async () => {
     const slash = await site.sign({ aud: site.audience, roles: 'admin', iss: `${site.issuer}/` });
     await assert.rejects((await peopleOf()).byAccessToken(slash), refused);
     const other = await site.accessToken({ roles: ['admin'] }, 'https://other.test');
@@ -62,7 +62,7 @@ describe('people who sign in with OpenID Connect', () => {
     }
   });
 
-  it('are reported once if their access token and their ID token have different subjects', async () => {
+  it('an access token and an ID token with different subjects are reported once', async () => {
     const warnings: object[] = [];
     const watch = new IdentityWatch({ warn: (facts) => warnings.push(facts) });
     const verify = (sub: string) => Promise.resolve({ iss: 'okta', sub, email: 'a@example.com', roles: 'viewer' });
@@ -74,14 +74,14 @@ describe('people who sign in with OpenID Connect', () => {
     assert.deepEqual(warnings, [{ user: 'oidc:a@example.com', identities: ['okta#00u1', 'okta#a@example.com'] }]);
   });
 
-  it('have no session with an ID token that another client has asked for', async () => {
+  it('an ID token that was issued to another client starts no session', async () => {
     const authenticator = await peopleOf();
     const claims = { aud: [site.clientId, 'other'], roles: 'viewer' };
     await authenticator.bySession(await site.sign({ ...claims, azp: site.clientId }));
     await assert.rejects(authenticator.bySession(await site.sign({ ...claims, azp: 'other' })), refused);
   });
 
-  it('who have signed out are refused in any way, also where ID tokens are access tokens', async () => {
+  it("a signed-out user's token is refused everywhere, even where ID tokens are access tokens", async () => {
     const { issuer, clientId } = site;
     const signOuts = new SignOuts();
     const authenticator = await peopleOf(issuer, { audience: clientId, clientId }, signOuts);
@@ -93,7 +93,7 @@ describe('people who sign in with OpenID Connect', () => {
     await assert.rejects(authenticator.byAccessToken(token), refused);
   });
 
-  it('are refused with a token that the provider has not signed', async () => {
+  it('a token that the identity provider has not signed is refused', async () => {
     const token = await site.accessToken({ roles: ['viewer'] });
     const [head = '', body = '', signature = ''] = token.split('.');
     const claims = JSON.parse(Buffer.from(body, 'base64url').toString()) as Record<string, unknown>;
@@ -127,12 +127,12 @@ describe('people who sign in with OpenID Connect', () => {
     await (await peopleOf()).byAccessToken(token);
   });
 
-  it('are known if the setting has a slash too many', async () => {
+  it('OpenID Connect users are recognized even if the issuer setting has an extra trailing slash', async () => {
     const token = await site.accessToken({ roles: ['viewer'] });
     assert.equal((await (await peopleOf(`${site.issuer}/`)).byAccessToken(token)).role, 'viewer');
   });
 
-  it('are refused with a token that never expires, or is not valid yet, beyond the tolerance for clocks', async () => {
+  it('an OpenID Connect token that never expires, or is not yet valid despite clock skew, is refused', async () => {
     const authenticator = await peopleOf();
     const seconds = Math.floor(now / 1000);
     const use = async (times: object) =>

@@ -5,13 +5,13 @@ import { type ClaimNames, principalOf } from '../../src/oidc/principal.ts';
 const names: ClaimNames = { role: 'roles', roles: undefined };
 
 describe('the claims of a person', () => {
-  it('have the role that may do most', () => {
+  it('a user with several role claims gets the most privileged role', () => {
     const claims = { sub: '1', preferred_username: 'alice', roles: ['viewer', 'operator', 'other', 7] };
     assert.deepEqual(principalOf(claims, names), { actor: 'oidc:alice', role: 'operator' });
     assert.equal(principalOf({ sub: '1', roles: 'write' }, names).role, 'operator');
   });
 
-  it('add the role approver to another one', () => {
+  it("a user's claims can add the approver role to another role", () => {
     const rolesOf = (...roles: string[]) => {
       const { role, isApprover } = principalOf({ sub: '1', roles }, names);
       return [role, isApprover];
@@ -22,14 +22,14 @@ describe('the claims of a person', () => {
     assert.deepEqual(rolesOf('operator'), ['operator', undefined]);
   });
 
-  it('identify it by issuer and subject, unless a client has got the token for itself', () => {
+  it('a user is identified by issuer and subject, unless a client obtained the token for itself', () => {
     const claims = { iss: 'https://login.test', sub: '1', preferred_username: 'alice', roles: 'admin' };
     assert.equal(principalOf({ ...claims, client_id: 'cli', azp: 'cli' }, names).person, 'https://login.test#1');
     assert.equal(principalOf({ ...claims, client_id: '1' }, names).person, undefined);
     assert.equal(principalOf({ ...claims, azp: '1' }, names).person, undefined);
   });
 
-  it('identify it by the first of the configured claims, in both kinds of token from Okta', () => {
+  it('a user is identified by the first configured claim, in both kinds of Okta token', () => {
     const okta = { ...names, identity: ['uid', 'sub'] };
     const common = { iss: 'https://login.test', roles: 'approver' };
     const access = { ...common, sub: 'alice@example.com', uid: '00u1', cid: 'cli' };
@@ -39,26 +39,26 @@ describe('the claims of a person', () => {
     assert.throws(() => principalOf(access, { ...names, identity: ['oid'] }), { code: 'forbidden' });
   });
 
-  it('may have it in an object, or in a name with dots', () => {
+  it('the role claim may be nested in an object, or have a name with dots', () => {
     const nested = { sub: '1', realm_access: { roles: ['admin'] } };
     assert.equal(principalOf(nested, { ...names, role: 'realm_access.roles' }).role, 'admin');
     const dotted = { sub: '1', 'https://example.com/roles': ['viewer'] };
     assert.equal(principalOf(dotted, { ...names, role: 'https://example.com/roles' }).role, 'viewer');
   });
 
-  it('may have groups, and then no group counts by its name', () => {
+  it('if groups are mapped to roles, a group named like a role grants nothing', () => {
     const roles = new Map([['netops', 'operator' as const]]);
     assert.equal(principalOf({ sub: '1', roles: ['netops'] }, { ...names, roles }).role, 'operator');
     assert.throws(() => principalOf({ sub: '1', roles: ['admin'] }, { ...names, roles }), { code: 'forbidden' });
   });
 
-  it('must have a role', () => {
+  it("a user's claims must include a role", () => {
     for (const roles of [undefined, [], 'root', { admin: true }, ['__proto__']]) {
       assert.throws(() => principalOf({ sub: '1', roles }, names), { code: 'forbidden' }, JSON.stringify(roles));
     }
   });
 
-  it('must have one tenant where people belong to one, unless they are admins', () => {
+  it("a user's claims must name one tenant if users belong to tenants, unless the user is an admin", () => {
     const tenants = { ...names, tenant: 'org' };
     assert.equal(principalOf({ sub: '1', roles: 'operator', org: 'blue' }, tenants).tenant, 'blue');
     assert.equal(principalOf({ sub: '1', roles: 'admin', org: 'blue' }, tenants).tenant, undefined);
@@ -67,7 +67,7 @@ describe('the claims of a person', () => {
     }
   });
 
-  it('cannot bring characters into the log, or take the name of a token', () => {
+  it("a user's claims cannot inject characters into the log, or impersonate a token's name", () => {
     const { actor } = principalOf({ sub: '1', preferred_username: 'Zoë\n\u001b[31m\ud800', roles: 'viewer' }, names);
     assert.match(actor, /^oidc:[\x21-\x7e]+$/);
   });

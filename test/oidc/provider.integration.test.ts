@@ -37,7 +37,7 @@ describe('the OpenID Connect provider', () => {
     return { token, key: { ...(await exportJWK(publicKey)), kid, alg: 'ES256' } };
   };
 
-  it('is asked once by many requests at the same time, and never by forged tokens', async () => {
+  it('the identity provider is queried once for many concurrent requests, and never for forged tokens', async () => {
     const provider = providerOf();
     const token = await site.accessToken({});
     await Promise.all(Array.from({ length: 50 }, () => verify(provider, token)));
@@ -51,7 +51,7 @@ describe('the OpenID Connect provider', () => {
     assert.equal(keyRequests(), 2);
   });
 
-  it('may replace its keys', async () => {
+  it('the identity provider may rotate its keys', async () => {
     const provider = providerOf();
     const old = await site.accessToken({});
     await verify(provider, old);
@@ -66,7 +66,7 @@ describe('the OpenID Connect provider', () => {
     await assert.rejects(verify(provider, old), { code: 'unauthorized' }, 'a key that is gone signs nothing');
   });
 
-  it('cannot send the service to another place for its keys', async () => {
+  it('the identity provider cannot redirect the service elsewhere for its keys', async () => {
     const other = await startProvider('http://127.0.0.1:1/login/callback');
     try {
       const metadata = await (await fetch(`${site.issuer}/.well-known/openid-configuration`)).text();
@@ -82,7 +82,7 @@ describe('the OpenID Connect provider', () => {
     }
   });
 
-  it('cannot name keys with another protocol than its own', async () => {
+  it("the identity provider's key URL must use the provider's own protocol", async () => {
     const { token, key } = await signed('planted');
     const jwks_uri = `data:application/json,${JSON.stringify({ keys: [key] })}`;
     site.replace((_, response) => {
@@ -91,7 +91,7 @@ describe('the OpenID Connect provider', () => {
     await assert.rejects(verify(providerOf(), token), { code: 'login_unavailable' });
   });
 
-  it('may be down while people work', async () => {
+  it('signed-in users keep working while the identity provider is down', async () => {
     const provider = providerOf();
     const token = await site.accessToken({});
     await verify(provider, token);
@@ -116,7 +116,7 @@ describe('the OpenID Connect provider', () => {
     'has no such issuer': (_, response) => response.writeHead(404).end(),
   };
   for (const [what, listener] of Object.entries(faults)) {
-    it(`delays no request for long if it ${what}`, async (t) => {
+    it(`the identity provider delays no request for long if it ${what}`, async (t) => {
       const { token } = await signed('any');
       const asked = new Promise<void>((resolve) => {
         site.replace((request, response) => {
@@ -136,7 +136,7 @@ describe('the OpenID Connect provider', () => {
     });
   }
 
-  it('is named in the log, with the reason, but the reason is in no response', async () => {
+  it("an identity provider's failure is logged with the reason, which no response reveals", async () => {
     const provider = providerOf(`${site.issuer}/mispelled`);
     await assert.rejects(provider.configuration(), ({ message }: Error) => !message.includes('404'));
     assert.match(warnings.join('\n'), /mispelled is unavailable: .*404.*--oidc-issuer/);

@@ -48,24 +48,24 @@ describe('the Debian package', { skip }, () => {
   });
   after(() => machine.stop());
 
-  it('installs without enabling a unit, and names the next command', async () => {
+  it('the Debian package installs without enabling a unit, and names the next command', async () => {
     assert.match(await succeed(INSTALL), /^Next, .*ippool setup libvirt/m);
     assert.equal(await succeed(ENABLED), '');
     assert.equal(await succeed('dpkg --verify ippool'), '');
   });
 
-  it('runs for any user, under both names, with nothing on the PATH', async () => {
+  it('the packaged command runs for any user, under both names, with an empty PATH', async () => {
     for (const name of ['ippool', 'ipam']) {
       const line = `setpriv --reuid 65534 --regid 65534 --clear-groups env PATH=/nowhere /usr/bin/${name} --version`;
       assert.match(await succeed(line), /^ippool, \d/);
     }
   });
 
-  it('has a manual page', async () => {
+  it('the Debian package has a manual page', async () => {
     assert.match(await succeed('mandoc /usr/share/man/man1/ippool.1.gz'), /^IPPOOL\(1\)/);
   });
 
-  it('completes in bash, fish, and zsh', async () => {
+  it('the Debian package provides completion for bash, fish, and zsh', async () => {
     const bash = `source /usr/share/bash-completion/completions/ippool
       COMP_WORDS=(ippool doct) COMP_CWORD=1; _ippool; echo "$COMPREPLY"`;
     assert.equal(await succeed(bash), 'doctor\n');
@@ -81,7 +81,7 @@ describe('the Debian package', { skip }, () => {
     assert.match(await succeed(`zsh -f -c ${quoted(zsh)}`), /ippool doctor END/);
   });
 
-  it('upgrades while networks are bound, and leaves the units enabled', async () => {
+  it('the Debian package upgrades while networks are served, and leaves the units enabled', async () => {
     await setOnly('setup.json', '{"segments":[{"bridge":"br0"}]}');
     await succeed(`systemctl enable ${UNITS.join(' ')}; ${INSTALL}`);
     assert.equal(await succeed(ENABLED), `${UNITS.join('\n')}\n`);
@@ -94,7 +94,7 @@ describe('the Debian package', { skip }, () => {
     ['setup.json', '{"segments":[', /setup\.json is damaged/],
   ] as const;
   for (const [file, text, message] of refusals) {
-    it(`refuses its removal while ${file} is ${text}`, async () => {
+    it(`the Debian package refuses its removal while ${file} is ${text}`, async () => {
       await setOnly(file, text);
       const { code, stderr } = await attempt(REMOVE);
       assert.equal(code, 1);
@@ -104,7 +104,7 @@ describe('the Debian package', { skip }, () => {
     });
   }
 
-  it('refuses its removal on a node whose service is stopped', async () => {
+  it('the Debian package refuses its removal on a node whose service is stopped', async () => {
     await setOnly('setup.json', '{"segments":[]}');
     await succeed(`printf '# %s of the cluster node.\\n' Begin End > /etc/default/ippool`);
     const { code, stderr } = await attempt(REMOVE);
@@ -113,14 +113,14 @@ describe('the Debian package', { skip }, () => {
     assert.match(stderr, /is a node.*setup server --undo/);
   });
 
-  it('enables the same units again when it is reinstalled', async () => {
+  it('the Debian package enables the same units again when it is reinstalled', async () => {
     await setOnly('setup.json', '{"segments":[]}');
     assert.equal(await succeed(`${REMOVE} >&2; ${ENABLED}`), '');
     await succeed(INSTALL);
     assert.equal(await succeed(ENABLED), `${UNITS.join('\n')}\n`);
   });
 
-  it('is removed with its units once nothing is bound, and even a purge keeps the data', async () => {
+  it('the package is removed with its units once nothing is served, and even a purge keeps the data', async () => {
     await setOnly('setup.json', '{"segments":[]}');
     await succeed('ippool network add 10.1.0.0/24 --db /var/lib/ippool');
     const checksums = 'find /etc/ippool /var/lib/ippool -type f -exec cksum {} + | sort';
@@ -135,7 +135,7 @@ describe('the Debian package', { skip }, () => {
     assert.equal(await succeed(checksums), data);
   });
 
-  it('enables nothing when it is installed after a purge', async () => {
+  it('the Debian package enables nothing when it is installed after a purge', async () => {
     await succeed(INSTALL);
     assert.equal(await succeed(ENABLED), '');
   });

@@ -21,7 +21,7 @@ const CASES: readonly [name: string, flags: () => string[], exitCode: number, me
 
 describe('npm run package', () => {
   for (const [name, flags, exitCode, message] of CASES) {
-    it(`refuses ${name}, and writes nothing`, (t) => {
+    it(`npm run package refuses ${name}, and writes nothing`, (t) => {
       const folder = mkdtempSync(join(tmpdir(), 'ippool-refusal-'));
       t.after(() => rmSync(folder, { recursive: true }));
       const args = [...BUILD, '--quick', '--out', join(folder, 'out'), ...flags()];

@@ -71,12 +71,12 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('are named after the version and the architecture', () => {
+  it('release files are named after the version and the architecture', () => {
     const name = join(folder, `ippool_${packageVersion()}_${output('dpkg', '--print-architecture').trim()}`);
     assert.deepEqual([deb, tarball], [`${name}.deb`, `${name}.tar.gz`]);
   });
 
-  it('contain the same files, which root owns and everybody can read', () => {
+  it('release packages contain the same files, owned by root and readable by everybody', () => {
     const entries = (listing: string) =>
       Array.from(listing.matchAll(/^(\S+ \S+) +(\d+) \S+ \S+ (?:\.\/usr|ippool)(\/.*)$/gm), (match) =>
         match.slice(1).join(' '),
@@ -89,27 +89,27 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     );
   });
 
-  it('depend on the programs and libraries that ippool uses', () => {
+  it('release packages depend on the programs and libraries that ippool uses', () => {
     assert.equal(
       output('dpkg-deb', '--field', deb, 'Depends', 'Recommends'),
       'Depends: curl, iproute2, libc6 (>= 2.28), libgcc-s1, libstdc++6\nRecommends: dnsmasq-base, nftables\n',
     );
   });
 
-  it('have the files of dist/ unchanged, including the bill of materials', () => {
+  it('release packages contain dist/ unchanged, including the bill of materials', () => {
     const files = readdirSync(join(SOURCE, 'dist')).filter((file) => file.endsWith('.js'));
     for (const file of [...files, 'ippool.cdx.json']) {
       assert.ok(read(`lib/ippool/dist/${file}`) === readFileSync(join(SOURCE, 'dist', file), 'utf8'), file);
     }
   });
 
-  it('have a compile cache that is valid where they are unpacked', () => {
+  it('release packages have a compile cache that is valid wherever they are unpacked', () => {
     const env = { NODE_DEBUG_NATIVE: 'COMPILE_CACHE' };
     const { stderr } = spawnSync(join(folder, 'link'), ['version'], { env, encoding: 'utf8' });
     assert.match(stderr, /cli-\w+\.js was accepted/);
   });
 
-  it('have the functions that a command calls in that cache', () => {
+  it("a release's compile cache contains the functions that a command calls", () => {
     const cachedBytes = (variables: object): number => {
       const env = { NODE_DEBUG_NATIVE: 'COMPILE_CACHE', ...variables };
       const { stderr } = spawnSync(join(folder, 'link'), ['version'], { env, encoding: 'utf8' });
@@ -120,7 +120,7 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     assert.ok(cachedBytes({}) > 1.2 * cachedBytes(ordinary));
   });
 
-  it('have every unit, with the packaged command', () => {
+  it('release packages contain every systemd unit, pointing to the packaged command', () => {
     const names = readdirSync(join(prefix, 'lib/systemd/system'));
     assert.deepEqual(
       names,
@@ -130,7 +130,7 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     assert.match(read('lib/systemd/system/ippool.service'), /^ExecStart=\/usr\/bin\/ippool\b/m);
   });
 
-  it('have the licenses', () => {
+  it('release packages contain the licenses', () => {
     assert.match(read('share/doc/ippool/copyright'), /the ippool authors[^]*Node\.js 24\.[^]* koa 3\S+ \(MIT\)/);
     const ofNode = gunzipSync(readFileSync(join(prefix, 'share/doc/ippool/LICENSE.node.gz')));
     assert.equal(ofNode.toString(), 'The license of Node.js\n');
@@ -138,18 +138,18 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     assert.match(read('lib/ippool/dist/LICENSES.txt'), /^preact /m);
   });
 
-  it('have the scripts for hypervisors, ready to run', () => {
+  it('release packages contain the hypervisor scripts, ready to run', () => {
     for (const name of ['vm-hook.sh', 'vm-run.sh'])
       assert.ok(statSync(join(prefix, 'lib/ippool/config', name)).mode & 0o100, name);
   });
 
-  it('have the pages of the manual that messages and alerts name', () => {
+  it('release packages contain the manual pages that messages and alerts refer to', () => {
     assert.deepEqual(brokenReferences(join(prefix, 'lib/ippool'), ['dist', 'config']), []);
     assert.match(read('lib/ippool/config/monitoring/alerts.yaml'), /file:\/\/\/usr\/lib\/ippool\/docs\/operate\//);
     assert.ok(existsSync(join(prefix, 'share/doc/ippool/manual/start/install.md')));
   });
 
-  it('serve through a link, with their own Node.js in the process that was started', async (t) => {
+  it('a release started through a symlink serves with its bundled Node.js, in the same process', async (t) => {
     const run = spawnRun('sh', ['-c', 'echo "shell $$"; exec ./link --port 0'], { cwd: folder, env: {} });
     t.after(() => run.end('SIGKILL'));
     assert.deepEqual(await allocate(run), { status: 201, ip: '172.16.0.2' });
@@ -158,7 +158,7 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     await stop(run);
   });
 
-  it('find an optional package where `npm install --global --prefix` puts it', async (t) => {
+  it('a release finds an optional package where `npm install --global --prefix` puts it', async (t) => {
     const collector = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
     t.after(() => collector.close());
     await once(collector, 'listening');
@@ -174,7 +174,7 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     assert.equal(await start(), 'ready on');
   });
 
-  it('get no error from lintian, and explain each override', () => {
+  it('the Debian package gets no error from lintian, and explains each override', () => {
     // The spelling check of binaries never reports an error, and is slow on Node.js.
     const args = ['--fail-on', 'error', '--dont-check-part', 'binaries/spelling', deb];
     const { status, stdout, stderr } = spawnSync('lintian', args, { encoding: 'utf8' });

@@ -8,7 +8,7 @@ describe('forecast', () => {
     ['generated', generatedCases, 0.5],
     ['recorded', recordedCases, 0.8],
   ] as const) {
-    it(`beats 10 % a month, and no change, on ${name} series, and its interval has nine of ten`, (t) => {
+    it(`the forecast beats 10 % a month and no change on ${name} series, with a 90 % interval that fits`, (t) => {
       for (const days of [30, 90]) {
         const result = backtest(casesOf(days), days);
         t.diagnostic(`${days} days: ${textOf(result)}`);
@@ -18,7 +18,7 @@ describe('forecast', () => {
     });
   }
 
-  it('says when a level is reached', () => {
+  it('the forecast says when a utilization level will be reached', () => {
     const line = forecast(Array.from({ length: 60 }, (_, day) => 100 + 2 * day));
     assert.equal(line?.growth, 2);
     assert.deepEqual(line.at(0), { allocated: 218, low: line.at(0).low, high: line.at(0).high });
@@ -29,13 +29,13 @@ describe('forecast', () => {
     assert.deepEqual(flat?.reaches(11), { earliest: Infinity, expected: Infinity, latest: Infinity });
   });
 
-  it('says that a level is reached already, even if the trend ignores the jump to it', () => {
+  it('the forecast says that a level is already reached, even if the trend ignores the jump to it', () => {
     const jumped = forecast([...Array.from({ length: 60 }, () => 10), 250, 250]);
     assert.deepEqual(jumped?.reaches(250), { earliest: 0, expected: 0, latest: 0 });
   });
 
   for (const [name, jump] of Object.entries({ 'an import': 200, 'a cleanup': -200 })) {
-    it(`starts from today's use, and does not take ${name} for a trend, on whichever day it was`, () => {
+    it(`the forecast starts from today's use, and does not mistake ${name} on any day for a trend`, () => {
       for (const days of [MIN_DAYS, 21, 30, 60]) {
         for (let jumpDay = 1; jumpDay < days; jumpDay++) {
           const levels = Array.from({ length: days }, (_, day) => 300 + day + (day >= jumpDay ? jump : 0));
@@ -47,12 +47,12 @@ describe('forecast', () => {
     });
   }
 
-  it('takes batches that recur for a trend', () => {
+  it('the forecast treats recurring batches as a trend', () => {
     const levels = Array.from({ length: 60 }, (_, day) => 70 * Math.floor(day / 7));
     assert.equal(forecast(levels)?.growth, 10);
   });
 
-  it('needs two weeks', () => {
+  it('the forecast needs two weeks of history', () => {
     const levels = Array.from({ length: MIN_DAYS }, (_, day) => day);
     assert.equal(forecast(levels.slice(1)), undefined);
     assert.ok(forecast(levels));

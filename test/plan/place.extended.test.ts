@@ -64,7 +64,7 @@ function planned(used: number, lengths: readonly number[], strategy: PlanStrateg
 }
 
 describe('place', () => {
-  it('finds a place for all that have one, as a search of every place does', () => {
+  it('the planner places every network that fits, as an exhaustive search does', () => {
     let [all, some] = [0, 0];
     for (const used of USED)
       for (const lengths of listsOf(LENGTHS, 4, true)) {
@@ -93,7 +93,7 @@ describe('place', () => {
     assert.ok(all > 100 && some > 100, `${all} ${some}`);
   });
 
-  it('refuses what its strategy says, and nothing that has room next to what comes before', () => {
+  it("the planner refuses networks in its strategy's order, and none that fits beside earlier ones", () => {
     const differing = new Set<string>();
     for (const used of USED.slice(0, 4))
       for (const lengths of listsOf([29, 30, 31], 4)) {

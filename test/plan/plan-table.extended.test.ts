@@ -12,7 +12,7 @@ const setOf = (plan: string, vrf = 'default'): PlanSet => ({
 const appliedOf = (plan: string): PlanEvent => ({ type: 'plan_applied', plan, ...ORIGIN });
 
 describe('the plans that are kept', () => {
-  it('are the same after a snapshot, also as JSON', () => {
+  it('saved plans are the same after a snapshot, also as JSON', () => {
     const reducer = new PlanReducer();
     for (const event of [setOf('a'), setOf('b'), appliedOf('a'), setOf('c')]) reducer.apply(event);
     reducer.apply({ type: 'plan_discarded', plan: 'c', ...ORIGIN });
@@ -23,7 +23,7 @@ describe('the plans that are kept', () => {
     assert.deepEqual([...again.plans.all.keys()], ['a', 'b']);
   });
 
-  it('are limited in number in each VRF: the oldest that is applied is forgotten first', () => {
+  it('saved plans are limited in each VRF, and the oldest applied plan is dropped first', () => {
     const { plans } = new PlanReducer();
     for (const event of [setOf('other', 'blue'), appliedOf('other')]) plans.apply(event);
     for (let n = 0; n < MAX_PLANS; n++) plans.apply(setOf(`plan-${n}`));

@@ -4,11 +4,11 @@ import { getHeapStatistics } from 'node:v8';
 import { heapLimit } from '../../src/process/heap.ts';
 
 describe('the limit of the heap', () => {
-  it('is that of the last flag, without the young generation', () => {
+  it('the heap limit comes from the last flag, and excludes the young generation', () => {
     assert.equal(heapLimit('--max-old-space-size=64 --expose-gc --max_old_space_size=128'), 128 * 2 ** 20);
   });
 
-  it('is that of V8 without a flag', () => {
+  it("the heap limit is V8's own if no flag sets it", () => {
     for (const flags of ['', '--max-old-space-size=0'])
       assert.equal(heapLimit(flags), getHeapStatistics().heap_size_limit);
   });

@@ -24,7 +24,7 @@ async function talk(url: string): Promise<void> {
 // About 3 s.
 describe('the log', () => {
   it(
-    'drops lines when its file can grow no more, and the server continues',
+    'the log drops lines when its file can grow no more, and the server continues',
     {
       skip: missingTools({ prlimit: 'util-linux' }),
     },
@@ -46,7 +46,7 @@ describe('the log', () => {
     },
   );
 
-  it('drops lines when nobody reads its pipe, and the server goes on', async (t) => {
+  it('the log drops lines when nobody reads its pipe, and the server continues', async (t) => {
     const server = await startServer({ args: ['--memory', '--debug'] });
     t.after(() => {
       server.child.stdout.resume(); // else its end is never seen

@@ -7,7 +7,7 @@ describe('whether a process has ended', () => {
   const { name, hasEnded } = thisProcess();
   const of = (pid: number | string) => name.replace(/\d+$/, String(pid));
 
-  it('is known of this machine', (t) => {
+  it('hasEnded tells whether a process on this machine has ended', (t) => {
     const lives = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)']);
     t.after(() => lives.kill());
     assert.equal(hasEnded(of(lives.pid ?? 0)), false);
@@ -16,7 +16,7 @@ describe('whether a process has ended', () => {
     assert.equal(hasEnded(name), true);
   });
 
-  it('is not known of another, or of what is no process', () => {
+  it('a process on another machine, or with an invalid identity, never counts as ended', () => {
     const ended = spawnSync(process.execPath, ['--version']).pid;
     for (const other of ['', `other/${ended}`, String(ended), of(''), of('x'), of(-1), of(0), of(1.5), `${of(ended)}/`])
       assert.equal(hasEnded(other), false, other);

@@ -22,7 +22,7 @@ function setUp(t: TestContext) {
 
 for (const replace of [replaceFile, replaceFileSync]) {
   describe(replace.name, () => {
-    it('replaces the content and the mode, even if a crash has left a readable temporary file', async (t) => {
+    it('replacing a file sets its content and mode, even if a crash has left a readable temporary file', async (t) => {
       const { folder, path } = setUp(t);
       for (const each of [path, `${path}.tmp`]) writeFileSync(each, 'old content', { mode: 0o644 });
       await replace(path, 'new', { mode: 0o600 });
@@ -31,7 +31,7 @@ for (const replace of [replaceFile, replaceFileSync]) {
       assert.deepEqual(readdirSync(folder), ['file']);
     });
 
-    it('does not write through a link that has the name of the temporary file', async (t) => {
+    it("replacing a file does not write through a link that has the temporary file's name", async (t) => {
       const { folder, path } = setUp(t);
       const other = join(folder, 'other');
       writeFileSync(other, 'other');
@@ -40,14 +40,14 @@ for (const replace of [replaceFile, replaceFileSync]) {
       assert.deepEqual([readFileSync(path, 'utf8'), readFileSync(other, 'utf8')], ['new', 'other']);
     });
 
-    it('leaves the temporary files of other writers alone if the file is shared', async (t) => {
+    it('replacing a shared file leaves the temporary files of other writers alone', async (t) => {
       const { folder, path } = setUp(t);
       writeFileSync(`${path}.tmp`, '');
       await replace(path, 'new', { isShared: true });
       assert.deepEqual(readdirSync(folder).sort(), ['file', 'file.tmp']);
     });
 
-    it('reports a failure, and removes its temporary file', async (t) => {
+    it('a failed file replacement is reported, and removes its temporary file', async (t) => {
       const { folder, path } = setUp(t);
       mkdirSync(path);
       await assert.rejects(async () => replace(path, 'new'), { code: 'EISDIR', syscall: 'rename' });

@@ -22,7 +22,7 @@ const SIGNAL_WHEN_READY = `
 `;
 
 describe('Type=notify', { skip: missingTools({ 'systemd-notify': 'systemd', perl: 'perl-base' }) }, () => {
-  it('notifies systemd with its own process id when it is ready, and when it is stopping', async (t) => {
+  it('the server notifies systemd with its own process ID when it is ready, and when it stops', async (t) => {
     const manager = await listen(t);
     const server = await startServer({ args: ['--memory'], env: { NOTIFY_SOCKET: manager.path } });
     t.after(() => server.kill('SIGKILL'));
@@ -36,7 +36,7 @@ describe('Type=notify', { skip: missingTools({ 'systemd-notify': 'systemd', perl
     assert.doesNotMatch(server.stdout(), /cannot notify systemd/);
   });
 
-  it('stops in an orderly way on a signal that comes at the moment when it is ready', async (t) => {
+  it('the server shuts down cleanly on a signal that arrives just as it becomes ready', async (t) => {
     const manager = await listen(t);
     const preload = `--import=data:text/javascript,${encodeURIComponent(SIGNAL_WHEN_READY)}`;
     const server = await startServer({
@@ -49,7 +49,7 @@ describe('Type=notify', { skip: missingTools({ 'systemd-notify': 'systemd', perl
     assert.match(server.stdout(), /"stopped"/);
   });
 
-  it('serves all the same where systemd-notify is missing, and logs that', async (t) => {
+  it('the server still serves if systemd-notify is missing, and logs that', async (t) => {
     const manager = await listen(t);
     const env = { NOTIFY_SOCKET: manager.path, PATH: '/nonexistent' };
     const server = await startServer({ args: ['--memory'], env });

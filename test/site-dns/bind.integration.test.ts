@@ -10,7 +10,7 @@ const [FORWARD, REVERSE, REVERSE6] = ['vm.test', '10.in-addr.arpa', '8.8.d.f.ip6
 const DOMAIN = { domain: FORWARD };
 
 describe('updates of BIND', { skip: missingSite() }, () => {
-  it('work as written in the guide', async (t) => {
+  it('DNS updates to BIND work as written in the guide', async (t) => {
     const site = await Site.make(t);
     const { host } = site;
     await host.run(`mkdir /run/upper /run/work
@@ -33,7 +33,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     assert.equal(await host.run('dig +short @127.0.0.1 web1.vm.test TXT'), '"ippool-owner=site1" "10.88.0.2"\n');
   });
 
-  it('follow every kind of change in the pool', async (t) => {
+  it('DNS updates to BIND follow every kind of change in the pool', async (t) => {
     const zones = [FORWARD, 'other.test', REVERSE, REVERSE6];
     const site = await Site.running(t, Object.fromEntries(zones.map((zone) => [zone, OPEN])), 'hmac-sha512');
     await site.serve(zones.join());
@@ -90,7 +90,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     assert.doesNotMatch(site.read('8080.log'), /"level":"?(?:40|warn).*DNS/);
   });
 
-  it('give the name of the zone to a VM that is named like its domain', async (t) => {
+  it("a VM that is named like its domain gets the zone's own name in BIND", async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD);
     await site.call('PATCH /networks/default', DOMAIN);
@@ -101,7 +101,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.host.machine.until(`test -z "$(dig +short @127.0.0.1 ${FORWARD} A ${FORWARD} TXT)"`);
   });
 
-  it('publish aliases inside the domain, and a PTR record outside it', async (t) => {
+  it('DNS updates publish aliases inside the domain, and a PTR record outside it', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN, [REVERSE]: OPEN, 'other.test': OPEN });
     const zones = `${FORWARD},${REVERSE},other.test`;
     await site.serve(zones);
@@ -129,7 +129,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     for (const zone of [FORWARD, REVERSE]) await site.expect(zone);
   });
 
-  it('warn of a PTR name only if no zone has its address', async (t) => {
+  it('DNS updates warn of a PTR name only if no zone covers its address', async (t) => {
     const site = await Site.running(t, { [REVERSE]: OPEN });
     await site.serve(REVERSE);
     await site.call('POST /networks', { name: 'far', cidr: '192.0.2.0/24' });
@@ -141,7 +141,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     assert.doesNotMatch(await allocateIn('default'), /^Warning/im);
   });
 
-  it('catch up after an outage of BIND, and after a crash of ippool', async (t) => {
+  it('DNS updates catch up after an outage of BIND, and after a crash of ippool', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD);
     await site.call('PATCH /networks/default', DOMAIN);
@@ -174,7 +174,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.expect(FORWARD, marked('c', 'A', '10.88.0.4'));
   });
 
-  it('remove nothing after a start with an empty data folder, and everything when the domain is cleared', async (t) => {
+  it('DNS updates remove nothing after a start with empty data, but everything if the domain is cleared', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD);
     await site.call('PATCH /networks/default', DOMAIN);
@@ -188,7 +188,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.host.run('! curl -s 127.0.0.1:8080/api/v1/networks/default | grep \'"domain":"\'');
   });
 
-  it('leave the records of administrators and of other installations alone', async (t) => {
+  it('DNS updates leave the records of administrators and of other installations alone', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN, [REVERSE]: OPEN });
     const foreign = ['alias CNAME mail.vm.test.', 'mail A 192.0.2.1', 'same A 10.88.0.4', 'sub NS ns.site.test.'];
     const add = (...records: string[]) => {
@@ -252,7 +252,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     );
   });
 
-  it('name the cause of a refusal, and continue with the other zones and names', async (t) => {
+  it('DNS updates name the cause of a refusal, and continue with the other zones and names', async (t) => {
     const zones = {
       [FORWARD]: OPEN.replace('grant', 'deny ippool name denied.vm.test. ANY; grant'),
       'static.test': 'allow-transfer { key ippool; };',
@@ -286,7 +286,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     );
   });
 
-  it('handle a zone whose transfer has many messages, and change nothing at a restart', async (t) => {
+  it('DNS updates handle a zone transfer of many messages, and change nothing at a restart', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD, { network: '10.88.0.0/20' });
     await site.call('PATCH /networks/default', DOMAIN);
@@ -310,7 +310,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     assert.match(site.read('named.log'), /AXFR ended: (?!1 )\d+ messages/);
   });
 
-  it('come from one node of a cluster, and from the next when it fails', async (t) => {
+  it('DNS updates come from one node of a cluster, and from the next when that node fails', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.host.machine.start('etcd --data-dir etcd-data', 'etcd.log');
     await site.host.machine.until('curl --silent --fail http://127.0.0.1:2379/health');

@@ -46,7 +46,7 @@ async function start(t: TestContext) {
 }
 
 describe('updates of PowerDNS', { skip: missingSite() || missingProgram(() => cached('powerdns')) }, () => {
-  it('move a name between an alias and a host name', async (t) => {
+  it('updates to PowerDNS move a name between an alias and a host name', async (t) => {
     const { site } = await start(t);
     await site.serve(ZONE);
     await site.call('PATCH /networks/default', { domain: ZONE });
@@ -56,7 +56,7 @@ describe('updates of PowerDNS', { skip: missingSite() || missingProgram(() => ca
     await site.expect(ZONE, marked('www', 'A', '10.88.0.3'));
   });
 
-  it('report a name that always gets NXRRSET, serve the others, and recover', async (t) => {
+  it('updates to PowerDNS report a name that always gets NXRRSET, serve the others, and recover', async (t) => {
     const { site, sql } = await start(t);
     // PowerDNS splits a long text for a transfer, but compares a prerequisite with the text as it is stored.
     await sql(`INSERT INTO records (domain_id, name, type, content, ttl, auth)

@@ -78,7 +78,7 @@ function setUp({ meta = { domain: 'vm.test' } as { domain?: string }, vrf = 'def
 }
 
 describe('SiteDns', () => {
-  it('publishes the address of a VM that has its own subnet', async () => {
+  it('the DNS updater publishes the address of a VM that has its own subnet', async () => {
     const { dns, state, apply } = setUp();
     apply({ ...networkAdded('micro', '10.200.0.0/24', { domain: 'vm.test' }), subnet_length: 30 } as PoolEvent);
     apply({ ...allocated(1), network: 'micro', ip: '10.200.0.6' } as PoolEvent);
@@ -86,7 +86,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.changes, ['+10.200.0.6']);
   });
 
-  it('lets other work run during a comparison, and removes nothing that it has not reached yet', async () => {
+  it('the DNS updater yields during a zone comparison, and removes nothing that it has not reached', async () => {
     const { dns, state, apply } = setUp();
     const indexes = Array.from({ length: 400 }, (_, index) => index + 1);
     apply(...indexes.map(allocated));
@@ -103,7 +103,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.sent, []);
   });
 
-  it('does not undo the updates of a node that was ahead of this one', async () => {
+  it('the DNS updater does not undo the updates of a node that was ahead of this one', async () => {
     const { dns, state } = setUp();
     state.zone = [1, 2].flatMap(recordsOf);
     state.atBarrier = [allocated(1)];
@@ -111,7 +111,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.sent, ['-vm2.vm.test']);
   });
 
-  it('sends nothing unless it is the leader, and compares again when it becomes the leader', async () => {
+  it('the DNS updater sends only as the leader, and compares the zone again on becoming the leader', async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();
     state.isLeader = false;
@@ -123,7 +123,7 @@ describe('SiteDns', () => {
     assert.deepEqual([state.sent, state.transfers], [['+vm1.vm.test'], 2]);
   });
 
-  it('sends a change without a transfer, and restores a deleted record within five minutes', async () => {
+  it('the DNS updater sends a change without a transfer, and restores a deleted record in five minutes', async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();
     apply(allocated(1));
@@ -134,7 +134,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.sent, ['+vm1.vm.test', '+vm1.vm.test']);
   });
 
-  it('counts the lag from the first change that it could not send', async () => {
+  it('the DNS updater counts the lag from the first change that it could not send', async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();
     [state.now, state.isDown] = [1000, true];
@@ -148,7 +148,7 @@ describe('SiteDns', () => {
   });
 
   for (const code of ['NXRRSET', 'YXRRSET']) {
-    it(`reports a name that always gets ${code}, and retries it only once a minute`, async () => {
+    it(`the DNS updater reports a name that always gets ${code}, and retries it only once a minute`, async () => {
       const { dns, state, apply } = setUp();
       const wait = async (seconds: number) => {
         const before = state.transfers;
@@ -170,7 +170,7 @@ describe('SiteDns', () => {
     });
   }
 
-  it('does not report a name whose updates fail only because its copy of the zone is outdated', async () => {
+  it('the DNS updater does not report a name that fails only because its copy of the zone is outdated', async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();
     state.codes.set('vm1.vm.test', 'NXRRSET');
@@ -187,7 +187,7 @@ describe('SiteDns', () => {
     'a misspelled VRF': { vrf: 'defautl' },
   };
   for (const [name, options] of Object.entries(WRONG_POOLS)) {
-    it(`keeps the records of a zone, and says why, with ${name}`, async () => {
+    it(`the DNS updater keeps the records of a zone, and says why, with ${name}`, async () => {
       const { dns, state } = setUp(options);
       state.zone = [1, 2].flatMap(recordsOf);
       await dns.sync();
@@ -196,7 +196,7 @@ describe('SiteDns', () => {
     });
   }
 
-  it('removes the records that it has kept once a network has the domain', async () => {
+  it('the DNS updater removes the records that it has kept once a network has the domain', async () => {
     const { dns, state, apply } = setUp({ meta: {} });
     state.zone = recordsOf(1);
     await dns.sync();
@@ -211,7 +211,7 @@ describe('SiteDns', () => {
     ['7.0.10.in-addr.arpa', ['-old.vm.test']],
     ['1.10.in-addr.arpa', []],
   ] as const) {
-    it(`removes the last PTR record only in a zone that overlaps a network: ${zone}`, async () => {
+    it(`the DNS updater removes the last PTR record only in a zone that overlaps a network: ${zone}`, async () => {
       const { dns, state } = setUp({ zone });
       const name = `${'1.'.repeat(6 - zone.split('.').length)}${zone}`;
       state.zone = [
@@ -223,7 +223,7 @@ describe('SiteDns', () => {
     });
   }
 
-  it('keeps a name for the tenant that has it, across a restart and a new address, until that tenant releases it', async () => {
+  it('the DNS updater keeps a name for its tenant, across a restart and a new address, until released', async () => {
     const { dns, state, apply, tenants } = setUp();
     apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm.test' }));
     tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [], networks: [['lab', 0]], ...COMMON });
@@ -245,7 +245,7 @@ describe('SiteDns', () => {
     assert.deepEqual([state.changes, dns.status.zones[0]?.problems], [['-10.1.0.6', '+10.0.0.1'], []]);
   });
 
-  it("keeps a name that is another tenant's domain, and adds no name below that domain for others", async () => {
+  it("the DNS updater keeps a name that is another tenant's domain, but adds no name below it for others", async () => {
     const { dns, state, apply, tenants } = setUp();
     apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm1.vm.test' }));
     apply(allocated(1), { ...allocated(2), hostname: 'db.vm1.vm.test' } as PoolEvent);
@@ -258,7 +258,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.sent, ['+vm1.vm.test']);
   });
 
-  it('lets a host name displace an alias of its own tenant only', async () => {
+  it('the DNS updater lets a host name displace an alias of its own tenant only', async () => {
     const { dns, state, apply, tenants } = setUp();
     apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm.test' }));
     tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [], networks: [['lab', 0]], ...COMMON });
@@ -275,7 +275,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.changes, ['-10.1.0.5', '+10.1.0.6']);
   });
 
-  it('sends the last changes when it is closed', async () => {
+  it('the DNS updater sends the last changes when it is closed', async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();
     apply(allocated(1));

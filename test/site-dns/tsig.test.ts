@@ -37,11 +37,11 @@ function verify(messages: readonly Buffer[], { signedAt = NOW, receivedAt = NOW,
 }
 
 describe('the signature of a DNS response', () => {
-  it('is accepted for each message of a transfer', () => {
+  it('a valid TSIG signature is accepted on each message of a zone transfer', () => {
     assert.equal(verify(TRANSFER), undefined);
   });
 
-  it('is refused if a message is changed or missing, or answers another request', () => {
+  it('a TSIG-signed response is refused if a message is changed, missing, or for another request', () => {
     for (const changed of TRANSFER) {
       const copy = Buffer.from(changed);
       copy.write('xx', copy.indexOf('site'));
@@ -51,18 +51,18 @@ describe('the signature of a DNS response', () => {
     assert.match(String(verify(TRANSFER, { id: 2 })), /invalid signature/);
   });
 
-  it('is required on the last message', () => {
+  it('a TSIG signature is required on the last message', () => {
     assert.match(String(verify([...TRANSFER.slice(0, 2), Buffer.alloc(12)])), /without a signature/);
   });
 
-  it('is required at least on every hundredth message', () => {
+  it('a TSIG signature is required at least on every hundredth message', () => {
     const withUnsigned = (length: number) =>
       String(verify(TRANSFER.toSpliced(1, 0, ...Array.from({ length }, () => Buffer.alloc(12)))));
     assert.match(withUnsigned(99), /invalid signature/);
     assert.match(withUnsigned(100), /without a signature/);
   });
 
-  it('reveals clocks that differ', () => {
+  it('TSIG verification reports clocks that differ', () => {
     assert.match(String(verify([BAD_TIME], { signedAt: EARLIER, receivedAt: EARLIER })), /BADTIME/);
     assert.match(String(verify(TRANSFER, { receivedAt: NOW + 301_000 })), /BADTIME/);
   });
@@ -73,7 +73,7 @@ describe('the signature of a DNS response', () => {
     ['half a message', Buffer.from([0, 12, 0]), /closed the connection/],
   ];
   for (const [name, bytes, message] of RESPONSES) {
-    it(`is not replaced by ${name}`, async (t) => {
+    it(`a TSIG signature cannot be replaced by ${name}`, async (t) => {
       const listener = createServer((socket) => socket.once('data', () => socket.end(bytes))).listen(0, '127.0.0.1');
       t.after(() => listener.close());
       await once(listener, 'listening');
@@ -85,7 +85,7 @@ describe('the signature of a DNS response', () => {
 });
 
 describe('a key file', () => {
-  it('may have comments, quotes, and a secret with slashes, which no log shows', () => {
+  it('a TSIG key file may have comments, quotes, and a secret with slashes, which no log shows', () => {
     const text = '# key old {}\nkey "Site.Key." { // new\n algorithm "HMAC-SHA512"; /* ; */\n secret "//8=";\n};';
     const key = parseKey(text, 'file');
     assert.deepEqual([key.name, key.algorithm, [...key.secret.export()]], ['site.key', 'hmac-sha512', [255, 255]]);
@@ -99,7 +99,7 @@ describe('a key file', () => {
     [KEY_TEXT + KEY_TEXT, /has 2 keys/],
   ];
   for (const [text, message] of REFUSED) {
-    it(`is refused without being quoted: ${text}`, () => {
+    it(`an invalid TSIG key file is refused without being quoted: ${text}`, () => {
       assert.throws(() => parseKey(text, 'file'), { code: 'usage', message });
       assert.throws(() => parseKey(text, 'file'), { message: /^(?!.*dGVz)/ });
     });

@@ -25,7 +25,7 @@ async function recovered(t: TestContext, ...servers: number[]) {
 }
 
 describe('an agent after a recovery', () => {
-  it('never returns to the former service, also after a restart, until an operator connects it again', async (t) => {
+  it('after a recovery, an agent never returns to the former service until an operator reconnects it', async (t) => {
     const { site, settings, startAgent } = await recovered(t, 1, 2);
     const agent = startAgent();
     await agent.networks.list();
@@ -39,7 +39,7 @@ describe('an agent after a recovery', () => {
     await startAgent().networks.list();
   });
 
-  it('goes on to a later successor, and to a plain restore of its successor', async (t) => {
+  it('an agent moves on to a later successor service, and to a plain restore of its successor', async (t) => {
     const { site, startAgent } = await recovered(t, 2, 3, 4);
     const agent = startAgent();
     await agent.networks.list();
@@ -53,7 +53,7 @@ describe('an agent after a recovery', () => {
     assert.equal(agent.server, site.url(4));
   });
 
-  it('follows a service that has stepped down to its successor, once that is ready', async (t) => {
+  it('an agent follows a service that has stepped down to its successor, once that is ready', async (t) => {
     const { site, settings, startAgent } = await recovered(t, 1);
     await site.start(1);
     await site.stop(2);

@@ -53,7 +53,7 @@ function ask(command: string, site: Site, host: number) {
 }
 
 describe('a service that a recovery has replaced', () => {
-  it('steps down before it is ready, and stays down without its successor and without TLS', async (t) => {
+  it('a replaced service steps down before it is ready, and stays down without successor or TLS', async (t) => {
     const { site } = await recovered(t);
     await site.start(1);
     const refusal = { code: 'service_replaced', status: 503, details: { successor: site.url(2) } };
@@ -76,7 +76,7 @@ describe('a service that a recovery has replaced', () => {
     assert.deepEqual(contents(), before);
   });
 
-  it('works and keeps asking while it hears no host, and ends when its successor appears', async (t) => {
+  it('a replaced service works and keeps polling while it hears no host, until its successor appears', async (t) => {
     const { site } = await recovered(t);
     await site.stop(2);
     const challenges = await serveWithCertificate(t, site, 3);
@@ -91,7 +91,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(await site.stateOf(1), site.url(2));
   });
 
-  it('asks only the addresses from which hosts have connected, not those that they report', async (t) => {
+  it('a service seeks a successor only at addresses that hosts connected from, not reported ones', async (t) => {
     const site = await Site.make(t);
     await site.report(2, 1, { bindings: [{ networks: ['default'] }], addresses: ['10.1.0.2'] });
     await site.report(1, 1);
@@ -100,7 +100,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(statSync(join(site.dir(1), 'succession.json')).mode & 0o777, 0o600, 'doctor warns about other modes');
   });
 
-  it('asks again only while a host is silent', async (t) => {
+  it('a service polls again for a successor only while a host is silent', async (t) => {
     const site = await Site.make(t);
     const challenges = await serveWithCertificate(t, site, 2);
     const options = { dir: site.dir(4), file: { candidates: [] }, ca: readFileSync(site.caFile, 'utf8') };
@@ -116,7 +116,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(challenges.length, 1);
   });
 
-  it("ignores a host that has a certificate but not the CA's key, also if it repeats a real proof", async (t) => {
+  it('a service ignores a successor with a certificate but no CA key, even if it replays a real proof', async (t) => {
     const { site } = await recovered(t);
     const fetch = nodeFetch(undefined, { ca: readFileSync(site.caFile) });
     const real = await fetch(`${site.url(2)}/livez`, {
@@ -137,7 +137,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(await site.stateOf(1), 'healthy');
   });
 
-  it('ignores the successor of another site', async (t) => {
+  it('a service ignores the successor of another site', async (t) => {
     const site = await Site.make(t);
     const otherCa = join(site.folder, 'other');
     await openAuthority(otherCa);
@@ -147,7 +147,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(await site.stateOf(1), 'healthy');
   });
 
-  it('is reported by its successor', async (t) => {
+  it('a successor reports the service that it has replaced', async (t) => {
     const { site } = await recovered(t);
     const reported = async () => (await site.client(2).health()).replaced_services?.[0];
     assert.equal(await reported(), undefined);
@@ -159,7 +159,7 @@ describe('a service that a recovery has replaced', () => {
     assert.match((await ask('doctor --memory', site, 2)).stdout, /Old service.*has stepped down, but still runs/);
   });
 
-  it('is reported as a danger if its release cannot step down', async (t) => {
+  it('a replaced service is reported as a danger if its release cannot step down', async (t) => {
     const { site } = await recovered(t);
     await serveWithCertificate(t, site, 1);
     await until('it is reported', async () => (await site.client(2).health()).replaced_services);
@@ -167,7 +167,7 @@ describe('a service that a recovery has replaced', () => {
     assert.match((await ask('status', site, 2)).stdout, /The replaced service at \S+ still answers, and may/);
   });
 
-  it('does not start with a damaged file, which might have said that it has stepped down', async (t) => {
+  it('a service does not start with a damaged succession file, which might say that it stepped down', async (t) => {
     const site = await Site.make(t);
     await site.stop(1);
     for (const [text, code] of [
@@ -182,7 +182,7 @@ describe('a service that a recovery has replaced', () => {
 });
 
 describe('a plain restore', () => {
-  it('stops nothing, also from the backup of a successor', async (t) => {
+  it('a plain restore stops no other service, even from the backup of a successor', async (t) => {
     const { site, backup } = await recovered(t);
     await site.report(3, 2);
     await site.restore(await site.backUp(2), 3);
@@ -198,7 +198,7 @@ describe('a plain restore', () => {
     assert.equal(await site.stateOf(1), 'healthy');
   });
 
-  it('leaves a successor what it is, even with a backup from before the recovery', async (t) => {
+  it('a successor keeps its role after a plain restore, even of a backup from before the recovery', async (t) => {
     const { site, backup } = await recovered(t);
     await site.stop(2);
     await site.restore(backup, 2);
@@ -208,7 +208,7 @@ describe('a plain restore', () => {
 });
 
 describe('several recoveries', () => {
-  it('replace a successor too, even with a clock that is wrong', async (t) => {
+  it('a second recovery replaces the successor too, even with a wrong clock', async (t) => {
     const { site } = await recovered(t);
     await site.start(1);
     await site.report(3, 2);
@@ -222,7 +222,7 @@ describe('several recoveries', () => {
     assert.equal(await site.stateOf(1), site.url(3));
   });
 
-  it('can return to the first machine', async (t) => {
+  it('a later recovery can return the service to the first machine', async (t) => {
     const { site } = await recovered(t);
     await site.start(1);
     const backup = await site.backUp(2);
@@ -232,7 +232,7 @@ describe('several recoveries', () => {
     assert.deepEqual([await site.stateOf(1), await site.stateOf(2)], ['healthy', site.url(1)]);
   });
 
-  it('of the same backup leave the later one', async (t) => {
+  it('of two recoveries from the same backup, the later one wins', async (t) => {
     const { site, backup } = await recovered(t);
     await site.stop(2);
     await site.recover(backup, 3, Date.now() + 1);
@@ -247,7 +247,7 @@ describe('several recoveries', () => {
 describe('ippool reinstate', () => {
   const reinstate = (dir: string) => runCli(['reinstate', '--data', dir]);
 
-  it('is refused while the successor answers', async (t) => {
+  it('ippool reinstate is refused while the successor answers', async (t) => {
     const { site } = await recovered(t);
     await site.start(1);
     const { code, stderr } = await reinstate(site.dir(1));
@@ -259,7 +259,7 @@ describe('ippool reinstate', () => {
     assert.equal((await reinstate(site.dir(4))).code, 2);
   });
 
-  it('lets the service wait for its hosts, and outrank that successor but no later one', async (t) => {
+  it('a reinstated service waits for its hosts, and outranks its successor but no later one', async (t) => {
     const site = await Site.make(t);
     await site.client(1).networks.update('default', { unique_mac: true });
     await site.report(2, 1, { bindings: [{ networks: ['default'] }] });

@@ -6,25 +6,25 @@ import { EVERY_TURN, eventually, until, untilLoopIdle } from './until.ts';
 const ONCE = { limitMs: 0 };
 
 describe('until', () => {
-  it('returns the first truthy result', async () => {
+  it('until() returns the first truthy result', async () => {
     const results = [undefined, null, 0, '', Promise.resolve(false), Promise.resolve('first'), 'second'];
     assert.equal(await until(() => results.shift(), EVERY_TURN), 'first');
   });
 
-  it('does not repeat a condition that throws', async (t) => {
+  it('until() does not repeat a condition that throws', async (t) => {
     const condition = t.mock.fn(() => Promise.reject(new RangeError()));
     await assert.rejects(until(condition), RangeError);
     assert.equal(condition.mock.callCount(), 1);
   });
 
-  it('reports what it waited for, and the last result or the details', async () => {
+  it('until() reports what it waited for, and the last result or the details', async () => {
     const queue: string[] = [];
     const count = () => queue.length;
     await assert.rejects(until(count, ONCE), /queue\.length\nLast result: 0/);
     await assert.rejects(until('a job arrives', count, { ...ONCE, details: () => 'a log' }), /a job arrives\na log/);
   });
 
-  it('sees every state that lasts one turn of the event loop', async () => {
+  it('until() sees every state that lasts one turn of the event loop', async () => {
     let step = 0;
     const work = Promise.resolve().then(async () => {
       while (++step < 4) await new Promise(setImmediate);
@@ -35,7 +35,7 @@ describe('until', () => {
     assert.deepEqual(seen, [0, 1, 2, 3, 4]);
   });
 
-  it('pauses and times out while timers and clocks are mocked', async (t) => {
+  it('until() pauses and times out while timers and clocks are mocked', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout', 'setImmediate', 'Date'] });
     t.mock.method(performance, 'now', () => 0);
     const never = () => false;
@@ -48,25 +48,25 @@ describe('until', () => {
 });
 
 describe('eventually', () => {
-  it('repeats an attempt until it does not throw, and returns even a falsy result', async () => {
+  it('eventually() repeats an attempt until it does not throw, and returns even a falsy result', async () => {
     const attempts = [() => assert.fail(), () => Promise.reject(new Error()), () => 0, () => 1];
     assert.equal(await eventually(() => attempts.shift()!(), EVERY_TURN), 0);
   });
 
-  it('reports the attempt, the last error, and the details', async () => {
+  it('eventually() reports the attempt, the last error, and the details', async () => {
     const cause = new Error('refused');
     const failure = eventually(() => Promise.reject(cause), { ...ONCE, details: () => 'a log' });
     await assert.rejects(failure, { cause, message: /Promise\.reject.*\nLast error: Error: refused\na log/ });
   });
 
-  it('lets the runner see that addresses were compared', async () => {
+  it('eventually() lets the runner see that addresses were compared', async () => {
     const failure = eventually(() => assert.equal('10.0.0.2', '10.0.0.3'), ONCE);
     await assert.rejects(failure, (error) => concernsAddress('', error));
   });
 });
 
 describe('untilLoopIdle', () => {
-  it('waits for work of any number of turns, even if a promise has yet to start it', async () => {
+  it('untilLoopIdle waits for work of any number of turns, even if a promise has yet to start it', async () => {
     let turns = 0;
     void Promise.resolve().then(async () => {
       for (; turns < 500; turns++) await new Promise(setImmediate);

@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { backoffMs, retry, sleep, within } from '../../src/timing/retry.ts';
 
 describe('retry', () => {
-  it('repeats a call until it succeeds', async () => {
+  it('retry repeats a call until it succeeds', async () => {
     let calls = 0;
     const call = () => (++calls < 3 ? Promise.reject(new Error('not yet')) : Promise.resolve('done'));
     assert.equal(await retry(call, () => 0), 'done');
     assert.equal(calls, 3);
   });
 
-  it('throws the last error when the policy gives up', async () => {
+  it('retry throws the last error when the policy gives up', async () => {
     let calls = 0;
     const call = () => Promise.reject(new Error(`attempt ${++calls}`));
     await assert.rejects(
@@ -21,7 +21,7 @@ describe('retry', () => {
 });
 
 describe('sleep', () => {
-  it('ends when its signal is aborted', async (t) => {
+  it('sleep ends when its signal is aborted', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const abort = new AbortController();
     const sleeping = sleep(1000, abort.signal).then(() => 'ended');
@@ -33,7 +33,7 @@ describe('sleep', () => {
 });
 
 describe('backoffMs', () => {
-  it('doubles up to the maximum', () => {
+  it('the backoff delay doubles up to the maximum', () => {
     assert.deepEqual(
       [1, 2, 3, 4, 5000].map((attempt) => backoffMs(attempt, 100, 500)),
       [100, 200, 400, 500, 500],
@@ -42,12 +42,12 @@ describe('backoffMs', () => {
 });
 
 describe('within', () => {
-  it('returns the result of work that ends in time', async () => {
+  it('within() returns the result of work that ends in time', async () => {
     const work = () => Promise.resolve('done');
     assert.equal(await within(60_000, work, () => 'late'), 'done');
   });
 
-  it('stops waiting for work that takes too long, and tells the work', async () => {
+  it('within() stops waiting for work that takes too long, and signals the work to abort', async () => {
     let isLate = () => false;
     const work = (given: () => boolean) => new Promise(() => (isLate = given));
     assert.equal(await within(0, work, () => 'late'), 'late');

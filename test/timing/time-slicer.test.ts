@@ -6,7 +6,7 @@ import { untilLoopIdle } from '../support/until.ts';
 const ITEMS = Array.from({ length: 5000 }, (_, n) => ({ n, key: (n * 7919) % 100 }));
 
 describe('TimeSlicer', () => {
-  it('filters and sorts in several turns, with the results of the array methods', async (t) => {
+  it('TimeSlicer filters and sorts over several turns, with the same results as the array methods', async (t) => {
     const turns = t.mock.method(TimeSlicer.prototype, 'pause');
     const [isEven, byKey] = [({ n }) => n % 2 === 0, (a, b) => a.key - b.key];
     assert.deepEqual(await new TimeSlicer().filter(ITEMS, isEven), ITEMS.filter(isEven));
@@ -15,7 +15,7 @@ describe('TimeSlicer', () => {
     assert.ok(turns.mock.callCount() > 15);
   });
 
-  it('continues only one of all long jobs in each turn of the event loop', async () => {
+  it('TimeSlicer continues only one long job in each turn of the event loop', async () => {
     let [visited, mostInOneTurn, isDone] = [0, 0, false];
     const jobs = [1, 2, 3].map(() => new TimeSlicer().each(ITEMS, () => visited++));
     void Promise.all(jobs).then(() => (isDone = true));
@@ -27,7 +27,7 @@ describe('TimeSlicer', () => {
     assert.equal(mostInOneTurn, 1000);
   });
 
-  it('defers slices, except urgent ones', async () => {
+  it('TimeSlicer defers slices, except urgent ones', async () => {
     const log = [];
     const slices = [nextSlice().then(() => log.push('usual')), nextUrgentSlice().then(() => log.push('urgent'))];
     for (let turns = 0; turns < 5; turns++) {
@@ -38,7 +38,7 @@ describe('TimeSlicer', () => {
     await Promise.all(slices);
   });
 
-  it('stops at the next pause when the client has disconnected', async () => {
+  it('TimeSlicer stops at the next pause when the client has disconnected', async () => {
     let visited = 0;
     const visits = new TimeSlicer(() => true).each(ITEMS, () => visited++);
     await assert.rejects(visits, { code: 'invalid_request' });
@@ -47,7 +47,7 @@ describe('TimeSlicer', () => {
 });
 
 describe('Lane', () => {
-  it('runs jobs in order, also after a failure and after it was idle', async () => {
+  it('a Lane runs jobs in order, also after a failure and after it was idle', async () => {
     const [lane, log] = [new Lane(), []];
     const add = (name, more) => {
       const job = function* () {

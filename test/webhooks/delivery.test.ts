@@ -8,7 +8,7 @@ import { SECRET, startReceiver } from './receiver.ts';
 const DAY_S = 86_400;
 
 describe('a message that a webhook keeps refusing', () => {
-  it('is repeated at doubling intervals of at most 15 minutes, and given up only after a day', async (t) => {
+  it('a failing webhook message is retried at doubling intervals of up to 15 minutes, for a day', async (t) => {
     const waits: number[] = [];
     let now = 0;
     let wake: (() => void) | undefined;
@@ -43,7 +43,7 @@ describe('a message that a webhook keeps refusing', () => {
 });
 
 describe('a webhook that is down', () => {
-  it('causes no warning of Node.js, however many networks have messages for it', async (t) => {
+  it('a webhook that is down causes no Node.js warning, however many networks have messages for it', async (t) => {
     const warn = t.mock.method(process, 'emitWarning', () => undefined);
     const send = t.mock.fn(() => Promise.reject(new Error('refused')));
     const delivery = new WebhookDelivery({ send, giveUp: () => Promise.resolve(), now: () => 0, random: () => 0.5 });
@@ -57,7 +57,7 @@ describe('a webhook that is down', () => {
 });
 
 describe('Retry-After', () => {
-  it('is read as seconds or as a date', async (t) => {
+  it("a webhook's Retry-After is read as seconds or as a date", async (t) => {
     const now = Math.floor(Date.now() / 1000) * 1000;
     const { url } = await startReceiver(t, ({ type }, response) =>
       response.writeHead(429, { 'Retry-After': type }).end(),
@@ -75,7 +75,7 @@ describe('Retry-After', () => {
     }
   });
 
-  it('holds back the messages of all networks', async (t) => {
+  it("a webhook's Retry-After holds back the messages of all networks", async (t) => {
     const timers = new Map<number, () => void>();
     const timer = setTimeout(() => undefined);
     // Only promises run below, so nothing else in this process sees the mock.
@@ -109,7 +109,7 @@ describe('Retry-After', () => {
 });
 
 describe('the position of a webhook', () => {
-  it('passes the events that it does not want, but none that is still on its way', async () => {
+  it("a webhook's position advances past unwanted events, but not past an event still in flight", async () => {
     const delivery = new WebhookDelivery({
       wants: ({ id }) => id === '2',
       send: () => Promise.resolve(),

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 
 describe('a webhook', () => {
   const isRoot = process.getuid?.() === 0;
-  it('connects to the address that was checked, while its name changes all the time', { skip: !isRoot }, async (t) => {
+  it('a webhook connects to the checked address while its DNS name keeps changing', { skip: !isRoot }, async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-hosts-'));
     t.after(() => rmSync(dir, { recursive: true }));
     const script = fileURLToPath(new URL('rebinding.ts', import.meta.url));

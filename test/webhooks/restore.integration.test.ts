@@ -22,7 +22,7 @@ async function serve(t: TestContext, place: Place) {
   return { ...site, store };
 }
 
-it('a webhook gets what it had not got before a backup, and what happens right after the restore', async (t) => {
+it('after a restore, a webhook gets the events that it had not received, and all new events', async (t) => {
   const { url, received, until } = await startReceiver(t);
   const [original, restored] = [await Place.make(t), await Place.make(t)];
   const first = await serve(t, original);

@@ -21,7 +21,7 @@ function senderTo(allowed: string, timeoutMs = LIMIT_MS) {
 }
 
 describe('a webhook', () => {
-  it('does not reach this machine, however its address is written', async (t) => {
+  it('a webhook cannot target this machine, however its address is written', async (t) => {
     const { port, received } = await startReceiver(t);
     const send = senderTo('other.test');
     const hosts = ['127.0.0.1', '127.1', '2130706433', '0x7f000001', '0177.0.0.1', 'localhost', 'LOCALHOST'];
@@ -31,7 +31,7 @@ describe('a webhook', () => {
   });
 
   // Nothing is sent here, so that a defect cannot make the test connect to these addresses.
-  it('is refused every address outside the public internet', () => {
+  it('a webhook is refused for every address outside the public internet', () => {
     const addresses = [
       ...['0.0.0.0', '10.0.0.1', '172.16.0.1', '192.168.0.1', '100.64.0.1', '169.254.169.254', '224.0.0.1'],
       ...['255.255.255.255', '::1', '::', '64:ff9b::7f00:1', '2002:7f00:1::', 'fe80::1', 'fd00::1', 'fd00:ec2::254'],
@@ -40,7 +40,7 @@ describe('a webhook', () => {
     for (const address of addresses) assert.match(targets.refusal(address, address) ?? '', /--webhook-allow/, address);
   });
 
-  it('reaches what is allowed, by name, address, or CIDR, and nothing else', async (t) => {
+  it('a webhook reaches only targets that are allowed by name, address, or CIDR', async (t) => {
     const { port, received } = await startReceiver(t);
     await senderTo('localhost')(`http://localhost:${port}/`);
     await senderTo('127.0.0.1')(`http://127.0.0.1:${port}/`);
@@ -50,17 +50,17 @@ describe('a webhook', () => {
     assert.equal(received.length, 3);
   });
 
-  it('reaches the addresses of an allowed range, and none beside it', () => {
+  it('a webhook reaches the addresses of an allowed range, but none next to the range', () => {
     const targets = new Targets(['10.0.0.5-10.0.0.9']);
     const isAllowed = (address: string) => targets.refusal('hook.test', address) === undefined;
     assert.deepEqual(['10.0.0.4', '10.0.0.5', '10.0.0.9', '10.0.0.10'].filter(isAllowed), ['10.0.0.5', '10.0.0.9']);
   });
 
-  it('does not reach the host of a VM in Azure, whose address looks public', () => {
+  it('a webhook cannot target the host of an Azure VM, whose address looks public', () => {
     assert.match(new Targets([]).refusal('hook.test', '168.63.129.16') ?? '', /--webhook-allow/);
   });
 
-  it('follows no redirect', async (t) => {
+  it('a webhook follows no redirect', async (t) => {
     const inward = await startReceiver(t);
     const { port } = await startReceiver(t, (_, response) => response.writeHead(307, { Location: inward.url }).end());
     await assert.rejects(
@@ -70,12 +70,12 @@ describe('a webhook', () => {
     assert.deepEqual(inward.received, []);
   });
 
-  it('gives up on a receiver that says nothing', async (t) => {
+  it('a webhook gives up on a receiver that never responds', async (t) => {
     const { url } = await startReceiver(t, () => undefined);
     await assert.rejects(senderTo('127.0.0.1', 50)(url), /timeout|aborted/);
   });
 
-  it('disconnects a receiver that sends too much', async (t) => {
+  it('a webhook disconnects a receiver that sends too much', async (t) => {
     const responses = new EventEmitter<{ close: [] }>();
     const { url } = await startReceiver(t, (_, response) => {
       response.once('close', () => responses.emit('close'));
@@ -86,7 +86,7 @@ describe('a webhook', () => {
     await closed;
   });
 
-  it('disconnects a receiver whose response has not ended at the timeout', async (t) => {
+  it('a webhook disconnects a receiver whose response has not ended at the timeout', async (t) => {
     const timeout = new AbortController();
     let open: ServerResponse | undefined;
     const { url } = await startReceiver(t, (_, response) => (open = response).writeHead(200).write('.'));
@@ -98,7 +98,7 @@ describe('a webhook', () => {
     await closed;
   });
 
-  it('connects to the address that was checked, although the name has another one a moment later', async () => {
+  it('a webhook connects to the checked address, although the name resolves to another a moment later', async () => {
     const answers = ['9.9.9.9', '127.0.0.1'].map((address) => ({ address, family: 4 }));
     const resolver = (_: string, __: object, done: (error: null, addresses: object[]) => void) => {
       done(null, [answers.shift() ?? { address: '127.0.0.1', family: 4 }]);

@@ -45,7 +45,7 @@ function committed(feed: TestApp['feed'], wanted: string): Promise<void> {
 
 // Concurrent, because each test waits for the timers of deliveries and retries.
 describe('webhooks', { concurrency: true }, () => {
-  it('get each event from then on, signed, with the content of the event stream', async (t) => {
+  it('a new webhook gets each later event, signed, with the same content as the event stream', async (t) => {
     const { give, hook, get } = await start(t);
     const { url, received, until } = await startReceiver(t);
     await give({ network: 'default', vm_id: 'before' });
@@ -57,7 +57,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.deepEqual(received, events.slice(1));
   });
 
-  it('get proposals, so that approvers learn of them', async (t) => {
+  it('webhooks get proposals, so that approvers learn of them', async (t) => {
     const { hook, post, remove } = await start(t);
     const { url, received, until } = await startReceiver(t);
     await hook(url, { types: ['proposal_made'] });
@@ -67,7 +67,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.match(JSON.stringify(received), /Delete the network default/);
   });
 
-  it('are listed without their secret, which neither the audit log nor the events have', async (t) => {
+  it("a webhook's secret appears neither in the list, nor in the audit log, nor in events", async (t) => {
     const { hook, get, remove } = await start(t);
     const { url } = await startReceiver(t);
     const { id, secret } = await hook(url);
@@ -85,7 +85,7 @@ describe('webhooks', { concurrency: true }, () => {
     assertError(await remove(`/webhooks/${id}`), 404, 'webhook_not_found');
   });
 
-  it('get the events of a network in order, also if some are refused at first, and hold up no other network', async (t) => {
+  it("a webhook gets a network's events in order, even after refusals, without delaying other networks", async (t) => {
     const { give, add, hook } = await start(t);
     const other = await add('10.1.0.0/24');
     let [refusals, others] = [0, 0];
@@ -111,7 +111,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.ok(last < received.findLastIndex((each) => each.resource === first), 'the other network did not wait');
   });
 
-  it('give an event up after a day, list it, and send it again on request', async (t) => {
+  it('a webhook gives up on an event after a day, lists it, and resends it on request', async (t) => {
     const { give, hook, pass, get, post, feed } = await start(t);
     let isDown = true;
     const { url, received, until } = await startReceiver(t, (_, response) =>
@@ -137,7 +137,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.deepEqual(received.at(-1), received[0]);
   });
 
-  it('have a webhook-id that differs between services and stays the same in a retry', async (t) => {
+  it('the webhook-id header differs between services, and stays the same in a retry', async (t) => {
     let refusals = 1;
     const { url, received, messageIds, until } = await startReceiver(t, (_, response) =>
       response.writeHead(refusals-- > 0 ? 500 : 204).end(),
@@ -151,7 +151,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.deepEqual([new Set(received.map(({ id }) => id)).size, new Set(messageIds).size], [1, 2]);
   });
 
-  it('pause after a 410, and continue when the event is sent again', async (t) => {
+  it('a webhook pauses after a 410, and resumes when the event is resent', async (t) => {
     const { give, hook, get, post, feed } = await start(t);
     let status = 410;
     const { url, received, until } = await startReceiver(t, (_, response) => response.writeHead(status).end());
@@ -173,7 +173,7 @@ describe('webhooks', { concurrency: true }, () => {
     ['900000', 'is not in the history'],
     ['0000000000000009-0', 'is from another store'],
   ]) {
-    it(`resume with the first event that they may lack, and list a gap, if their position ${what}`, async (t) => {
+    it(`a webhook resumes at the first event that it may lack, and lists a gap, if its position ${what}`, async (t) => {
       const { give, get, post, pass, clock, webhooks, deliveries, store } = await startStopped(t);
       const { url, received, until } = await startReceiver(t);
       const { webhook } = (await webhooks.add(SCOPE, { url, secret: SECRET, types: ['ip_allocated'] })).added;
@@ -193,7 +193,7 @@ describe('webhooks', { concurrency: true }, () => {
     });
   }
 
-  it('are not sent another record that has the id of a failed event by now', async (t) => {
+  it('resending a failed webhook event never sends a different record that now has the same ID', async (t) => {
     const { webhooks, events, give, post, pass } = await startStopped(t);
     const { url } = await startReceiver(t);
     const { webhook } = (await webhooks.add(SCOPE, { url, secret: SECRET })).added;
@@ -204,7 +204,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.deepEqual((await post<Resent>(`/webhooks/${webhook}/resend`)).body, { sent: 0, left: 0, problem: null });
   });
 
-  it('log why deliveries cannot start, once', async (t) => {
+  it('the reason why webhook deliveries cannot start is logged once', async (t) => {
     const { webhooks, deliveries, events, log } = await startStopped(t);
     await webhooks.add(SCOPE, { url: await closedUrl(), secret: SECRET });
     await new Promise<void>((resolve) => {
@@ -221,14 +221,14 @@ describe('webhooks', { concurrency: true }, () => {
     );
   });
 
-  it('are limited to 50', async (t) => {
+  it('at most 50 webhooks can exist', async (t) => {
     const { webhooks, post } = await startStopped(t);
     const url = await closedUrl();
     for (let n = 0; n < 50; n++) await webhooks.add(SCOPE, { url: `${url}/${n}`, secret: SECRET });
     assertError(await post('/webhooks', { url }), 409, 'quota_exceeded');
   });
 
-  it('do not delay an allocation while they hang', async (t) => {
+  it('a hanging webhook does not delay an allocation', async (t) => {
     const { give, hook } = await start(t);
     const hanging: ServerResponse[] = [];
     const { url, received, until } = await startReceiver(t, (_, response) => hanging.push(response));
@@ -239,7 +239,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.equal(hanging[0]?.closed, false, 'the first message still awaits its response');
   });
 
-  it('can be tried with a ping', async (t) => {
+  it('a webhook can be tested with a ping', async (t) => {
     const { hook, post } = await start(t);
     const { url, received } = await startReceiver(t);
     const { id } = await hook(url, { types: ['ip_allocated'] });
@@ -250,7 +250,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.match((await test(wrong)).problem ?? '', /ECONNREFUSED/);
   });
 
-  it('refuse a URL that cannot be one, and a second webhook with another secret', async (t) => {
+  it('an invalid webhook URL is refused, and so is a second webhook with another secret', async (t) => {
     const { hook, post } = await start(t);
     const { url } = await startReceiver(t);
     await hook(url);
@@ -263,7 +263,7 @@ describe('webhooks', { concurrency: true }, () => {
 });
 
 describe('webhooks of a busy service', () => {
-  it('get one message in each turn, and the others when it is idle', async (t) => {
+  it('a busy service sends one webhook message per turn, and the rest when it is idle', async (t) => {
     const load = { idle: 0, active: 0, utilization: 0.9 };
     let turns = 0;
     // A turn begins with a comparison of two measurements.

@@ -26,11 +26,11 @@ describe('the programs of a machine', { skip }, () => {
     return stdout.trim().split('\n');
   }
 
-  it('are only the base set, whatever is in /usr, in a package, or on the PATH', async (t) => {
+  it('a test machine has only the base programs, whatever is in /usr, in a package, or on the PATH', async (t) => {
     assert.deepEqual(await found(t, [], ['nftables']), ['sh', 'awk']);
   });
 
-  it('include those that the test names', async (t) => {
+  it('a test machine has the programs that the test names', async (t) => {
     assert.deepEqual(await found(t, ['dpkg', 'nft', 'elsewhere'], ['nftables']), CANDIDATES);
   });
 });
