@@ -1,3 +1,4 @@
+import { reportedProblem } from '../../base/remedy.ts';
 import { vmWithLossIn } from '../../guest/lost-address-words.ts';
 import { nearestHostName } from '../../net/host-name.ts';
 import { isSameHost, isSameVm } from '../../pool/owner/normalize.ts';
@@ -24,8 +25,8 @@ export function lostAddressLinks(hosts: HostTable, scope: Scope, vm: Vm): LinkFi
       .filter((name) => !hosts.isDead(name) && (!isLimited(scope) || name === scope.host))
       .flatMap((name) => hosts.all.get(name)?.report.problems.filter(isAboutVm) ?? [])
       .map((problem) => {
-        const [text = '', remedy = ''] = problem.split('. ');
-        return isInPool ? unknownLink(text, remedy) : brokenLink(text, remedy);
+        const { cause, remedy = '' } = reportedProblem(problem);
+        return isInPool ? unknownLink(cause, remedy) : brokenLink(cause, remedy);
       })
   );
 }
