@@ -3,10 +3,10 @@
 # Use:    docker exec NAME ippool list
 # Settings are environment variables (IPPOOL_NETWORK …) or flags after the image name. See config/compose.yaml.
 
-# Any image with Node 20.19 or later and npm, such as node:22-bookworm-slim. The result contains its Node, with the libraries that it
-# loads, and nothing else of it. The package `nodejs` of Debian does not work: it loads more files.
+# BASE can be any image with Node 20.19 or later and npm, such as node:22-bookworm-slim. Only the Node binary and its
+# shared libraries are copied into the final image. Debian's `nodejs` package does not work, because it needs more files.
 ARG BASE=node:24-bookworm-slim
-# Any image with a static busybox in /bin.
+# BUSYBOX can be any image with a statically linked /bin/busybox.
 ARG BUSYBOX=busybox:1.37-musl
 
 FROM ${BUSYBOX} AS busybox
@@ -18,7 +18,7 @@ RUN node /layout/system.mjs /image
 
 FROM ${BASE} AS build
 WORKDIR /app
-# --ignore-scripts: `prepare` would compile before the sources are there.
+# --ignore-scripts skips the `prepare` script, which would try to compile before the sources are copied.
 COPY package.json package-lock.json ./
 RUN npm ci --include=dev --ignore-scripts --no-audit --no-fund --no-update-notifier
 COPY tsconfig.json LICENSE ./
@@ -28,10 +28,11 @@ COPY src ./src
 RUN node scripts/build.mjs && node scripts/container/app.mjs /image && install -d -m 0700 /data/ippool
 
 FROM scratch
-# Two layers: an upgrade of ippool transfers only the second, which is small.
+# Node and ippool are separate layers, so an upgrade of ippool downloads only the small second layer.
 COPY --from=system /image/ /
 COPY --from=build /image/ /
-# Before VOLUME, so that a new named volume gets this owner. A bind mount needs `chown 10001:10001` on the host.
+# The data folder is created before VOLUME, so that a new named volume inherits its owner.
+# If you use a bind mount instead, run `chown 10001:10001` on the host's folder.
 COPY --from=build --chown=10001:10001 /data/ /var/lib/
 ENV PATH=/usr/bin \
     NODE_ENV=production \
@@ -39,10 +40,10 @@ ENV PATH=/usr/bin \
     IPPOOL_INSECURE_NO_AUTH=true \
     IPPOOL_DATA=/var/lib/ippool
 VOLUME /var/lib/ippool
-# A number, so that Kubernetes can see that it is not root (runAsNonRoot).
+# The user ID is numeric, so that Kubernetes can verify that it is not root (runAsNonRoot).
 USER 10001:10001
 EXPOSE 8080
 HEALTHCHECK --interval=10s --timeout=3s --start-period=10s --retries=3 CMD ["healthcheck"]
-# Node is process 1, without a shell in between: it receives SIGTERM, and finishes open requests within 8 s.
+# Node runs as process 1, without a shell, so it receives SIGTERM directly and finishes open requests within 8 s.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["ippool"]

@@ -1,4 +1,5 @@
-# docker compose -f config/compose.cluster.yaml up -d      three nodes, three etcd members, and nginx in front
+# Runs three ippool nodes and three etcd members behind nginx. Start them, and allocate an address:
+# docker compose -f config/compose.cluster.yaml up -d
 # curl -H 'Content-Type: application/json' -d '{"vm_id":"vm-1"}' http://127.0.0.1:8080/api/v1/ip/allocate
 #
 # On one machine, the cluster survives the loss of any one process. To survive the loss of a machine, run one node and
@@ -14,7 +15,7 @@ x-ippool: &ippool
   pids_limit: 64
   restart: unless-stopped
   stop_grace_period: 20s
-  # `down` stops a service before those that it depends on: a node signs off from etcd while etcd still runs.
+  # This also makes `docker compose down` stop the nodes first, so that they can deregister while etcd still runs.
   depends_on:
     - etcd-1
     - etcd-2
@@ -24,7 +25,7 @@ x-ippool-environment: &ippool-environment
   IPPOOL_NETWORK: ${IPPOOL_NETWORK:-}
   IPPOOL_GATEWAY: ${IPPOOL_GATEWAY:-}
   IPPOOL_ETCD: http://etcd-1:2379,http://etcd-2:2379,http://etcd-3:2379
-  # nginx names the client. Otherwise, all clients without a token would share one limit on requests.
+  # Trust the client address that nginx forwards. Otherwise, all clients without a token would share one rate limit.
   IPPOOL_TRUSTED_PROXY: &nginx-address 172.30.77.250
 
 x-etcd: &etcd
@@ -51,7 +52,7 @@ x-etcd-environment: &etcd-environment
 services:
   ippool-1:
     <<: *ippool
-    # Only one service builds the image, because parallel builds of one tag can fail. The other nodes depend on it for the image.
+    # Only this service builds the image, because parallel builds of one tag can fail. The other nodes wait for it.
     build: ..
     environment:
       <<: *ippool-environment
@@ -108,7 +109,7 @@ services:
 
   nginx:
     image: nginx:1.27-alpine
-    # Uses config/nginx.conf with the names of the containers.
+    # Starts nginx with config/nginx.conf, after replacing its loopback addresses with the containers' names.
     command:
       - sh
       - -c
@@ -119,7 +120,8 @@ services:
       - ippool-1
       - ippool-2
       - ippool-3
-    # For hooks on this host only. Without a token, every client that can connect can change allocations.
+    # The port is published on this host only. Create a token before you expose it to other hosts:
+    # until then, any client that can connect can change allocations.
     ports:
       - '127.0.0.1:${IPPOOL_PORT:-8080}:8080'
     volumes:
@@ -129,7 +131,8 @@ services:
         ipv4_address: *nginx-address
     restart: unless-stopped
 
-# With a subnet of its own, so that the address of nginx is known. Change both if this host uses them already.
+# The subnet is fixed so that nginx has a known address. If this host already uses the subnet, change it here
+# and change the address in IPPOOL_TRUSTED_PROXY to match.
 networks:
   default:
     ipam:

@@ -1,8 +1,9 @@
+# Runs three ippool nodes and PostgreSQL behind nginx. Create the passwords, start the services, and allocate an address:
 # printf 'OWNER_PASSWORD=%s\nSERVE_PASSWORD=%s\n' $(openssl rand -hex 16) $(openssl rand -hex 16) > config/.env
-# docker compose -f config/compose.postgres.yaml up -d      three nodes, a PostgreSQL, and nginx in front
+# docker compose -f config/compose.postgres.yaml up -d
 # curl -H 'Content-Type: application/json' -d '{"vm_id":"vm-1"}' http://127.0.0.1:8080/api/v1/ip/allocate
 #
-# The nodes survive the loss of any one of them. For the database, use your usual backups and failover;
+# The service survives the loss of any one node. For the database, use your usual backups and failover;
 # see docs/operate/postgres.md.
 
 x-image: &image
@@ -18,7 +19,7 @@ x-ippool: &ippool
   <<: *image
   restart: unless-stopped
   stop_grace_period: 20s
-  # The image has a health check: a node is healthy when it is ready.
+  # The nodes need no healthcheck here: the image's own check passes once a node is ready.
   depends_on:
     postgres:
       condition: service_healthy
@@ -30,7 +31,7 @@ x-ippool-environment: &ippool-environment
   IPPOOL_GATEWAY: ${IPPOOL_GATEWAY:-}
   IPPOOL_POSTGRES: postgresql://ippool@postgres/ippool
   PGPASSWORD: ${SERVE_PASSWORD:?}
-  # nginx names the client. Otherwise, all clients without a token would share one limit on requests.
+  # Trust the client address that nginx forwards. Otherwise, all clients without a token would share one rate limit.
   IPPOOL_TRUSTED_PROXY: &nginx-address 172.30.78.250
 
 services:
@@ -59,10 +60,11 @@ services:
     ports:
       - '127.0.0.1:8083:8080'
 
-  # Creates the tables at every start, or brings them to the version of the image. The nodes may only call their functions.
+  # Runs at every start, and creates the tables or upgrades them to the image's version. The nodes' role cannot
+  # change the tables directly; it may only do so through ippool's database functions.
   tables:
     <<: *image
-    # Only one service builds the image, because parallel builds of one tag can fail.
+    # Only this service builds the image, because parallel builds of one tag can fail.
     build: ..
     command: [db, migrate, --postgres, 'postgresql://owner@postgres/ippool', --grant, ippool]
     environment:
@@ -78,7 +80,7 @@ services:
       POSTGRES_PASSWORD: ${OWNER_PASSWORD:?}
       POSTGRES_DB: ippool
       SERVE_PASSWORD: ${SERVE_PASSWORD:?}
-    # The first start with an empty volume creates the role of the nodes.
+    # On the first start with an empty volume, this creates the database role that the nodes use.
     command:
       - sh
       - -c
@@ -86,7 +88,7 @@ services:
         echo "CREATE ROLE ippool LOGIN PASSWORD '$$SERVE_PASSWORD'" > /docker-entrypoint-initdb.d/ippool.sql
         && exec docker-entrypoint.sh postgres
     healthcheck:
-      # Over TCP: while the first start prepares the database, the server listens at its socket only.
+      # Check over TCP, because PostgreSQL already answers on its Unix socket while it initializes a new database.
       test: [CMD, pg_isready, --host=127.0.0.1, --username=owner, --dbname=ippool]
       interval: 2s
       timeout: 3s
@@ -98,7 +100,7 @@ services:
 
   nginx:
     image: nginx:1.27-alpine
-    # Uses config/nginx.conf with the names of the containers.
+    # Starts nginx with config/nginx.conf, after replacing its loopback addresses with the containers' names.
     command:
       - sh
       - -c
@@ -109,7 +111,8 @@ services:
       - ippool-1
       - ippool-2
       - ippool-3
-    # For hooks on this host only. Without a token, every client that can connect can change allocations.
+    # The port is published on this host only. Create a token before you expose it to other hosts:
+    # until then, any client that can connect can change allocations.
     ports:
       - '127.0.0.1:${IPPOOL_PORT:-8080}:8080'
     volumes:
@@ -119,7 +122,8 @@ services:
         ipv4_address: *nginx-address
     restart: unless-stopped
 
-# With a subnet of its own, so that the address of nginx is known. Change both if this host uses them already.
+# The subnet is fixed so that nginx has a known address. If this host already uses the subnet, change it here
+# and change the address in IPPOOL_TRUSTED_PROXY to match.
 networks:
   default:
     ipam:

@@ -1,4 +1,6 @@
-# docker compose -f config/compose.yaml up -d      in a clone; omit the line `build` if the image exists.
+# Runs one ippool server. If you already have the image, remove the `build` line. Otherwise, run this in a clone of
+# the repository. Start the server, and allocate an address:
+# docker compose -f config/compose.yaml up -d
 # curl -H 'Content-Type: application/json' -d '{"vm_id":"vm-1"}' http://127.0.0.1:8080/api/v1/ip/allocate
 
 services:
@@ -6,13 +8,14 @@ services:
     build: ..
     image: ippool
     environment:
-      # Every flag has a variable; see config/default.json. An empty variable counts as not set.
+      # Every flag has an environment variable; see config/default.json. An empty variable counts as unset.
       IPPOOL_NETWORK: ${IPPOOL_NETWORK:-}
       IPPOOL_GATEWAY: ${IPPOOL_GATEWAY:-}
-    # For hooks on this host only. Without a token, every client that can connect can change allocations.
+    # The port is published on this host only. Create a token before you expose it to other hosts:
+    # until then, any client that can connect can change allocations.
     ports:
       - '127.0.0.1:${IPPOOL_PORT:-8080}:8080'
-    # The only folder that ippool writes to; no tmpfs is needed.
+    # ippool writes only to this folder, so the read-only container needs no tmpfs.
     volumes:
       - ippool-data:/var/lib/ippool
     read_only: true
@@ -22,7 +25,7 @@ services:
       - no-new-privileges:true
     pids_limit: 64
     restart: unless-stopped
-    # ippool stops within 8 s. If that hangs, it logs an error and ends itself after 15 s.
+    # ippool normally stops within 8 s. If the shutdown hangs, ippool logs an error and exits after 15 s.
     stop_grace_period: 20s
 
 volumes:
