@@ -53,7 +53,7 @@ describe('a host that has joined after the backup', () => {
 });
 
 describe('a host whose hardware was replaced after the backup', () => {
-  it('a host with newer hardware than the backup starts its known VMs, while a clone has to wait', async (t) => {
+  it('a host with newer hardware than the backup starts known VMs until the old machine reports', async (t) => {
     const { app, url, admin, tokenOf } = await startLan(t);
     const token = await tokenOf('hv1');
     const machineOf = (mark: string) =>
