@@ -76,7 +76,7 @@ describe('a wrong method', () => {
     ['options', '/api/v1/health', 'HEAD, GET'],
   ];
   for (const [method, path, allow] of wrong) {
-    it(`${method.toUpperCase()} ${path} is 405 and allows ${allow}`, async () => {
+    it(`${method.toUpperCase()} ${path} gets 405 with the Allow header ${allow}`, async () => {
       const { api } = await start();
       const answer = await api[method](path);
       assertError(answer, 405, 'method_not_allowed');

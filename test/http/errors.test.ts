@@ -7,12 +7,7 @@ describe('the message of an error has the problem and the remedy, for', () => {
   const wrong: readonly [what: string, path: string, ...says: RegExp[]][] = [
     ['a list filtered by an invalid address', '/allocations?ip=172.16.0.999', /"172\.16\.0\.999" is not an IP address/],
     ['an /ip list filtered by an invalid address', '/ip/allocations?ip=x', /"x" is not an IP address/, /10\.0\.0\.1/],
-    [
-      'a list filtered by an address of another network',
-      '/ip/allocations?ip=10.0.0.1',
-      /10\.0\.0\.1 /,
-      /172\.16\.0\.0\/24/,
-    ],
+    ['a filter by an address outside the network', '/ip/allocations?ip=10.0.0.1', /10\.0\.0\.1 /, /172\.16\.0\.0\/24/],
     ['the history of an invalid address', '/history?ip=bad', /"bad" is not an IP address/],
     ['an unknown network', '/networks/nowhere', /nowhere: see GET \/api\/v1\/networks .*ippool network list/],
     ['past allocations of an invalid address', '/allocations?all=true&ip=bad', /"bad" is not an IP address/],

@@ -88,7 +88,7 @@ describe('GET /api/v1/allocations', () => {
     });
   }
 
-  it('lists past allocations after current ones, newest first, also in pages', async () => {
+  it('lists past allocations after current allocations, newest first, also in pages', async () => {
     const site = await start();
     await site.give({ network: 'ten', vm_id: 'lease', ip: '10.1.0.50', ttl: 60 });
     site.pass(60_000);

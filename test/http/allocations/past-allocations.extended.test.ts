@@ -87,7 +87,7 @@ describe('GET /api/v1/allocations?status=', () => {
 });
 
 describe('GET /api/v1/allocations/{id}', () => {
-  it('returns a past allocation with its last attributes', async () => {
+  it('a lookup by ID returns a past allocation with its last attributes', async () => {
     const { all, get, pass, networks } = await start();
     const was = all[1] ?? assert.fail();
     const { body } = await get(`/allocations/${was.id}`);

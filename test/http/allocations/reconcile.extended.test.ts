@@ -333,7 +333,7 @@ describe('the mark of a leak', () => {
   };
   for (const [name, step] of Object.entries({ ...SIGNS_OF_LIFE, ...OTHERS })) {
     const stays = name in OTHERS;
-    it(`${name} ${stays ? 'leaves the leak mark' : 'clears the leak mark, so that the next list releases nothing'}`, async () => {
+    it(`${name} ${stays ? 'leaves a VM marked as missing' : 'stops reconcile from releasing a missing VM'}`, async () => {
       const site = await startMarked();
       await step(site);
       const { host, missing_since } = await site.birch();

@@ -95,8 +95,8 @@ describe('limits in Redis', { skip: missingRedis() }, () => {
   });
 
   for (const [what, poison] of [
-    ['another type', (client: Redis, key: string) => client.lpush(key, 'x')],
-    ['no number', (client: Redis, key: string) => client.set(key, 'x')],
+    ['the wrong type', (client: Redis, key: string) => client.lpush(key, 'x')],
+    ['a non-numeric value', (client: Redis, key: string) => client.set(key, 'x')],
     ['a number that never expires', (client: Redis, key: string) => client.set(key, '999999', 'EX', 10_000_000)],
   ] as const) {
     it(`a Redis key with ${what} causes no request to be refused`, async (t) => {

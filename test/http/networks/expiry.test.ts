@@ -98,8 +98,8 @@ describe('a reserved network with expires_at', () => {
   });
 
   for (const [title, change] of Object.entries({
-    'that has passed': { expires_at: new Date(NOW).toISOString() },
-    'beside another status': { status: 'planned' },
+    'if that has passed': { expires_at: new Date(NOW).toISOString() },
+    'if it is not reserved': { status: 'planned' },
   })) {
     it(`a network is imported from an export without its expiry ${title}`, async () => {
       const [one, other] = [await start(), await start()];

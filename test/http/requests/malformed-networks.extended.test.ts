@@ -60,7 +60,7 @@ const TABLES = { network: NETWORKS, allocation: ALLOCATIONS };
 for (const [noun, rows] of Object.entries(TABLES)) {
   describe(`a malformed request for a ${noun}`, () => {
     for (const [name, bytes, status, code, field] of rows) {
-      it(`a request with ${name} gets ${status} and changes nothing`, async () => {
+      it(`the malformed request "${name}" gets ${status} and changes nothing`, async () => {
         const text = typeof bytes === 'string' ? bytes : bytes.toString('latin1');
         const answer = await sendRaw(server.url, text.replace(HELD, held));
         assert.equal(answer.status, status, answer.text.slice(0, 500));

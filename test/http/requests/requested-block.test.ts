@@ -17,11 +17,15 @@ describe('POST /api/v1/allocations', () => {
       { prefix: 'fd00:1:0:5::/64' },
       { ip: 'fd00:1:0:5::', count: '18446744073709551616', prefix_length: 64 },
     ],
-    ['a prefix with the length again', { prefix: 'fd00:1:0:5::/120', prefix_length: 120 }, { count: 256 }],
+    ['a prefix with a matching length', { prefix: 'fd00:1:0:5::/120', prefix_length: 120 }, { count: 256 }],
     ['a range by its ends', { ip: 'fd00:1::8', end_ip: 'fd00:1::b' }, { end_ip: 'fd00:1::b', count: 4 }],
     ['a range by its ends and its count', { ip: 'fd00:1::8', end_ip: 'fd00:1::b', count: 4 }, { count: 4 }],
     ['an address with the length of the network', { count: 1, prefix_length: 48 }, { count: 1, prefix_length: 48 }],
-    ['a lease by its end', { expires_at: '2026-01-03T00:00:00+01:00' }, { expires_at: '2026-01-02T23:00:00.000Z' }],
+    [
+      'a lease by its expiry time',
+      { expires_at: '2026-01-03T00:00:00+01:00' },
+      { expires_at: '2026-01-02T23:00:00.000Z' },
+    ],
   ];
   for (const [what, body, expected] of taken) {
     it(`an allocation request accepts ${what}`, async () => {
@@ -32,20 +36,20 @@ describe('POST /api/v1/allocations', () => {
   }
 
   const refused: [what: string, body: object, field: string][] = [
-    ['a prefix with another length', { prefix: 'fd00:1:0:5::/64', prefix_length: 56 }, 'prefix_length'],
-    ['a prefix with another address', { prefix: 'fd00:1:0:5::/64', ip: 'fd00:1::5' }, 'ip'],
-    ['a prefix with another end', { prefix: 'fd00:1:0:5::/64', end_ip: 'fd00:1::5' }, 'end_ip'],
-    ['a prefix with another count', { prefix: 'fd00:1:0:5::/64', count: 1 }, 'count'],
+    ['a prefix with a conflicting length', { prefix: 'fd00:1:0:5::/64', prefix_length: 56 }, 'prefix_length'],
+    ['a prefix with a conflicting address', { prefix: 'fd00:1:0:5::/64', ip: 'fd00:1::5' }, 'ip'],
+    ['a prefix with a conflicting end', { prefix: 'fd00:1:0:5::/64', end_ip: 'fd00:1::5' }, 'end_ip'],
+    ['a prefix with a conflicting count', { prefix: 'fd00:1:0:5::/64', count: 1 }, 'count'],
     ['a prefix with host bits', { prefix: 'fd00:1::5/64' }, 'prefix'],
-    ['an end without a beginning', { end_ip: 'fd00:1::b' }, 'end_ip'],
-    ['an end before the beginning', { ip: 'fd00:1::8', end_ip: 'fd00:1::7' }, 'end_ip'],
-    ['an end far away', { ip: 'fd00:1::8', end_ip: 'fd00:1:0:1::' }, 'end_ip'],
-    ['an end that is not the count away', { ip: 'fd00:1::8', end_ip: 'fd00:1::b', count: 3 }, 'count'],
-    ['too many', { count: 65_537 }, 'count'],
-    ['too many as text', { count: '18446744073709551616' }, 'count'],
+    ['a range without a start', { end_ip: 'fd00:1::b' }, 'end_ip'],
+    ['a range that ends before its start', { ip: 'fd00:1::8', end_ip: 'fd00:1::7' }, 'end_ip'],
+    ['a range that is too long', { ip: 'fd00:1::8', end_ip: 'fd00:1:0:1::' }, 'end_ip'],
+    ['a range that contradicts its count', { ip: 'fd00:1::8', end_ip: 'fd00:1::b', count: 3 }, 'count'],
+    ['a count that is too large', { count: 65_537 }, 'count'],
+    ['a too large count in a string', { count: '18446744073709551616' }, 'count'],
     ['a count with the length of a prefix', { count: 1, prefix_length: 64 }, 'count'],
-    ['a lease that is over', { expires_at: new Date(NOW).toISOString() }, 'expires_at'],
-    ['a lease with two ends', { expires_at: '2030-01-01', ttl: 60 }, 'ttl'],
+    ['a lease that has expired', { expires_at: new Date(NOW).toISOString() }, 'expires_at'],
+    ['a lease with two expiries', { expires_at: '2030-01-01', ttl: 60 }, 'ttl'],
   ];
   for (const [what, body, field] of refused) {
     it(`an allocation request refuses ${what}`, async () => {

@@ -56,7 +56,6 @@ describe('parseAllocationId', () => {
     `${'a'.repeat(65)}.ac100002-z`,
   ];
   for (const id of [...wrong, ...wrongVrf]) {
-    it(`refuses the malformed allocation ID ${JSON.stringify(id)}`, () =>
-      assert.equal(parseAllocationId(id), undefined));
+    it(`refuses the ID ${JSON.stringify(id)}`, () => assert.equal(parseAllocationId(id), undefined));
   }
 });

@@ -10,14 +10,14 @@ describe('decideAllocate, a requested address', () => {
   const cooling_until = new Date(1_000_001 + 60_000).toISOString();
   const at = (ip: string) => ({ field: 'ip', ip, network: 'n' });
   const refused: readonly [string, Partial<AllocationSpec>, string, object][] = [
-    ['no address', { ip: 'x' }, 'invalid_address', at('x')],
-    ['of another network', { ip: '10.0.1.5' }, 'invalid_address', at('10.0.1.5')],
-    ['of the other family', { ip: '::a00:10' }, 'invalid_address', at('::a00:10')],
-    ['too near to the end', { ip: '10.0.0.254', count: 3 }, 'invalid_address', at('10.0.0.254')],
+    ['not an IP address', { ip: 'x' }, 'invalid_address', at('x')],
+    ['in another network', { ip: '10.0.1.5' }, 'invalid_address', at('10.0.1.5')],
+    ['of the other IP family', { ip: '::a00:10' }, 'invalid_address', at('::a00:10')],
+    ['too near the end of the network', { ip: '10.0.0.254', count: 3 }, 'invalid_address', at('10.0.0.254')],
     ['allocated', { ip: '10.0.0.5' }, 'address_taken', { ...at('10.0.0.5'), vm_id: 'a' }],
     ['allocated within the range', { ip: '10.0.0.3', count: 3 }, 'address_taken', { ...at('10.0.0.5'), vm_id: 'a' }],
     ['cooling', { ip: '10.0.0.6' }, 'address_taken', { ...at('10.0.0.6'), cooling_until }],
-    ['reserved for another', { ip: '10.0.0.7' }, 'address_reserved', at('10.0.0.7')],
+    ['reserved for another owner', { ip: '10.0.0.7' }, 'address_reserved', at('10.0.0.7')],
     ['reserved', { ip: '10.0.0.8' }, 'address_reserved', at('10.0.0.8')],
     ['excluded', { ip: '10.0.0.9' }, 'address_reserved', at('10.0.0.9')],
     ['the gateway', { ip: '10.0.0.1' }, 'address_reserved', at('10.0.0.1')],

@@ -30,7 +30,7 @@ describe('decideAddNetwork', () => {
     ['the network address as gateway', cidr, gatewayOf('172.16.0.0'), 'invalid_request', { field: 'gateway' }],
     ['the broadcast address as gateway', cidr, gatewayOf('172.16.0.255'), 'invalid_request', { field: 'gateway' }],
     [
-      'a gateway behind it',
+      'a gateway beyond its end',
       cidr,
       gatewayOf('172.16.1.1'),
       'invalid_request',
@@ -52,7 +52,13 @@ describe('decideAddNetwork', () => {
       'invalid_request',
       { field: 'excluded' },
     ],
-    ['a range around it', cidr, { ranges: rangesOf(['172.16.0.0/16']) }, 'invalid_request', { field: 'ranges' }],
+    [
+      'a range larger than the network',
+      cidr,
+      { ranges: rangesOf(['172.16.0.0/16']) },
+      'invalid_request',
+      { field: 'ranges' },
+    ],
     ['a range of the other family', cidr, { ranges: rangesOf(['::/96']) }, 'invalid_request', { field: 'ranges' }],
     ['a network that is too large', '10.0.0.0/7', {}, 'invalid_request', { field: 'cidr' }],
     ['a network for special use', '0.0.0.0/8', {}, 'invalid_request', { field: 'cidr', special_use: 'this network' }],
@@ -71,8 +77,8 @@ describe('decideAddNetwork', () => {
       'network_overlap',
       { field: 'cidr', network: 'other', cidr: '10.0.0.0/16' },
     ],
-    ['the name of another', cidr, { name: 'lab' }, 'network_exists', { field: 'name', network: 'other' }],
-    ['the id of another as its name', cidr, { name: 'other' }, 'network_exists', { field: 'name', network: 'other' }],
+    ['the name of another network', cidr, { name: 'lab' }, 'network_exists', { field: 'name', network: 'other' }],
+    ['the ID of another as its name', cidr, { name: 'other' }, 'network_exists', { field: 'name', network: 'other' }],
   ];
   for (const [what, text, wish, code, details] of refused) {
     it(`adding a network refuses ${what}`, () =>
@@ -144,7 +150,7 @@ describe('decideUpdateNetwork', () => {
   const left = (...allocations: object[]) => ({ network: 'n', count: 2, allocations });
   const refused: readonly [string, NetworkSpec, string, object][] = [
     ['an exclusion outside', { excluded: rangesOf(['10.0.1.0']) }, 'invalid_request', { field: 'excluded' }],
-    ['another family', to('fd00::/64'), 'invalid_request', { field: 'cidr' }],
+    ['another IP family', to('fd00::/64'), 'invalid_request', { field: 'cidr' }],
     [
       'a CIDR without its gateway',
       to('10.0.0.68/30', { ranges: [] }),
@@ -157,7 +163,7 @@ describe('decideUpdateNetwork', () => {
       'network_overlap',
       { field: 'cidr', network: 'other', cidr: '10.0.1.0/24' },
     ],
-    ['the name of another', { name: 'red' }, 'network_exists', { field: 'name', network: 'other' }],
+    ['the name of another network', { name: 'red' }, 'network_exists', { field: 'name', network: 'other' }],
     ['ranges without some allocations', { ranges: rangesOf(['10.0.0.71-10.0.0.102']) }, 'network_in_use', left(a, r)],
     [
       'ranges that split an allocation',

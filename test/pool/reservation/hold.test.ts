@@ -18,14 +18,13 @@ const EARLIER_HOLD: ReservationAdded = {
 
 describe('heldForOf', () => {
   const rows: readonly [what: string, changes: object, hosts: string[] | undefined][] = [
-    ['reads the field, whatever the reason says', { held_for: ['hv3'] }, ['hv3']],
-    ['reads the reason of an earlier release', {}, ['hv1', 'hv2']],
-    ['ignores another reason', { reason: 'printer' }, undefined],
-    ['ignores a reservation for nobody', { vm_id: undefined }, undefined],
+    ['reads held_for, whatever the reason says', { held_for: ['hv3'] }, ['hv3']],
+    ['reads the hosts from the reason of an earlier release', {}, ['hv1', 'hv2']],
+    ['ignores a reservation with an ordinary reason', { reason: 'printer' }, undefined],
+    ['ignores a reservation without an owner', { vm_id: undefined }, undefined],
     ['ignores a reservation of several addresses', { range: '10.9.0.3-10.9.0.4' }, undefined],
     ['ignores a reservation that expires', { expires_at: 1 }, undefined],
   ];
   for (const [what, changes, hosts] of rows)
-    it(`finding the hosts of a hold ${what}`, () =>
-      assert.deepEqual(heldForOf({ ...EARLIER_HOLD, ...changes }), hosts));
+    it(`heldForOf ${what}`, () => assert.deepEqual(heldForOf({ ...EARLIER_HOLD, ...changes }), hosts));
 });

@@ -13,16 +13,16 @@ describe('violation', () => {
     'a network that loses its gateway': { ...updated, gateway: null },
     'a network that is drained': { ...updated, drain: true, name: 'x', cooldown_seconds: 9 },
     'ranges that exclude an allocated address': { ...updated, ranges: ['10.0.0.9'] },
-    'the end of a network without allocations': {
+    'removing a network without allocations': {
       type: 'network_removed',
       network: 'empty',
       cidr: '10.9.0.0/24',
       ...origin,
     },
     'a reservation of allocated addresses': { type: 'reservation_added', ...reserved('r2', '10.0.0.5-10.0.0.6') },
-    'the end of a reservation': { type: 'reservation_removed', ...reserved('r1', 'x'), reason: 'expired' },
-    'a range': { type: 'ip_allocated', ...of('vm-b', '10.0.0.104'), end_ip: '10.0.0.120' },
-    'a reserved address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.40') },
+    'removing a reservation': { type: 'reservation_removed', ...reserved('r1', 'x'), reason: 'expired' },
+    'allocating a range': { type: 'ip_allocated', ...of('vm-b', '10.0.0.104'), end_ip: '10.0.0.120' },
+    'allocating a reserved address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.40') },
     'a prefix that begins with the network address': {
       type: 'ip_allocated',
       ...of('vm-b', '10.9.0.0'),
@@ -31,7 +31,7 @@ describe('violation', () => {
       prefix_length: 28,
     },
     'a second address of an owner without a key': { type: 'ip_allocated', ...of('', '10.0.0.201') },
-    'an address for a key': { type: 'ip_allocated', ...of('', '10.0.0.201'), key: 'k' },
+    'an address for an idempotency key': { type: 'ip_allocated', ...of('', '10.0.0.201'), key: 'k' },
     'a renewed lease of an owner without a key': { type: 'ip_updated', ...of('', '10.0.0.200'), expires_at: 9 },
     'a release by an owner without a key': { type: 'ip_released', ...of('', '10.0.0.200'), reason: 'expired' },
     'a release of a range': {
@@ -42,32 +42,38 @@ describe('violation', () => {
     },
     'a cooling range': { type: 'ip_remembered', ...of('vm-b', '10.0.0.7'), end_ip: '10.0.0.9', cooling_until: 9 },
     'a sticky address that is allocated': { type: 'ip_remembered', ...of('vm-b', '10.0.0.5'), sticky_until: 9 },
-    'a free address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.7') },
+    'allocating a free address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.7') },
     'an excluded address, allocated before the exclusion': { type: 'ip_allocated', ...of('vm-b', '10.0.0.20') },
     'another nic of the same VM': { type: 'ip_allocated', ...of('vm-a', '10.0.0.7', 'eth2') },
     'a hostname from the owner': { type: 'ip_updated', ...of('vm-a', '10.0.0.5'), hostname: 'web' },
     'a release by the owner': { type: 'ip_released', ...of('vm-a', '10.0.0.5') },
-    'other settings': { type: 'network_updated', network: 'default', excluded: [], strategy: 'lowest', ...origin },
-    'a cursor': { type: 'cursor_moved', network: 'default', ip: '10.0.0.9' },
+    'changed network settings': {
+      type: 'network_updated',
+      network: 'default',
+      excluded: [],
+      strategy: 'lowest',
+      ...origin,
+    },
+    'a search cursor': { type: 'cursor_moved', network: 'default', ip: '10.0.0.9' },
   };
   for (const [what, event] of Object.entries(sound)) {
-    it(`the invariant check accepts ${what}`, () => assert.equal(violation(poolOfTwo(), event), undefined));
+    it(`replay accepts ${what}`, () => assert.equal(violation(poolOfTwo(), event), undefined));
   }
 
   const broken: Readonly<Record<string, unknown>> = {
     'a network that is added twice': added,
     'a network without an address': { ...added, network: 'other', cidr: '10.0.1/24' },
     'a network with host bits': { ...added, network: 'other', cidr: '10.0.1.1/24' },
-    'a gateway that is no address': { ...added, network: 'other', cidr: '10.0.1.0/24', gateway: 'none' },
-    'a gateway elsewhere': { ...added, network: 'other', cidr: '10.0.1.0/24', gateway: '10.0.2.1' },
-    'an exclusion that is no range': {
+    'a malformed gateway address': { ...added, network: 'other', cidr: '10.0.1.0/24', gateway: 'none' },
+    'a gateway outside the network': { ...added, network: 'other', cidr: '10.0.1.0/24', gateway: '10.0.2.1' },
+    'a malformed exclusion': {
       ...added,
       network: 'other',
       cidr: '10.0.1.0/24',
       gateway: '10.0.1.1',
       excluded: ['10.0.0.9-10.0.0.1'],
     },
-    'a strategy nobody knows': {
+    'an unknown strategy': {
       ...added,
       network: 'other',
       cidr: '10.0.1.0/24',
@@ -82,7 +88,7 @@ describe('violation', () => {
     },
     'a network that holds another': { ...added, network: 'other', cidr: '10.0.0.0/8' },
     'a gateway of the other family': { ...added, network: 'other', cidr: '10.0.1.0/24', gateway: '::1' },
-    'a range that is not inside': {
+    'a range outside its network': {
       ...added,
       network: 'other',
       cidr: '10.0.1.0/24',
@@ -109,27 +115,27 @@ describe('violation', () => {
       gateway: null,
       ranges: ['10.9.0.200'],
     },
-    'the end of a network with allocations': {
+    'removing a network with allocations': {
       type: 'network_removed',
       network: 'default',
       cidr: '10.0.0.0/24',
       ...origin,
     },
-    'the end of a network that is not there': {
+    'removing an unknown network': {
       type: 'network_removed',
       network: 'other',
       cidr: '10.0.0.0/24',
       ...origin,
     },
     'a reservation that is made twice': { type: 'reservation_added', ...reserved('r1', '10.0.0.60') },
-    'a reservation outside': { type: 'reservation_added', ...reserved('r2', '10.0.0.250-10.0.1.3') },
-    'a reservation of no range': { type: 'reservation_added', ...reserved('r2', 'printers') },
+    'a reservation outside its network': { type: 'reservation_added', ...reserved('r2', '10.0.0.250-10.0.1.3') },
+    'a malformed reservation': { type: 'reservation_added', ...reserved('r2', 'printers') },
     'a reservation in a network that is not there': {
       type: 'reservation_added',
       ...reserved('r2', '10.0.0.60'),
       network: 'other',
     },
-    'the end of a reservation that is not there': {
+    'removing an unknown reservation': {
       type: 'reservation_removed',
       ...reserved('r2', 'x'),
       reason: 'removed',
@@ -162,11 +168,11 @@ describe('violation', () => {
     },
     'a second address for a key': { type: 'ip_allocated', ...of('', '10.8.9.8'), network: 'reserved', key: 'k' },
     'an update of a part of a range': { type: 'ip_updated', ...of('vm-r', '10.0.0.100'), hostname: 'x' },
-    'an update of the second of a range': { type: 'ip_updated', ...of('vm-r', '10.0.0.101'), hostname: 'x' },
+    'an update from the middle of a range': { type: 'ip_updated', ...of('vm-r', '10.0.0.101'), hostname: 'x' },
     'a release of more than a range': { type: 'ip_released', ...of('vm-r', '10.0.0.100'), end_ip: '10.0.0.104' },
     'a release without an owner of an address that has one': { type: 'ip_released', ...of('', '10.0.0.5') },
     'a release by an owner of an address without one': { type: 'ip_released', ...of('vm-b', '10.0.0.200') },
-    'a memory outside': { type: 'ip_remembered', ...of('vm-b', '10.0.1.7'), cooling_until: 9 },
+    'a cool-down outside the network': { type: 'ip_remembered', ...of('vm-b', '10.0.1.7'), cooling_until: 9 },
     'a cooling address that is allocated': {
       type: 'ip_remembered',
       ...of('vm-b', '10.0.0.99'),
@@ -174,29 +180,28 @@ describe('violation', () => {
       cooling_until: 9,
     },
     'settings of a network that is not there': { ...added, type: 'network_updated', network: 'other' },
-    'settings with a strategy nobody knows': { ...added, type: 'network_updated', strategy: 'best' },
-    'settings with an exclusion that is no range': { ...added, type: 'network_updated', excluded: ['x'] },
+    'settings with an unknown strategy': { ...added, type: 'network_updated', strategy: 'best' },
+    'settings with a malformed exclusion': { ...added, type: 'network_updated', excluded: ['x'] },
     'an address in a network that is not there': { type: 'ip_allocated', ...of('vm-b', '10.0.0.7'), network: 'other' },
-    'an address outside': { type: 'ip_allocated', ...of('vm-b', '10.0.1.7') },
-    'text for an address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.07') },
-    'the network address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.0') },
-    'the broadcast address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.255') },
-    'the gateway': { type: 'ip_allocated', ...of('vm-b', '10.0.0.1') },
+    'an address outside its network': { type: 'ip_allocated', ...of('vm-b', '10.0.1.7') },
+    'a malformed address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.07') },
+    'allocating the network address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.0') },
+    'allocating the broadcast address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.255') },
+    'allocating the gateway': { type: 'ip_allocated', ...of('vm-b', '10.0.0.1') },
     'an address that another VM holds': { type: 'ip_allocated', ...of('vm-b', '10.0.0.5') },
     'an address that another nic holds': { type: 'ip_allocated', ...of('vm-a', '10.0.0.5', 'eth2') },
     'an address that the VM holds': { type: 'ip_allocated', ...of('vm-a', '10.0.0.5') },
     'a second address of the same nic': { type: 'ip_allocated', ...of('vm-a', '10.0.0.7') },
-    'a hostname for a stranger': { type: 'ip_updated', ...of('vm-b', '10.0.0.5'), hostname: 'web' },
+    'a hostname from a non-owner': { type: 'ip_updated', ...of('vm-b', '10.0.0.5'), hostname: 'web' },
     'a hostname at another address': { type: 'ip_updated', ...of('vm-a', '10.0.0.6'), hostname: 'web' },
     'a hostname at a free address': { type: 'ip_updated', ...of('vm-a', '10.0.0.7'), hostname: 'web' },
-    'a release by a stranger': { type: 'ip_released', ...of('vm-b', '10.0.0.5') },
+    'a release by a non-owner': { type: 'ip_released', ...of('vm-b', '10.0.0.5') },
     'a release by another nic': { type: 'ip_released', ...of('vm-a', '10.0.0.5', 'eth1') },
     'a release of a free address': { type: 'ip_released', ...of('vm-a', '10.0.0.7') },
-    'a cursor outside': { type: 'cursor_moved', network: 'default', ip: '10.0.1.9' },
+    'a cursor outside the network': { type: 'cursor_moved', network: 'default', ip: '10.0.1.9' },
   };
   for (const [what, event] of Object.entries(broken)) {
-    it(`the invariant check rejects ${what}`, () =>
-      assert.equal(typeof violation(poolOfTwo(), event as PoolEvent), 'string'));
+    it(`replay rejects ${what}`, () => assert.equal(typeof violation(poolOfTwo(), event as PoolEvent), 'string'));
   }
 });
 

@@ -32,11 +32,11 @@ function picked(strategy: SearchStrategy, free: readonly number[], cursor?: numb
 
 describe('roundRobin', () => {
   const table: readonly [string, number[], number | undefined, number | undefined][] = [
-    ['begins at the lowest', [2, 3, 9], undefined, 2],
-    ['continues after the previous one', [2, 3, 9], 2, 3],
+    ['begins at the lowest free offset', [2, 3, 9], undefined, 2],
+    ['continues after the previous offset', [2, 3, 9], 2, 3],
     ['skips allocated offsets', [2, 9], 2, 9],
-    ['does not reuse the previous one while another is free', [2, 9], 9, 2],
-    ['reuses the previous one if it is the only free one', [9], 9, 9],
+    ['does not reuse the previous offset while another is free', [2, 9], 9, 2],
+    ['reuses the previous offset if no other is free', [9], 9, 9],
     ['wraps around at the end', [5], 63, 5],
     ['finds nothing in an empty set', [], 4, undefined],
   ];
@@ -58,10 +58,10 @@ describe('lowest', () => {
 describe('randomStrategy', () => {
   const table: readonly [string, number[], number, number | undefined][] = [
     ['chooses the offset of the random number', [0, 32, 63], 0.5, 32],
-    ['continues upwards from an allocated one', [0, 40, 63], 0.5, 40],
+    ['continues upwards from an allocated offset', [0, 40, 63], 0.5, 40],
     ['wraps around at the end', [3], 0.5, 3],
-    ['reaches the first', [0, 63], 0, 0],
-    ['reaches the last', [0, 63], 0.999_999, 63],
+    ['can pick the first offset', [0, 63], 0, 0],
+    ['can pick the last offset', [0, 63], 0.999_999, 63],
     ['finds nothing in an empty set', [], 0.3, undefined],
   ];
   for (const [what, free, random, expected] of table) {

@@ -32,7 +32,7 @@ describe('failures of AWS', () => {
   const rows = [
     ['the page of a proxy', page(200, '<html><body>Sign in</body></html>'), 'transient'],
     ['an empty response', page(200, ''), 'transient'],
-    ['a 404 of something else', page(404, '<html>Not found</html>'), 'denied'],
+    ['a 404 from another server', page(404, '<html>Not found</html>'), 'denied'],
     ['a 502 without XML', page(502, 'Bad Gateway'), 'transient'],
   ] as const;
   for (const [name, reply, expected] of rows) {
@@ -99,7 +99,7 @@ describe('credentials of AWS', () => {
   });
 
   const secrets = {
-    'is no JSON': 'top-secret',
+    'is not JSON': 'top-secret',
     'is quoted by AWS': JSON.stringify({ ...KEY, AccessKeyId: 'OTHER', SessionToken: 'top-secret' }),
   };
   for (const [name, key] of Object.entries(secrets)) {

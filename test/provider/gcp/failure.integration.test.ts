@@ -25,9 +25,9 @@ describe('failures of Google Cloud', () => {
   }
 
   const rows = [
-    ['other JSON', 200, '{"ok":true}', 'transient'],
+    ['unrelated JSON', 200, '{"ok":true}', 'transient'],
     ['an empty response', 200, '', 'transient'],
-    ['a 404 of something else', 404, 'Not Found', 'denied'],
+    ['a 404 from another server', 404, 'Not Found', 'denied'],
   ] as const;
   for (const [name, status, body, failure] of rows) {
     it(`Google Cloud: ${name} is classified as ${failure}, and never as an empty list`, async (t) => {
@@ -67,7 +67,7 @@ describe('credentials of Google Cloud', () => {
   });
 
   const secrets = {
-    'is no JSON': 'top-secret',
+    'is not JSON': 'top-secret',
     'has a damaged key': JSON.stringify({ ...KEY_FILE, private_key: 'top-secret' }),
     'names a file to send': JSON.stringify({ type: 'external_account', credential_source: { file: '/top-secret' } }),
   };

@@ -62,7 +62,7 @@ describe('operations of Google Cloud', () => {
 
   for (const [what, body] of [
     ['an internal error', { name: 'operation-1', status: 'DONE', error: {}, httpErrorStatusCode: 503 }],
-    ['a response of something else', { status: 'DONE' }],
+    ['a response from another server', { status: 'DONE' }],
   ] as const) {
     it(`a Google Cloud operation may have had an effect after ${what}`, async (t) => {
       const { inspect, fake, creation } = await open(t);

@@ -110,14 +110,14 @@ describe('a change of the members that etcd refuses', () => {
 
 describe('cluster.remove', () => {
   const table = [
-    { what: 'one of three', up: [1, 2, 3], down: [], leaving: '3', code: undefined },
-    { what: 'the one of three that is down', up: [1, 2], down: [3], leaving: '3', code: undefined },
-    { what: 'one of three while another is down', up: [1, 2], down: [3], leaving: '2', code: 'quorum_at_risk' },
-    { what: 'one of two', up: [1, 2], down: [], leaving: '2', code: undefined },
-    { what: 'the only one', up: [1], down: [], leaving: '1', code: 'quorum_at_risk' },
-    { what: 'one of five while two are down', up: [1, 2, 3], down: [4, 5], leaving: '1', code: 'quorum_at_risk' },
-    { what: 'one of five while one is down', up: [1, 2, 3, 4], down: [5], leaving: '1', code: undefined },
-    { what: 'one that is not there', up: [1, 2, 3], down: [], leaving: '9', code: 'node_not_found' },
+    { what: 'one of three nodes', up: [1, 2, 3], down: [], leaving: '3', code: undefined },
+    { what: 'the node of three that is down', up: [1, 2], down: [3], leaving: '3', code: undefined },
+    { what: 'one of three nodes while another is down', up: [1, 2], down: [3], leaving: '2', code: 'quorum_at_risk' },
+    { what: 'one of two nodes', up: [1, 2], down: [], leaving: '2', code: undefined },
+    { what: 'the only node', up: [1], down: [], leaving: '1', code: 'quorum_at_risk' },
+    { what: 'one of five nodes while two are down', up: [1, 2, 3], down: [4, 5], leaving: '1', code: 'quorum_at_risk' },
+    { what: 'one of five nodes while one is down', up: [1, 2, 3, 4], down: [5], leaving: '1', code: undefined },
+    { what: 'an unknown node', up: [1, 2, 3], down: [], leaving: '9', code: 'node_not_found' },
   ] as const;
   for (const { what, up, down, leaving, code } of table) {
     it(`cluster.remove ${code === undefined ? 'removes' : 'refuses'} ${what}`, async () => {

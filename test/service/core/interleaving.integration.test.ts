@@ -182,6 +182,5 @@ async function run(random: Random): Promise<void> {
 
 describe('large commits, interleaved at random with small requests and failed writes', () => {
   for (let seed = SEED; seed < SEED + RUNS; seed++)
-    it(`interleaved large and small commits match a replay, and keep to the quota (seed ${seed})`, () =>
-      run(new Random(seed)));
+    it(`interleaved commits match a replay and keep to the quota (seed ${seed})`, () => run(new Random(seed)));
 });

@@ -105,7 +105,7 @@ describe('hosts', () => {
     await assert.rejects(next.admin.networks.unreserve('lan', held?.id ?? ''), { code: 'address_reserved' });
   });
 
-  it('refuse an import that would forge or replace a hold', async (t) => {
+  it('refuses an import that would forge or replace a hold', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.vms.delete('vm1');
     const before = await admin.networks.reservations('lan');

@@ -8,7 +8,7 @@ const NETWORKS = 200;
 const ORIGIN = { at: NOW, actor: 'anna', request_id: 'r' };
 
 describe('a search among many networks', () => {
-  for (const [name, step] of Object.entries({ 'in the order of the networks': 1, 'against it': NETWORKS - 1 })) {
+  for (const [name, step] of Object.entries({ 'in the order of the networks': 1, 'in reverse order': NETWORKS - 1 })) {
     it(`a search finds each allocation once without trying every network, with records ${name}`, async (t) => {
       const { pool, search } = await createTestApp({ cidr: '10.0.0.0/24' });
       for (let n = 0; n < NETWORKS; n++) {

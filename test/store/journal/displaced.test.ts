@@ -20,8 +20,8 @@ function replaceWithCopy(path: string): void {
 const ACCIDENTS: Record<string, (place: Place) => void> = {
   'its folder is deleted': ({ dir }) => rmSync(dir, { recursive: true }),
   'its folder is replaced with a copy': ({ dir }) => replaceWithCopy(dir),
-  'it is deleted': (place) => rmSync(place.path(JOURNAL)),
-  'it is replaced with a copy': (place) => replaceWithCopy(place.path(JOURNAL)),
+  'its file is deleted': (place) => rmSync(place.path(JOURNAL)),
+  'its file is replaced with a copy': (place) => replaceWithCopy(place.path(JOURNAL)),
   'an older copy is written over it': (place) => truncateSync(place.path(JOURNAL), 100),
   'another process appends to it': (place) => appendFileSync(place.path(JOURNAL), '{}\n'),
 };

@@ -57,12 +57,12 @@ describe('journal.LoadProgress', () => {
 describe('journal.blocksOf', () => {
   const long = 'x'.repeat(200_000);
   const contents: readonly [string, string][] = [
-    ['nothing', ''],
+    ['an empty file', ''],
     ['one newline', '\n'],
     ['no newline at the end', 'a\nb'],
     ['lines longer than what is read at once', `a\n${long}\n\nb\n${long}`],
     ['many lines', 'some line\n'.repeat(50_000)],
-    ['one that ends at the end of a read', `${'y'.repeat(64 * 1024 - 1)}\nz\n`],
+    ['a line that ends at the end of a read', `${'y'.repeat(64 * 1024 - 1)}\nz\n`],
   ];
   for (const [what, text] of contents) {
     it(`blocksOf yields every byte and every line of a file once: ${what}`, async (t) => {

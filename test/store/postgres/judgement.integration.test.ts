@@ -75,8 +75,7 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
     for (const [name, places] of expected) assert.deepEqual(admitted.get(name), places, name);
   };
   for (let format = 1; format <= FORMAT; format++) {
-    it(`PostgreSQL admits and rejects the same records as the fixture of format ${format}`, () =>
-      comesToTheSame(format));
+    it(`PostgreSQL admits the same records as the format ${format} fixture`, () => comesToTheSame(format));
   }
 
   it('PostgreSQL judges a counter without a limit, and an unknown space, as a node does', async () => {

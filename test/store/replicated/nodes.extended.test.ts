@@ -129,7 +129,7 @@ describe('two nodes with one log', () => {
     ['two networks that may overlap', [], added('n1', '10.1.0.0/16'), added('n2', '10.1.2.0/24'), ONE],
     ['the same network', [], added('n1', '10.1.0.0/16'), added('n1', '10.1.0.0/16'), ONE],
     [
-      'the end of a network and an address in it',
+      'the removal of a network and an address in it',
       [NETWORK],
       { type: 'network_removed', network: 'default', cidr: '10.0.0.0/24', at: 2, actor: 'test', request_id: 'r' },
       allocated('vm1', '10.0.0.9'),

@@ -55,7 +55,7 @@ describe('a sync', () => {
     throttled: { throttleEvery: 4 },
     'cut off for longer than its attempts last': cutOff(4),
     'given ragged pages': { hasRaggedPages: true },
-    'refused for its clock': { skewMs: 3_600_000 },
+    'refused for clock skew': { skewMs: 3_600_000 },
   };
   for (const [name, faults] of Object.entries(harmless)) {
     it(`a sync ends in the same state when it is ${name}`, async () => {

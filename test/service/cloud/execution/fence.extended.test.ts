@@ -79,7 +79,7 @@ describe('a node that comes late', () => {
   const fences: Readonly<Record<string, (lab: Awaited<ReturnType<typeof pausedAt>>) => unknown>> = {
     'its intent is old': ({ world }) => (world.now += INTENT_MS),
     'its machine was suspended, which the monotonic clock does not count': ({ life }) => (life.aheadMs = INTENT_MS),
-    'it has lost its turn': ({ life }) => (life.isLeader = false),
+    'it has lost the leadership': ({ life }) => (life.isLeader = false),
   };
   for (const [reason, fence] of Object.entries(fences)) {
     it(`the executor records a call as unsent if ${reason}, so that no other node has to wait`, async () => {

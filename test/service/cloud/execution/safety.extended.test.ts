@@ -34,20 +34,20 @@ async function attempt(action: ProviderAction, subnet: ObservedSubnet, ip?: stri
 
 describe('the safety of the executor', () => {
   const refused: Readonly<Record<string, Parameters<typeof attempt>>> = {
-    'a deletion of a subnet without a mark': [DELETE, PLAIN],
-    'a deletion without a mark of a subnet without one': [{ kind: 'delete_subnet', ...UNMARKED }, PLAIN],
+    'deleting a subnet without an ownership tag': [DELETE, PLAIN],
+    'deleting an untagged subnet when no tag is expected': [{ kind: 'delete_subnet', ...UNMARKED }, PLAIN],
     'a deletion of the subnet of another installation': [DELETE, THEIRS],
     'a deletion of a subnet with another CIDR': [DELETE, { ...OURS, cidrs: [RANGE] }],
-    'the same, even if a policy names it': [DELETE, { ...OURS, cidrs: [RANGE] }, undefined, ['s']],
+    'deleting a policy-named subnet with another CIDR': [DELETE, { ...OURS, cidrs: [RANGE] }, undefined, ['s']],
     'a deletion of a subnet that is in use': [DELETE, OURS, '10.0.1.9'],
     'a deletion of a subnet other than the one that a policy names': [DELETE, PLAIN, undefined, ['t']],
-    'a removal of a range of a subnet without a mark': [REMOVE, PLAIN],
+    'removing a range of a subnet without an ownership tag': [REMOVE, PLAIN],
     'a removal of a range that is in use': [REMOVE, OURS, '10.0.2.9'],
     'a creation whose CIDR somebody else has': [{ ...CREATE, tags: { a: 'b' } }, PLAIN],
     'a creation whose CIDR another installation has': [CREATE, THEIRS],
-    'a creation whose mark somebody has copied to another subnet': [CREATE, { ...OURS, cidrs: [RANGE] }],
-    'the same, with its CIDR in another VPC': [CREATE, { ...OURS, network: 'other' }],
-    'a tag for a subnet that has lost its mark': [{ kind: 'tag_subnet', ...ON, tags: { a: 'b' } }, THEIRS],
+    'a creation whose ownership tag was copied to another subnet': [CREATE, { ...OURS, cidrs: [RANGE] }],
+    'a creation whose tag and CIDR were copied to another VPC': [CREATE, { ...OURS, network: 'other' }],
+    'tagging a subnet that has lost its ownership tag': [{ kind: 'tag_subnet', ...ON, tags: { a: 'b' } }, THEIRS],
     'a tag for a subnet that is gone': [{ kind: 'tag_subnet', ...ON, subnet: 't', tags: { a: 'b' } }, OURS],
   };
   for (const [name, row] of Object.entries(refused)) {

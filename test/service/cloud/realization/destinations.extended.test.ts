@@ -74,6 +74,5 @@ describe('the destination of a subnet', async () => {
     [{ cidr: '10.0.9.0/24', provider: undefined }, /^provider is missing/],
   ] as const;
   for (const [body, message] of unknown)
-    it(`says how to place the cloud subnet ${JSON.stringify(body)}`, () =>
-      refused(preview(body), 'invalid_request', message));
+    it(`asks where to create ${JSON.stringify(body)}`, () => refused(preview(body), 'invalid_request', message));
 });
