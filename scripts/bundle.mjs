@@ -55,7 +55,7 @@ const builtins = {
 
 /** The core of the command line, and small modules that a server shares with various commands. Every command loads all of them. */
 const COMMON = {
-  '.': ['marks', 'base/plural', 'base/shell-quote', 'timing/time-slicer', 'base/time-units'],
+  '.': ['marks', 'provider-error', 'base/plural', 'base/shell-quote', 'timing/time-slicer', 'base/time-units'],
   access: ['roles'],
   api: [
     'values/config-formats',
@@ -95,7 +95,7 @@ const COMMON = {
     'reservation/reservation-kind',
   ],
   process: ['replace-file'],
-  provider: ['error', 'present', 'secret-setting', 'setting'],
+  provider: ['present', 'secret-setting', 'setting'],
 };
 /** Files whose `import()` calls run only in a process that has already loaded the whole service. */
 const IN_SERVICE = /^src\/(?:compose\/(?:compose|limits|tracing)\.ts|http\/)/;

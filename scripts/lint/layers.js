@@ -10,6 +10,7 @@ export const LAYERS = {
   'base/': { imports: [] },
   'net/': { imports: [] },
   'errors.ts': { imports: [] },
+  'provider-error.ts': { imports: [] },
   'claim.ts': { imports: [] },
   'marks.ts': { imports: [] },
   'collections/': { imports: [], packages: ['flatqueue'] },
@@ -29,6 +30,11 @@ export const LAYERS = {
   },
   // the machine and its settings
   'process/': { imports: ['../package.json'], packages: ['pino', 'pino-pretty'], node: true },
+  'linux/': {
+    imports: ['net/', 'provider-error.ts', 'timing/'],
+    packages: ['@rgrove/parse-xml', 'async-mutex'],
+    node: true,
+  },
   'config/': {
     imports: ['errors.ts', 'net/', 'pool/', 'access/', 'input/', 'process/version.ts', 'timing/'],
     packages: ['croner'],
@@ -64,7 +70,16 @@ export const LAYERS = {
   'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'marks.ts', 'claim.ts'] },
   'health-checks/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'marks.ts'] },
   'provider/': {
-    imports: ['net/', 'errors.ts', 'timing/', 'drift/resource.ts', 'drift/action.ts', 'input/decode.ts'],
+    imports: [
+      'net/',
+      'errors.ts',
+      'provider-error.ts',
+      'timing/',
+      'linux/',
+      'drift/resource.ts',
+      'drift/action.ts',
+      'input/decode.ts',
+    ],
     packages: [
       'async-mutex',
       '@rgrove/parse-xml',
@@ -76,7 +91,7 @@ export const LAYERS = {
     ],
     node: true,
   },
-  'dnsmasq/': { imports: ['net/', 'guest/', 'errors.ts', 'timing/', 'process/folder.ts'], node: true },
+  'dnsmasq/': { imports: ['net/', 'guest/', 'errors.ts', 'timing/', 'linux/', 'process/folder.ts'], node: true },
   'auto-tls/': {
     imports: ['errors.ts', 'config/', 'process/folder.ts', 'process/sealed-key.ts'],
     packages: ['@peculiar/x509', 'reflect-metadata'],
@@ -88,7 +103,7 @@ export const LAYERS = {
       ...['net/', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'errors.ts'],
       ...['store/backup/write.ts', 'store/store.ts', 'store/delivered.ts', 'store/reducers.ts', 'store/history.ts'],
       ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'claim.ts', 'timing/'],
-      ...['api/validation/fields.ts', 'api/values/', 'guest/', 'health-checks/'],
+      ...['api/validation/fields.ts', 'api/values/', 'guest/', 'health-checks/', 'provider-error.ts'],
       'api/wording/lost-quorum.ts',
       'api/wording/reconnect-words.ts',
       'store/formats.ts',
@@ -127,7 +142,7 @@ export const LAYERS = {
   },
   'local-dhcp/': {
     imports: [
-      ...['net/', 'access/tenant-table.ts', 'pool/', 'plan/', 'guest/', 'dnsmasq/', 'service/'],
+      ...['net/', 'access/tenant-table.ts', 'pool/', 'plan/', 'guest/', 'linux/', 'dnsmasq/', 'service/'],
       ...['api/values/warning-limits.ts', 'config/dnsmasq-settings.ts', 'store/delivered.ts', 'store/reducers.ts'],
     ],
     node: true,
@@ -175,9 +190,8 @@ export const LAYERS = {
   'agent/': {
     imports: [
       ...['net/', 'errors.ts', 'timing/', 'api/', 'client/', 'dnsmasq/', 'guest/', 'process/', 'pool/owner/uuid.ts'],
-      ...['provider/libvirt/definition.ts', 'provider/libvirt/ticket.ts', 'provider/libvirt/virsh.ts'],
-      ...['pool/owner/nic-name.ts', 'collections/set-map.ts', 'provider/canonical.ts'],
-      'provider/proxmox/properties.ts',
+      'linux/',
+      ...['pool/owner/nic-name.ts', 'collections/set-map.ts'],
       'config/input-file.ts',
       'collections/keyed-hash.ts',
     ],
@@ -217,7 +231,7 @@ export const LAYERS = {
       ...['process/', 'config/', 'store/', 'service/', 'oidc/', 'http/', 'webhooks/', 'integration/', 'client/'],
       'web/',
       ...['etcd-member/', 'migration/', 'dnsmasq/', 'local-dhcp/', 'site-dns/', 'agent/', 'auto-tls/', 'timing/'],
-      'succession/',
+      ...['succession/', 'linux/', 'provider-error.ts'],
     ],
     packages: ['pino', 'ioredis', '@opentelemetry', 'light-my-request'],
     node: true,
@@ -229,7 +243,6 @@ export const LAYERS = {
         'agent/',
         'timing/',
         'drift/resource.ts',
-        'provider/canonical.ts',
         'provider/present.ts',
         'input/',
         'importer/',
@@ -239,12 +252,11 @@ export const LAYERS = {
       // `ippool setup server` saves the secret of a token before it creates the token.
       'http/secret.ts',
       // `ippool setup` and `ippool doctor` work with the libvirt and dnsmasq of their own host.
-      ...['provider/libvirt/', 'provider/program.ts', 'provider/error.ts', 'dnsmasq/process.ts', 'dnsmasq/discover.ts'],
+      ...['linux/', 'provider-error.ts', 'dnsmasq/process.ts', 'dnsmasq/discover.ts'],
       ...[
         'dnsmasq/configuration.ts',
         'dnsmasq/datagrams.ts',
         'dnsmasq/format.ts',
-        'dnsmasq/interfaces.ts',
         'dnsmasq/lease-labels.ts',
         'dnsmasq/tags.ts',
         'pool/owner/uuid.ts',

@@ -17,7 +17,7 @@ import { AddressBook } from './address-book.ts';
 import { Claims } from './claims.ts';
 import { PortFilter } from './filter/filter.ts';
 import { FilterMonitor } from './filter/monitor.ts';
-import type { Nft } from './filter/nft.ts';
+import type { Nft } from '../linux/nft.ts';
 import type { FilterTable } from './filter/nftables.ts';
 import { restartDnsmasqCommand } from './commands.ts';
 import { FeedFollower } from './follower.ts';

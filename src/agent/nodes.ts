@@ -7,7 +7,7 @@ import type { Fetch } from '../client/fetch.ts';
 import { canLearnFrom, type KnownNode, mergeNodes, preferredUrls, withKnownNames } from '../client/known-nodes.ts';
 import { readNodes, saveNodes } from '../client/nodes-file.ts';
 import { probeUrls } from '../client/node-choice.ts';
-import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
+import { readOwnAddresses } from '../linux/own-addresses.ts';
 import { sleep } from '../timing/retry.ts';
 import { Failover, type FailoverOptions } from './failover.ts';
 import { type AgentSettings, serversOf } from './settings.ts';

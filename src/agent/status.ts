@@ -1,6 +1,6 @@
 import { MAX_ADDRESSES } from '../api/schemas/hosts.ts';
 import type { Client } from '../client/client.ts';
-import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
+import { readOwnAddresses } from '../linux/own-addresses.ts';
 import { packageVersion } from '../process/version.ts';
 import type { AddressBook } from './address-book.ts';
 import type { FilterMonitor, FilterStatus } from './filter/monitor.ts';

@@ -1,6 +1,6 @@
 import { Agent } from '../agent/agent.ts';
 import { connectAgent } from '../agent/connect.ts';
-import { nftIn } from '../agent/filter/nft.ts';
+import { nftIn } from '../linux/nft.ts';
 import { openTable } from '../agent/filter/open-table.ts';
 import { listDhcpServers } from '../agent/hooks/dhcp-servers.ts';
 import { startLibvirt } from '../agent/libvirt/libvirt.ts';

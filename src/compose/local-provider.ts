@@ -1,5 +1,5 @@
 import type { Resource } from '../drift/resource.ts';
-import { ProviderError } from '../provider/error.ts';
+import { ProviderError } from '../provider-error.ts';
 import { kindsOf, listPages } from '../provider/listing.ts';
 import type { ProviderSettings } from '../provider/provider.ts';
 import { type ProviderAccess, ProviderConnections } from '../service/cloud/discovery/connections.ts';

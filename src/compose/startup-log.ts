@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
 import { clusterBackend } from '../config/cluster-backend.ts';
-import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
+import { readOwnAddresses } from '../linux/own-addresses.ts';
 import { plural } from '../base/plural.ts';
 import { notify } from '../process/systemd.ts';
 import { packageVersion } from '../process/version.ts';

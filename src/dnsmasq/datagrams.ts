@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, firstHost } from '../net/cidr.ts';
 import { readIfExists } from './folder.ts';
-import { readOwnAddresses } from './interfaces.ts';
+import { readOwnAddresses } from '../linux/own-addresses.ts';
 import { type DnsmasqLease, releaseOf } from './leases.ts';
 
 // Sends DNS queries and DHCP releases to dnsmasq. Every datagram goes to an address of this host.

@@ -35,7 +35,7 @@ import {
 import { type DnsmasqEntry, type DnsmasqSubnet, type OwnFiles, routedGatewayOf } from './entry.ts';
 import { type DnsmasqChange, Files, unwritable } from './files.ts';
 import { createDnsmasqFolder, readIfExists } from './folder.ts';
-import { devicesIn, readOwnAddresses, spansSubnet } from './interfaces.ts';
+import { devicesIn, readOwnAddresses, spansSubnet } from '../linux/own-addresses.ts';
 import { allowsLabels } from './lease-labels.ts';
 import { type DnsmasqLease, parseExpiries, parseLeases } from './leases.ts';
 import { LocalNames } from './local-names.ts';

@@ -1,7 +1,7 @@
 import { type Family, parseAddress } from '../net/address.ts';
 import { formatCidr } from '../net/cidr.ts';
 import { type DnsmasqEntry, type DnsmasqSubnet, routedGatewayOf } from './entry.ts';
-import { devicesIn, type OwnAddress } from './interfaces.ts';
+import { devicesIn, type OwnAddress } from '../linux/own-addresses.ts';
 
 /** The maximum number of addresses that a message lists, because the message must fit into an HTTP header. */
 const MAX_LISTED = 3;

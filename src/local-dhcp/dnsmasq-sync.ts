@@ -3,7 +3,7 @@ import { WARNING_LIMITS } from '../api/values/warning-limits.ts';
 import type { DnsmasqSettings } from '../config/dnsmasq-settings.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
-import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
+import { readOwnAddresses } from '../linux/own-addresses.ts';
 import { type DnsmasqLog, Keeper } from '../dnsmasq/keeper.ts';
 import type { NameFault } from '../dnsmasq/name-claims.ts';
 import type { Network } from '../pool/network/network.ts';

@@ -1,6 +1,6 @@
 import { Semaphore } from 'async-mutex';
 import { backoffMs, retry, type RetryPolicy } from '../timing/retry.ts';
-import { isTemporary, ProviderError, type ProviderFailure } from './error.ts';
+import { isTemporary, ProviderError, type ProviderFailure } from '../provider-error.ts';
 
 export interface CallLimits {
   /** The maximum number of concurrent requests. A request that is waiting for a retry does not count. */

@@ -1,13 +1,8 @@
 // Normalizes what a provider reports into the stored form, so that two reads of an unchanged resource are equal.
 import type { Resource } from '../drift/resource.ts';
-import { formatAddress, parseAddress } from '../net/address.ts';
-import { enclosingNetwork, formatCidr, sizeOf } from '../net/cidr.ts';
-
-/** Returns an address in canonical form, or undefined if the text is not an address. */
-export function canonicalAddress(text: string | undefined): string | undefined {
-  const address = parseAddress(text ?? '');
-  return address && formatAddress(address.family, address.value);
-}
+import { formatAddress } from '../net/address.ts';
+import { canonicalAddress } from '../net/canonical.ts';
+import { enclosingNetwork, sizeOf } from '../net/cidr.ts';
 
 /** Limits how many addresses of a block are expanded, because each is stored as a resource. Typical blocks are a /28 or a /24. */
 const MAX_BLOCK_SIZE = 1024;
@@ -21,11 +16,6 @@ export function canonicalAddresses(text = ''): string[] {
   if (block?.family !== 4) return [canonicalAddress(text.split('/')[0]) ?? []].flat();
   const length = Math.min(Number(sizeOf(block)), MAX_BLOCK_SIZE);
   return Array.from({ length }, (_, nth) => formatAddress(4, block.base + BigInt(nth)));
-}
-
-/** Returns the CIDRs without host bits, deduplicated and sorted. Texts that are not CIDRs are dropped. */
-export function canonicalCidrs(texts: readonly (string | undefined)[]): string[] {
-  return [...new Set(texts.flatMap((text) => enclosingNetwork(text ?? '') ?? []).map(formatCidr))].sort();
 }
 
 /** Builds the fields that every resource has. An empty name and empty tags are omitted. */

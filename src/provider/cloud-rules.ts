@@ -4,7 +4,7 @@ import { PoolError } from '../errors.ts';
 import { formatAddress } from '../net/address.ts';
 import { type Cidr, lastAddress, parseCidr } from '../net/cidr.ts';
 import { plural } from '../base/plural.ts';
-import { ProviderError } from './error.ts';
+import { ProviderError } from '../provider-error.ts';
 
 /** @throws PoolError `invalid_request` with the message "`field` must be `rule`", unless `isValid` is true */
 export function requireThat(isValid: boolean, field: string, rule: string): asserts isValid {

@@ -1,6 +1,6 @@
 import { type IncomingHttpHeaders, type IncomingMessage, request as sendHttp } from 'node:http';
 import { request as sendHttps } from 'node:https';
-import { failureOfStatus, ProviderError, type ProviderFailure } from './error.ts';
+import { failureOfStatus, ProviderError, type ProviderFailure } from '../provider-error.ts';
 import type { ProviderContext } from './provider.ts';
 import { proxyAgent } from './proxy.ts';
 

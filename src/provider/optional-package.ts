@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { ProviderError } from './error.ts';
+import { ProviderError } from '../provider-error.ts';
 
 /**
  * Loads an optional peer dependency. These packages are not bundled, because each is larger than the rest of ippool. This uses `require`,

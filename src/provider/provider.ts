@@ -4,9 +4,9 @@
  * `ListingPage`s of provider-independent resources (drift/resource.ts). A provider that ippool can change also has a `ProviderWriter`
  * (writer.ts).
  *
- * The other files here are shared helpers: calls.ts limits and retries requests, error.ts classifies failures, json-request.ts and
- * program.ts send HTTP requests and run programs, steps.ts pages through listings, and canonical.ts normalizes the results. "The mark" is
- * the UUID by which ippool recognizes a subnet that it has created; see drift/action.ts.
+ * The other files here are shared helpers: calls.ts limits and retries requests, json-request.ts sends them, steps.ts pages through
+ * listings, and canonical.ts normalizes the results. Providers that run programs on this machine use linux/. Every failure is a
+ * `ProviderError`. "The mark" is the UUID by which ippool recognizes a subnet that it has created; see drift/action.ts.
  */
 
 import type {

@@ -3,7 +3,7 @@ import type { Agent, AgentOptions } from 'node:https';
 import type { Socket } from 'node:net';
 import { checkServerIdentity, connect, type ConnectionOptions } from 'node:tls';
 import { HttpsProxyAgent } from 'https-proxy-agent';
-import { failureOfStatus, ProviderError } from './error.ts';
+import { failureOfStatus, ProviderError } from '../provider-error.ts';
 import { isExempt } from './no-proxy.ts';
 import type { ProviderContext } from './provider.ts';
 

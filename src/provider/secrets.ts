@@ -2,7 +2,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../errors.ts';
 import { decode } from '../input/decode.ts';
-import { ProviderError } from './error.ts';
+import { ProviderError } from '../provider-error.ts';
 import { SECRET_FILE_NAME } from './secret-setting.ts';
 
 /** The maximum size of a secret. A bundle of all public CA certificates is about 200 KiB. */

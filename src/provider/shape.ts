@@ -1,6 +1,6 @@
 import type { Static, TSchema } from 'typebox';
 import { Check } from 'typebox/schema';
-import { ProviderError } from './error.ts';
+import { ProviderError } from '../provider-error.ts';
 
 /**
  * Checks a response against a schema, and returns it. Without this check, a response from something else, such as a proxy, could be

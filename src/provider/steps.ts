@@ -1,5 +1,5 @@
 import type { Resource } from '../drift/resource.ts';
-import { ProviderError } from './error.ts';
+import { ProviderError } from '../provider-error.ts';
 import type { ListingPage } from './provider.ts';
 
 /** One paginated API call in a listing that needs several, such as interfaces followed by elastic IPs. */

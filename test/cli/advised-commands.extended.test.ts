@@ -24,7 +24,7 @@ const FOREIGN =
   /\b(?:virsh|qm|pct|npm|systemctl|journalctl|semanage|firewall-cmd|az|curl) [^,;\n]*|--live --config|--(?:max-old-space-size|conf-file|interface)\b/g;
 /** Files whose strings are input for other programs. */
 const NOT_MESSAGES =
-  /^(?:(?:agent|provider)\/libvirt\/|cli\/help\/completion|cli\/setup\/(?:dnsmasq|systemd|libvirt\/libvirtd)\.ts)/;
+  /^(?:(?:agent|linux|provider)\/libvirt\/|cli\/help\/completion|cli\/setup\/(?:dnsmasq|systemd|libvirt\/libvirtd)\.ts)/;
 
 /** The commands that print the messages of shared code. Each of them must have every flag that such a message advises by itself. */
 const PRINTED_BY: readonly (readonly [files: RegExp, commands: readonly string[]])[] = [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { CallLimiter } from '../../src/provider/calls.ts';
-import { ProviderError, type ProviderFailure } from '../../src/provider/error.ts';
+import { ProviderError, type ProviderFailure } from '../../src/provider-error.ts';
 import { testContext } from './context.ts';
 import { never } from './reading.ts';
 

@@ -1,5 +1,5 @@
 import { CallLimiter, type CallLimits, type CallOutcome } from '../../src/provider/calls.ts';
-import { ProviderError } from '../../src/provider/error.ts';
+import { ProviderError } from '../../src/provider-error.ts';
 import type { ProviderContext } from '../../src/provider/provider.ts';
 
 export interface TestContextOptions {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { ProviderAction } from '../../src/drift/action.ts';
-import { ProviderError } from '../../src/provider/error.ts';
+import { ProviderError } from '../../src/provider-error.ts';
 import { setUp, startNode, tapped, World } from '../service/cloud/execution/nodes.ts';
 import { testContext } from './context.ts';
 import { pagesOf, resourcesOf } from './reading.ts';

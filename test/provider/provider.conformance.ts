@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { inspect } from 'node:util';
 import type { Location, ResourceKind } from '../../src/drift/resource.ts';
-import { ProviderError } from '../../src/provider/error.ts';
+import { ProviderError } from '../../src/provider-error.ts';
 import { CAPABILITY_OF, kindsOf, listPages } from '../../src/provider/listing.ts';
 import type { Provider, ProviderSettings, ProviderType } from '../../src/provider/provider.ts';
 import { type TestContext, testContext, type TestContextOptions } from './context.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Drift, RemedyReport } from '../../src/api/schemas/drift.ts';
-import { ProviderError } from '../../src/provider/error.ts';
+import { ProviderError } from '../../src/provider-error.ts';
 import type { ProviderContext, ProviderSettings, ProviderType } from '../../src/provider/provider.ts';
 import { RecordingStore } from '../service/cloud/discovery/lab.ts';
 import { startSite } from '../support/site.ts';

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { inspect } from 'node:util';
 import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../src/drift/action.ts';
-import { ProviderError } from '../../src/provider/error.ts';
+import { ProviderError } from '../../src/provider-error.ts';
 import { testContext } from './context.ts';
 import { assertCanonical, never, pagesOf, resourcesOf } from './reading.ts';
 import { carryOut, creationIn, targetOf, type WritableSite, type WriteFault } from './writing.ts';

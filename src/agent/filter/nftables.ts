@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { type Nft, nftIn, removalOf } from './nft.ts';
+import { type Nft, nftIn, removalOf } from '../../linux/nft.ts';
 import type { FilteredPort, PortUse, Rules } from './rules.ts';
 import { parsePorts, parseUses, replacementOf, rulesetChangeOf, SEEN, TABLE } from './ruleset.ts';
 

@@ -6,7 +6,7 @@ import { ACK_TABLE } from '../guests/dhcp-acks.ts';
 import { type AgentSettings, type Binding, isFiltered, usesNftables } from '../settings.ts';
 import { DHCP_TABLE } from '../shared-dhcp/ruleset.ts';
 import { STATE_FILES } from '../state-folder.ts';
-import { nftIn, removalOf } from './nft.ts';
+import { nftIn, removalOf } from '../../linux/nft.ts';
 import { type FilterTable, Nftables } from './nftables.ts';
 import { TABLE } from './ruleset.ts';
 

@@ -1,7 +1,7 @@
 // Translates the port filter's rules to nft scripts, and parses nft's listings. The scripts work with nft 1.0.6 and Linux 6.1.
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { normalizeRanges, parseRange } from '../../net/range.ts';
-import { removalOf } from './nft.ts';
+import { removalOf } from '../../linux/nft.ts';
 import type { FilteredPort, FilterZone, PortRules, PortUse, Rules } from './rules.ts';
 
 export const TABLE = 'bridge ippool';

@@ -1,10 +1,10 @@
 import type { GuestAddress } from '../../api/schemas/guests.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
-import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { readOwnAddresses } from '../../linux/own-addresses.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { addressKeyOf } from '../record.ts';
 import type { Segment } from '../segment.ts';
-import { type Neighbor, readNeighbors } from '../wire/kernel.ts';
+import { type Neighbor, readNeighbors } from '../../linux/neighbors.ts';
 import { attachmentTo, probe } from '../wire/probe.ts';
 
 /**

@@ -3,7 +3,7 @@
 import type { GuestAddress } from '../../api/schemas/guests.ts';
 import { formatAddress } from '../../net/address.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../base/time-units.ts';
-import type { Nft } from '../filter/nft.ts';
+import type { Nft } from '../../linux/nft.ts';
 import { CHADDR, TYPES, YIADDR } from '../shared-dhcp/fields.ts';
 
 export const ACK_TABLE = 'bridge ippool_leases';

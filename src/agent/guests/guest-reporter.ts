@@ -8,12 +8,12 @@ import {
 } from '../../api/schemas/guests.ts';
 import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
-import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { readOwnAddresses } from '../../linux/own-addresses.ts';
 import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { nearestHostName } from '../../net/host-name.ts';
 import { backoffMs, sleep } from '../../timing/retry.ts';
 import type { AddressBook } from '../address-book.ts';
-import type { Nft } from '../filter/nft.ts';
+import type { Nft } from '../../linux/nft.ts';
 import { IdleRounds } from '../idle-rounds.ts';
 import { addressKeyOf } from '../record.ts';
 import type { Records } from '../records.ts';

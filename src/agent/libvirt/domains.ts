@@ -1,5 +1,5 @@
-import { type DomainDefinition, parseDomain } from '../../provider/libvirt/definition.ts';
-import { Virsh } from '../../provider/libvirt/virsh.ts';
+import { type DomainDefinition, parseDomain } from '../../linux/libvirt/definition.ts';
+import { Virsh } from '../../linux/libvirt/virsh.ts';
 
 /** A domain that is defined or running. */
 export interface ListedDomain {

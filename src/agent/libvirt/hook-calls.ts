@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
+import type { DomainDefinition } from '../../linux/libvirt/definition.ts';
 import { waitWhile } from '../../timing/retry.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
 import { HookActivity } from '../hooks/activity.ts';

@@ -8,9 +8,9 @@
 
 import { renderConfig } from '../../guest/render.ts';
 import { readBootId } from '../../process/process-identity.ts';
-import { type DomainDefinition, parseDomain, parsePort } from '../../provider/libvirt/definition.ts';
-import { storedTicket, storedVersion, ticketIn, withTicket } from '../../provider/libvirt/ticket.ts';
-import { UUID } from '../../provider/libvirt/virsh.ts';
+import { type DomainDefinition, parseDomain, parsePort } from '../../linux/libvirt/definition.ts';
+import { storedTicket, storedVersion, ticketIn, withTicket } from '../../linux/libvirt/ticket.ts';
+import { UUID } from '../../linux/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
 import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
 import { findLocalVms } from '../vm-facts.ts';

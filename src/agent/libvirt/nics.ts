@@ -1,5 +1,5 @@
 // Which interfaces of a domain get addresses from ippool.
-import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
+import type { DomainDefinition } from '../../linux/libvirt/definition.ts';
 import type { Agent, LocalNic, LocalVm } from '../agent.ts';
 import type { GuestPort } from '../filter/filter.ts';
 import { hasNic } from '../hooks/nics.ts';

@@ -1,6 +1,6 @@
 // The static addresses that Proxmox passes to a guest through cloud-init.
 import type { Vm } from '../../client/client.ts';
-import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { readOwnAddresses } from '../../linux/own-addresses.ts';
 import { renderConfig } from '../../guest/render.ts';
 import { withDefaultResolvers } from '../../guest/resolvers.ts';
 import type { WarnAboutGuest } from '../../guest/settings.ts';

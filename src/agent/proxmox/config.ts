@@ -1,6 +1,6 @@
 // The configuration file of a VM or a container; see qm.conf(5) and pct.conf(5).
-import { canonicalAddress } from '../../provider/canonical.ts';
-import { macInDevice, parseProperties } from '../../provider/proxmox/properties.ts';
+import { canonicalAddress } from '../../net/canonical.ts';
+import { macInDevice, parseProperties } from '../../linux/proxmox-properties.ts';
 import type { LocalNic } from '../agent.ts';
 import type { ImageName } from '../record.ts';
 import type { Binding } from '../settings.ts';

@@ -1,9 +1,9 @@
 import { Mutex } from 'async-mutex';
-import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { readOwnAddresses } from '../../linux/own-addresses.ts';
 import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { sleep, within } from '../../timing/retry.ts';
 import type { AddressBook } from '../address-book.ts';
-import { type Nft, removalOf } from '../filter/nft.ts';
+import { type Nft, removalOf } from '../../linux/nft.ts';
 import { mayBeLive, type ServedEntry, type VmRecord } from '../record.ts';
 import type { Segment } from '../segment.ts';
 import { DHCP_TABLE, renewalScriptOf } from './ruleset.ts';

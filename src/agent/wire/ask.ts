@@ -1,6 +1,6 @@
-import type { OwnAddress } from '../../dnsmasq/interfaces.ts';
+import type { OwnAddress } from '../../linux/own-addresses.ts';
 import { sleep } from '../../timing/retry.ts';
-import { forgetNeighbor, readNeighbors } from './kernel.ts';
+import { forgetNeighbor, readNeighbors } from '../../linux/neighbors.ts';
 import { probe } from './probe.ts';
 
 const POLL_MS = 200;

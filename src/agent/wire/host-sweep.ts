@@ -1,6 +1,6 @@
 import { type Device, MAX_AGE } from '../../api/schemas/sightings.ts';
 import type { Client } from '../../client/client.ts';
-import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { readOwnAddresses } from '../../linux/own-addresses.ts';
 import { PoolError } from '../../errors.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';

@@ -10,7 +10,7 @@ import type { HostsClient } from '../../client/hosts.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
 import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { sleep } from '../../timing/retry.ts';
-import { readNeighbors } from './kernel.ts';
+import { readNeighbors } from '../../linux/neighbors.ts';
 import { Ledger, REPEAT_MS } from './ledger.ts';
 import { probe } from './probe.ts';
 import { type ObservedSegment, type Survey, Surveyor } from './survey.ts';

@@ -1,9 +1,9 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import type { OwnAddress } from '../../dnsmasq/interfaces.ts';
+import type { OwnAddress } from '../../linux/own-addresses.ts';
 import { type Cidr, contains } from '../../net/cidr.ts';
 import { sleep } from '../../timing/retry.ts';
-import { type Neighbor, readRoom } from './kernel.ts';
+import { type Neighbor, readRoom } from '../../linux/neighbors.ts';
 
 /** The discard service; RFC 863. */
 const PORT = 9;

@@ -1,9 +1,9 @@
 import type { Guest, Seen } from '../../api/schemas/sightings.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
-import { type OwnAddress, readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { type OwnAddress, readOwnAddresses } from '../../linux/own-addresses.ts';
 import { type Cidr, parseCidr } from '../../net/cidr.ts';
 import type { Segment } from '../segment.ts';
-import { readGuestPorts, readLinks, readNeighbors } from './kernel.ts';
+import { readGuestPorts, readLinks, readNeighbors } from '../../linux/neighbors.ts';
 import { attachmentTo } from './probe.ts';
 
 export type ObservedSegment = Pick<Segment, 'binding' | 'vrf' | 'networks' | 'leases'>;

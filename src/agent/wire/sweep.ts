@@ -1,10 +1,10 @@
-import { type OwnAddress, readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { type OwnAddress, readOwnAddresses } from '../../linux/own-addresses.ts';
 import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
 import { type Cidr, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
 import { parseIPv4 } from '../../net/ipv4.ts';
 import { sleep } from '../../timing/retry.ts';
-import { type Neighbor, readNeighbors } from './kernel.ts';
+import { type Neighbor, readNeighbors } from '../../linux/neighbors.ts';
 import { attachmentTo, probe } from './probe.ts';
 
 const SHORTEST_PREFIX = 16;

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:dgram';
 import { waitWhile } from '../../timing/retry.ts';
 import { readTextIfExists } from '../setup/files.ts';
-import { readHostInterfaces } from '../setup/links.ts';
+import { readHostInterfaces } from '../../linux/links.ts';
 import type { Programs } from '../setup/programs.ts';
 import { Namespace } from './namespace.ts';
 

@@ -1,6 +1,6 @@
 import { plural } from '../../base/plural.ts';
 import { unpinCommand } from '../../pool/network/pins.ts';
-import { type LibvirtDhcpHost, parseNetworkXml } from '../../provider/libvirt/definition.ts';
+import { type LibvirtDhcpHost, parseNetworkXml } from '../../linux/libvirt/definition.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Libvirtd, LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
 import { type Diagnosis, offer, unknown, warning } from './diagnosis.ts';

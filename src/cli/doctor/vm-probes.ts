@@ -5,7 +5,7 @@ import { ask } from '../../agent/wire/ask.ts';
 import { attachmentTo } from '../../agent/wire/probe.ts';
 import type { Vm } from '../../client/client.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
-import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { readOwnAddresses } from '../../linux/own-addresses.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';

@@ -6,7 +6,7 @@ import { formatRange, isInRanges, normalizeRanges, parseRange, type Range } from
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { rangesOf } from '../../pool/network/ranges.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
-import type { HostInterface, HostRoute } from './links.ts';
+import type { HostInterface, HostRoute } from '../../linux/links.ts';
 import { findNetwork, type NewSegment } from './networks.ts';
 import { bindingLabelOf, readRecord, type SetupSegment } from './record.ts';
 import { setupRefusal } from './steps.ts';

@@ -5,7 +5,7 @@ import { createServer, isIPv6 } from 'node:net';
 import { parseCidr } from '../../net/cidr.ts';
 import { isDnsmasqRunning } from './dnsmasq.ts';
 import { readTextIfExists } from './files.ts';
-import { readHostInterfaces } from './links.ts';
+import { readHostInterfaces } from '../../linux/links.ts';
 import type { Programs } from './programs.ts';
 import { bindingOf, type SetupSegment } from './record.ts';
 import { hasSystemd } from './systemd.ts';

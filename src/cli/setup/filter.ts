@@ -10,7 +10,7 @@ import type { Input } from '../parse/input.ts';
 import { readAgentStatus } from './agent-status.ts';
 import { readTextIfExists, writeSetupFile } from './files.ts';
 import type { Hypervisor } from './hypervisor.ts';
-import { readHostInterfaces } from './links.ts';
+import { readHostInterfaces } from '../../linux/links.ts';
 import type { Programs } from './programs.ts';
 import { bindingLabelOf, bindingOf, type SetupSegment } from './record.ts';
 import { setupRefusal, type SetupStep } from './steps.ts';

@@ -2,7 +2,7 @@
 import type { Binding, HypervisorName } from '../../agent/settings.ts';
 import { ApiError, type Client, Unreachable } from '../../client/client.ts';
 import { type DhcpOffer, discoverServers } from '../../dnsmasq/discover.ts';
-import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { readOwnAddresses } from '../../linux/own-addresses.ts';
 import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { rangesOf } from '../../pool/network/ranges.ts';

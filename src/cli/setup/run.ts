@@ -11,7 +11,7 @@
 
 import { hypervisorOf } from '../../agent/settings.ts';
 import { ApiError } from '../../client/errors.ts';
-import { ProviderError } from '../../provider/error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { Context } from '../command.ts';
 import { Adoption } from './adoption/adoption.ts';
 import { seLinuxChanges } from './confinement.ts';

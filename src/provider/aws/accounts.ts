@@ -1,4 +1,4 @@
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { ProviderAccount } from '../provider.ts';
 import { loadEc2, loadOrganizations } from './sdk.ts';
 import type { AwsClientOptions, AwsSession } from './session.ts';

@@ -1,4 +1,4 @@
-import { failureOfStatus, ProviderError, type ProviderFailure } from '../error.ts';
+import { failureOfStatus, ProviderError, type ProviderFailure } from '../../provider-error.ts';
 
 /** An error from the SDK: either an AWS error, whose `name` is its code, or a Node.js error. */
 interface SdkError extends NodeJS.ErrnoException {

@@ -1,6 +1,6 @@
 import type { DescribeSubnetsRequest, EC2, NetworkInterface, Subnet, Vpc } from '@aws-sdk/client-ec2';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { ListingRequest } from '../provider.ts';
 import type { ListingStep } from '../steps.ts';
 import type { ProviderCall } from '../writer.ts';

@@ -4,7 +4,8 @@ import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../dri
 import { formatAddress } from '../../net/address.ts';
 import { enclosingNetwork } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
-import { canonicalAddress, canonicalCidrs, resourceFields } from '../canonical.ts';
+import { resourceFields } from '../canonical.ts';
+import { canonicalAddress, canonicalCidrs } from '../../net/canonical.ts';
 import { cloudRouterOf, fiveReservedIn } from '../cloud-rules.ts';
 
 /** Whether a CIDR block is in effect. EC2 keeps listing a block for a while after it has been removed or has failed. */

@@ -5,7 +5,7 @@ import type * as Ec2 from '@aws-sdk/client-ec2';
 import type * as Organizations from '@aws-sdk/client-organizations';
 import type * as Sqs from '@aws-sdk/client-sqs';
 import type * as Sts from '@aws-sdk/client-sts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';
 import { proxyAgent } from '../proxy.ts';

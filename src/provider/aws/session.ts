@@ -1,5 +1,5 @@
 import { MINUTE_MS } from '../../base/time-units.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { tryParseJson } from '../json.ts';
 import type { ProviderContext } from '../provider.ts';
 import { toProviderError } from './failure.ts';

@@ -1,8 +1,8 @@
 import type { NetworkInterface, Subnet } from '@aws-sdk/client-ec2';
 import { type AddRange, type CreateSubnet, MARK_TAG, type RemoveRange, type TagSubnet } from '../../drift/action.ts';
-import { canonicalCidrs } from '../canonical.ts';
+import { canonicalCidrs } from '../../net/canonical.ts';
 import { actionCidrOf, cloudRouterOf, fiveReservedIn, formatUsers, recheck } from '../cloud-rules.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { ProviderWriter, SubnetInspection } from '../writer.ts';
 import { AwsRegion } from './region.ts';
 import { awsCallsOf, subnetCreationOf, toTags } from './requests.ts';

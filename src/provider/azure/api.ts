@@ -1,7 +1,7 @@
 // https://learn.microsoft.com/rest/api/azure/
 import * as Type from 'typebox';
 import type { Static, TSchema } from 'typebox';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { type Explanation, type JsonRequest, type JsonResponse, requestJson } from '../json-request.ts';
 import type { ProviderContext } from '../provider.ts';
 import { withShape } from '../shape.ts';

@@ -2,7 +2,7 @@
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { MINUTE_MS } from '../../base/time-units.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { tryParseJson } from '../json.ts';
 import { type Explanation, requestJson } from '../json-request.ts';
 import type { ProviderContext } from '../provider.ts';

@@ -1,6 +1,6 @@
 import type * as Library from '@azure/identity';
 import { Check } from 'typebox/schema';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';
 import { type Access, type AzureCredentials, AzureOriginUrl, originOf, RESOURCE_MANAGER } from './credentials.ts';

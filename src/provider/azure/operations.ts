@@ -1,7 +1,7 @@
 // https://learn.microsoft.com/azure/azure-resource-manager/management/async-operations
 import * as Type from 'typebox';
 import { sleep } from '../../timing/retry.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { withShape } from '../shape.ts';
 import type { ProviderCall } from '../writer.ts';
 import { type AzureApi, REQUEST_ID } from './api.ts';

@@ -1,5 +1,5 @@
 import * as Type from 'typebox';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { AzureApi } from './api.ts';
 
 const Region = Type.Object({ name: Type.String() });

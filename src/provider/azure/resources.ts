@@ -6,7 +6,8 @@ import { MARK_TAG } from '../../drift/action.ts';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { enclosingNetwork } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
-import { canonicalAddresses, canonicalCidrs, resourceFields } from '../canonical.ts';
+import { canonicalAddresses, resourceFields } from '../canonical.ts';
+import { canonicalCidrs } from '../../net/canonical.ts';
 import { cloudRouterOf, fiveReservedIn } from '../cloud-rules.ts';
 import { present } from '../present.ts';
 

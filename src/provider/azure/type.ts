@@ -6,7 +6,7 @@
 
 import type { Static } from 'typebox';
 import type { Resource } from '../../drift/resource.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { ListingRequest, Provider, ProviderContext, ProviderType } from '../provider.ts';
 import { pagesOf } from '../steps.ts';
 import { AzureApi } from './api.ts';

@@ -8,7 +8,7 @@ import {
   requireRouter,
   requireThat,
 } from '../cloud-rules.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { PlannedCall, ProviderWriter, SubnetInspection } from '../writer.ts';
 import type { AzureApi } from './api.ts';
 import { azureCallOf } from './operations.ts';

@@ -1,6 +1,6 @@
 import type { Location, ObservedSubnet } from '../../drift/resource.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { Receipt } from '../writer.ts';
 
 /** The parts of the fake site that the control plane reads and changes. */

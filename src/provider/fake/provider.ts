@@ -1,6 +1,6 @@
 import type { Resource } from '../../drift/resource.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { Capability, ListingRequest, Provider, ProviderContext } from '../provider.ts';
 import type { FakeRequest, FakeSite } from './site.ts';
 import { fakeWriter } from './writer.ts';

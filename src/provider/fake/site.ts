@@ -1,6 +1,6 @@
 import type { Location, Resource, ResourceKind } from '../../drift/resource.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
-import { ProviderError, type ProviderFailure } from '../error.ts';
+import { ProviderError, type ProviderFailure } from '../../provider-error.ts';
 import type { ListingPage, ProviderAccount } from '../provider.ts';
 import { ControlPlane } from './control-plane.ts';
 

@@ -3,7 +3,7 @@ import type { ObservedSubnet } from '../../drift/resource.ts';
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { contains, firstHost, overlaps, parseCidr } from '../../net/cidr.ts';
 import { plural } from '../../base/plural.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { present } from '../present.ts';
 import type { ProviderCall, ProviderWriter, SubnetInspection } from '../writer.ts';
 import type { Effect } from './control-plane.ts';

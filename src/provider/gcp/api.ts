@@ -1,4 +1,4 @@
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { type Explanation, requestJson } from '../json-request.ts';
 import type { ProviderContext } from '../provider.ts';
 import type { GcpCredentials } from './credentials.ts';

@@ -1,5 +1,5 @@
 import type * as Library from 'google-auth-library';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { tryParseJson } from '../json.ts';
 import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';

@@ -1,7 +1,7 @@
 // Compute Engine responds to a change with an operation, which is PENDING, then RUNNING, and then DONE, with or without an error.
 // https://cloud.google.com/compute/docs/api/how-tos/api-requests-responses
 import { sleep } from '../../timing/retry.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { ProviderCall } from '../writer.ts';
 import type { GcpApi } from './api.ts';
 

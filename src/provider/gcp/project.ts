@@ -1,5 +1,5 @@
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet, Resource } from '../../drift/resource.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { ListingRequest } from '../provider.ts';
 import type { ListingStep } from '../steps.ts';
 import type { GcpApi, GcpCollection, ListRequest } from './api.ts';

@@ -4,7 +4,8 @@ import { MARK_TAG } from '../../drift/action.ts';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { formatAddress } from '../../net/address.ts';
 import { type Cidr, enclosingNetwork, lastAddress } from '../../net/cidr.ts';
-import { canonicalAddress, canonicalAddresses, canonicalCidrs, resourceFields } from '../canonical.ts';
+import { canonicalAddresses, resourceFields } from '../canonical.ts';
+import { canonicalAddress, canonicalCidrs } from '../../net/canonical.ts';
 
 type Labels = Readonly<Record<string, string>>;
 

@@ -5,7 +5,7 @@
  */
 
 import type { Resource } from '../../drift/resource.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { ListingRequest, Provider, ProviderContext, ProviderType } from '../provider.ts';
 import { type ListingStep, pagesOf } from '../steps.ts';
 import { GcpApi } from './api.ts';

@@ -7,9 +7,9 @@ import {
 } from '../../drift/action.ts';
 import { parseAddress } from '../../net/address.ts';
 import { contains } from '../../net/cidr.ts';
-import { canonicalCidrs } from '../canonical.ts';
+import { canonicalCidrs } from '../../net/canonical.ts';
 import { actionCidrOf, cloudRouterOf, formatUsers, recheck } from '../cloud-rules.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { ProviderWriter, SubnetInspection } from '../writer.ts';
 import type { GcpApi } from './api.ts';
 import { gcpCallOf, isChanging, type SubnetworkChange } from './operations.ts';

@@ -1,5 +1,5 @@
-import { type NetworkDefinition, parseNetworkXml } from './definition.ts';
-import type { Virsh } from './virsh.ts';
+import { type NetworkDefinition, parseNetworkXml } from '../../linux/libvirt/definition.ts';
+import type { Virsh } from '../../linux/libvirt/virsh.ts';
 
 export interface TaggedNetwork extends NetworkDefinition {
   /** The persistent XML, which the network uses at its next start. Undefined unless ippool defined the network. */

@@ -6,10 +6,10 @@
 
 import { ownAccount } from '../own-account.ts';
 import type { Provider, ProviderContext } from '../provider.ts';
-import { parseDomain, parseNetworkXml, parseVirshLeases } from './definition.ts';
+import { parseDomain, parseNetworkXml, parseVirshLeases } from '../../linux/libvirt/definition.ts';
 import { readTaggedNetworks } from './networks.ts';
 import { translateLibvirtAddresses, translateLibvirtNetwork, translateLibvirtSubnets } from './resources.ts';
-import { Virsh } from './virsh.ts';
+import { Virsh } from '../../linux/libvirt/virsh.ts';
 import { libvirtWriter } from './writer.ts';
 
 /** One host of libvirt. Each listing is one page, because libvirt has no paging. */

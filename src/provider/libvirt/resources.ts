@@ -1,7 +1,8 @@
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
-import { canonicalCidrs, resourceFields } from '../canonical.ts';
+import { resourceFields } from '../canonical.ts';
+import { canonicalCidrs } from '../../net/canonical.ts';
 import { present } from '../present.ts';
-import type { DomainDefinition, LibvirtDhcpHost, NetworkDefinition } from './definition.ts';
+import type { DomainDefinition, LibvirtDhcpHost, NetworkDefinition } from '../../linux/libvirt/definition.ts';
 
 /** Translates a network. The one named `default` gets `is_default`, because libvirt installs it, usually with the same prefix. */
 export function translateLibvirtNetwork({ uuid, name }: NetworkDefinition): ObservedNetwork {

@@ -1,13 +1,13 @@
 import { type CreateSubnet, MARK_TAG, type ProviderAction, type TagSubnet } from '../../drift/action.ts';
 import { actionCidrOf, formatUsers, recheck, requireThat } from '../cloud-rules.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { newSubnetGatewayOf } from '../gateway.ts';
 import { formatTagging, requireTags, retagged } from '../tags.ts';
 import type { PlannedCall, ProviderCall, ProviderWriter, SubnetInspection } from '../writer.ts';
-import { formatNetwork, parseDomain, withTags } from './definition.ts';
+import { formatNetwork, parseDomain, withTags } from '../../linux/libvirt/definition.ts';
 import { readTaggedNetworks, type TaggedNetwork } from './networks.ts';
 import { translateLibvirtSubnets } from './resources.ts';
-import { UUID, type Virsh } from './virsh.ts';
+import { UUID, type Virsh } from '../../linux/libvirt/virsh.ts';
 
 /** Names are restricted because libvirt builds file names from them, and writes those into the configuration of dnsmasq. */
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;

@@ -1,8 +1,8 @@
 import { nextSlice } from '../../timing/time-slicer.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { tryParseJson } from '../json.ts';
 import { ownAccount } from '../own-account.ts';
-import { runProgram } from '../program.ts';
+import { runProgram } from '../../linux/program.ts';
 import type { Provider, ProviderContext } from '../provider.ts';
 import { withShape } from '../shape.ts';
 import {

@@ -4,7 +4,7 @@ import type { Static } from 'typebox';
 import type { ObservedAddress, ObservedSubnet } from '../../drift/resource.ts';
 import { parseMac } from '../../net/mac.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
-import { canonicalAddress, canonicalCidrs } from '../canonical.ts';
+import { canonicalAddress, canonicalCidrs } from '../../net/canonical.ts';
 import { present } from '../present.ts';
 
 const Text = Type.Optional(Type.String());

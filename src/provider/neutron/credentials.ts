@@ -1,6 +1,6 @@
 // The variables of OpenStack's own clients: https://docs.openstack.org/python-openstackclient/latest/cli/authentication.html
 import { readFile } from 'node:fs/promises';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { ProviderContext } from '../provider.ts';
 
 type Variables = ProviderContext['environment'];

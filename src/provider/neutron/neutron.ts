@@ -1,5 +1,5 @@
 import * as Type from 'typebox';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { withShape } from '../shape.ts';
 import type { Receipt } from '../writer.ts';
 import type { Keystone, NeutronChange } from './keystone.ts';

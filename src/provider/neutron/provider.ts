@@ -5,7 +5,7 @@
  */
 
 import type { Location, Resource } from '../../drift/resource.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import type { ListingPage, ListingRequest, Provider } from '../provider.ts';
 import { type ListingStep, pagesOf } from '../steps.ts';
 import type { Keystone } from './keystone.ts';

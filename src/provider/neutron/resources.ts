@@ -4,7 +4,8 @@ import type { Static } from 'typebox';
 import { MARK_TAG } from '../../drift/action.ts';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { parseMac } from '../../net/mac.ts';
-import { canonicalAddress, canonicalCidrs, resourceFields } from '../canonical.ts';
+import { resourceFields } from '../canonical.ts';
+import { canonicalAddress, canonicalCidrs } from '../../net/canonical.ts';
 import { present } from '../present.ts';
 
 const Text = Type.Optional(Type.Union([Type.String(), Type.Null()]));

@@ -2,7 +2,7 @@
 import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/action.ts';
 import type { Location } from '../../drift/resource.ts';
 import { actionCidrOf, formatUsers, recheck, requireThat } from '../cloud-rules.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { newSubnetGatewayOf } from '../gateway.ts';
 import { formatTagging, requireTags, retagged, type Tagging } from '../tags.ts';
 import type { PlannedCall, ProviderCall, ProviderWriter, SubnetInspection } from '../writer.ts';

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import * as Type from 'typebox';
 import type { Static, TSchema } from 'typebox';
 import { Check } from 'typebox/schema';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { type Explanation, requestJson } from '../json-request.ts';
 import type { ProviderContext } from '../provider.ts';
 import { withShape } from '../shape.ts';

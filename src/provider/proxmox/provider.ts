@@ -5,7 +5,7 @@
  */
 
 import type { ObservedAddress, ObservedSubnet } from '../../drift/resource.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { ownAccount } from '../own-account.ts';
 import type { ListingPage, ListingRequest, Provider, ProviderContext } from '../provider.ts';
 import type { ProxmoxApi, ProxmoxGuestConfig, ProxmoxGuestEntry } from './cluster.ts';

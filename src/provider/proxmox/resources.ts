@@ -1,10 +1,11 @@
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet, ObservedVm } from '../../drift/resource.ts';
 import { parseMac } from '../../net/mac.ts';
-import { canonicalAddress, canonicalCidrs, resourceFields } from '../canonical.ts';
+import { resourceFields } from '../canonical.ts';
+import { canonicalAddress, canonicalCidrs } from '../../net/canonical.ts';
 import { present } from '../present.ts';
 import { parseAlias } from './alias.ts';
 import type { ProxmoxGuestConfig, ProxmoxGuestEntry, IpamEntry, ProxmoxSubnet, Vnet } from './cluster.ts';
-import { macInDevice, parseProperties } from './properties.ts';
+import { macInDevice, parseProperties } from '../../linux/proxmox-properties.ts';
 
 export function translateVnet({ vnet, alias = '' }: Vnet): ObservedNetwork {
   return { kind: 'network', id: vnet, name: parseAlias(alias).name || vnet, cidrs: [] };

@@ -1,7 +1,7 @@
 // SDN has two configurations: the pending one, which API calls change, and the running one. Applying copies all pending changes at once.
 import * as Type from 'typebox';
 import type { Static } from 'typebox';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { type ProxmoxApi, type ProxmoxSubnet, subnetsPath, unlessGone, type Vnet } from './cluster.ts';
 
 /** An SDN object as it will be after the next apply. An object that the apply will delete has its running values. */

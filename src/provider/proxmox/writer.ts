@@ -1,6 +1,6 @@
 import { type CreateSubnet, type DeleteSubnet, MARK_TAG, type TagSubnet } from '../../drift/action.ts';
 import { formatUsers, recheck } from '../cloud-rules.ts';
-import { ProviderError } from '../error.ts';
+import { ProviderError } from '../../provider-error.ts';
 import { newSubnetGatewayOf } from '../gateway.ts';
 import { retagged } from '../tags.ts';
 import type { ProviderWriter, SubnetInspection } from '../writer.ts';

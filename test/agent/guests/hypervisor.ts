@@ -6,7 +6,7 @@ import { serveSocket } from '../../../src/agent/hooks/socket.ts';
 import { LibvirtHookCalls } from '../../../src/agent/libvirt/hook-calls.ts';
 import { withDefaults } from '../../../src/agent/settings.ts';
 import { Client } from '../../../src/client/client.ts';
-import { parseDomain } from '../../../src/provider/libvirt/definition.ts';
+import { parseDomain } from '../../../src/linux/libvirt/definition.ts';
 
 const server = 'http://127.0.0.1:8080';
 const bindings = [{ bridge: 'br0', networks: ['lan', 'six'], dnsmasq: '/var/lib/hv1', observe: true }];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isStillDefined, localVmOf } from '../../../src/agent/libvirt/nics.ts';
 import { existingLibvirtVms } from '../../../src/cli/setup/libvirt/existing-vms.ts';
-import { parseDomain, parsePort } from '../../../src/provider/libvirt/definition.ts';
+import { parseDomain, parsePort } from '../../../src/linux/libvirt/definition.ts';
 import { domainXml, interfaceXml, macOf, portXml, uuidOf } from './xml.ts';
 
 const VLAN = "<vlan><tag id='42'/></vlan>";

@@ -13,7 +13,7 @@ import type { LibvirtDomains } from '../../../src/agent/libvirt/domains.ts';
 import { LibvirtHookCalls } from '../../../src/agent/libvirt/hook-calls.ts';
 import { LibvirtReconciler } from '../../../src/agent/libvirt/reconciler.ts';
 import { withDefaults } from '../../../src/agent/settings.ts';
-import { parseDomain, parsePort } from '../../../src/provider/libvirt/definition.ts';
+import { parseDomain, parsePort } from '../../../src/linux/libvirt/definition.ts';
 import { createTestApp } from '../../support/app.ts';
 import { eventually, until } from '../../support/until.ts';
 import { domainXml, interfaceXml, macOf, portXml, uuidOf } from './xml.ts';

@@ -6,7 +6,7 @@ import type { LibvirtEventListener } from '../../../src/agent/libvirt/events.ts'
 import { lastBootIn } from '../../../src/agent/libvirt/last-boot.ts';
 import { connectLibvirt } from '../../../src/agent/libvirt/libvirt.ts';
 import { missedStopsIn } from '../../../src/agent/libvirt/missed-stops.ts';
-import { parseDomain } from '../../../src/provider/libvirt/definition.ts';
+import { parseDomain } from '../../../src/linux/libvirt/definition.ts';
 import { eventually } from '../../support/until.ts';
 import { Hypervisor, withoutProcess } from '../site.ts';
 import { domainXml, interfaceXml, macOf, uuidOf } from './xml.ts';

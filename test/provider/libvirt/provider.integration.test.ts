@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Resource } from '../../../src/drift/resource.ts';
 import { LIBVIRT } from '../../../src/provider/libvirt/type.ts';
-import { Virsh } from '../../../src/provider/libvirt/virsh.ts';
+import { Virsh } from '../../../src/linux/libvirt/virsh.ts';
 import { missingChroot } from '../../support/programs/chroot.ts';
 import { type TestContext, testContext } from '../context.ts';
 import { describeProvider } from '../provider.conformance.ts';

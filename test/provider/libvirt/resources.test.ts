@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseDomain, parseNetworkXml } from '../../../src/provider/libvirt/definition.ts';
+import { parseDomain, parseNetworkXml } from '../../../src/linux/libvirt/definition.ts';
 import { translateLibvirtAddresses } from '../../../src/provider/libvirt/resources.ts';
 
 describe('the resources of libvirt', () => {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { Virsh } from '../../../src/provider/libvirt/virsh.ts';
+import { Virsh } from '../../../src/linux/libvirt/virsh.ts';
 import { testContext } from '../context.ts';
 import { never } from '../reading.ts';
 

@@ -1,7 +1,7 @@
 import { isInRanges } from '../../../net/range.ts';
 import { setupRequestFor } from '../../../pool/reservation/reservation-kind.ts';
-import { canonicalAddress } from '../../../provider/canonical.ts';
-import { type LibvirtDhcpHost, parseNetworkXml } from '../../../provider/libvirt/definition.ts';
+import { canonicalAddress } from '../../../net/canonical.ts';
+import { type LibvirtDhcpHost, parseNetworkXml } from '../../../linux/libvirt/definition.ts';
 import { DAY_SECONDS } from '../../../base/time-units.ts';
 import type { UsedAddress } from '../addresses.ts';
 import { type Clue, neighborClues } from '../adoption/evidence.ts';

@@ -3,7 +3,7 @@ import { XmlElement } from '@rgrove/parse-xml';
 import { formatAddress, parseAddress } from '../../../net/address.ts';
 import { firstHost, lastAddress, parseCidr } from '../../../net/cidr.ts';
 import { isInRanges } from '../../../net/range.ts';
-import { below, prefixesOf } from '../../../provider/libvirt/definition.ts';
+import { below, prefixesOf } from '../../../linux/libvirt/definition.ts';
 
 /** libvirt refuses two `<host>` entries that have the same value in one of these attributes. */
 const HOST_KEYS = ['ip', 'mac', 'id', 'name'] as const;

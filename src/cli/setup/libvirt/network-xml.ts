@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { parseXml, XmlElement, XmlText } from '@rgrove/parse-xml';
 import { formatAddress } from '../../../net/address.ts';
 import { firstHost, parseCidr } from '../../../net/cidr.ts';
-import { below, escape } from '../../../provider/libvirt/definition.ts';
+import { below, escape } from '../../../linux/libvirt/definition.ts';
 import { bindingOf, type SetupSegment } from '../record.ts';
 import { restoreDhcp } from './former-dhcp.ts';
 

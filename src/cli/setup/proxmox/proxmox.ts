@@ -10,7 +10,7 @@ import { flagError, type Input } from '../../parse/input.ts';
 import { bridgeNotes, bridgeSegment } from '../bridge.ts';
 import { isWritten, removeSteps, writeSetupFile, writeSteps } from '../files.ts';
 import type { Hypervisor } from '../hypervisor.ts';
-import { readHostInterfaces, readRoutes } from '../links.ts';
+import { readHostInterfaces, readRoutes } from '../../../linux/links.ts';
 import type { NewSegment } from '../networks.ts';
 import type { Programs } from '../programs.ts';
 import { bindingLabelOf, bindingOf, type SetupSegment } from '../record.ts';

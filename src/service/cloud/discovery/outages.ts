@@ -1,5 +1,5 @@
 import type { Location } from '../../../drift/resource.ts';
-import type { ProviderError } from '../../../provider/error.ts';
+import type { ProviderError } from '../../../provider-error.ts';
 
 /** After this many consecutive listings have failed, each after all its retries, the account or region counts as unreachable. */
 const MAX_FAILURES = 16;

@@ -8,7 +8,7 @@ import {
 import type { ProviderSpec, SyncEvent, SyncProblem } from '../../../drift/observed/events.ts';
 import { inOrder } from '../../../drift/observed/parts.ts';
 import { type ProviderSource, runningSync } from '../../../drift/observed/source.ts';
-import { ProviderError } from '../../../provider/error.ts';
+import { ProviderError } from '../../../provider-error.ts';
 import type { Capability } from '../../../provider/provider.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import { requirePolled, type TypeFacts } from './connections.ts';

@@ -3,7 +3,7 @@ import { listingKey } from '../../../drift/observed/key.ts';
 import { ListingComparison } from '../../../drift/observed/reading.ts';
 import type { ProviderSource } from '../../../drift/observed/source.ts';
 import { PoolError } from '../../../errors.ts';
-import { isTemporary, ProviderError } from '../../../provider/error.ts';
+import { isTemporary, ProviderError } from '../../../provider-error.ts';
 import { kindsOf, listPages } from '../../../provider/listing.ts';
 import type { Provider, ProviderAccount } from '../../../provider/provider.ts';
 import { TimeSlicer } from '../../../timing/time-slicer.ts';

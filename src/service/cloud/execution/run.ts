@@ -10,7 +10,7 @@ import type { ProposalEnded } from '../../../drift/proposals/events.ts';
 import { termsOf } from '../../../drift/proposals/policy.ts';
 import { approvalsOf, hasBegun, proposalStatusOf, type ProviderProposal } from '../../../drift/proposals/proposal.ts';
 import { PoolError } from '../../../errors.ts';
-import { isTemporary, ProviderError } from '../../../provider/error.ts';
+import { isTemporary, ProviderError } from '../../../provider-error.ts';
 import type { ProviderCall } from '../../../provider/writer.ts';
 import type { ExecutionOptions } from './options.ts';
 import { type ExecutionFence, executionScopeOf, ProposalSender } from './sender.ts';

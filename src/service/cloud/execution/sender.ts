@@ -8,7 +8,7 @@ import {
   proposalStatusOf,
   type ProviderProposal,
 } from '../../../drift/proposals/proposal.ts';
-import { ProviderError } from '../../../provider/error.ts';
+import { ProviderError } from '../../../provider-error.ts';
 import { present } from '../../../provider/present.ts';
 import type { ProviderCall } from '../../../provider/writer.ts';
 import { newUuid, numbersFrom } from '../../core/id.ts';

@@ -2,11 +2,13 @@ import { randomUUID } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ProviderError } from '../error.ts';
-import { type ProgramResult, runProgram } from '../program.ts';
-import type { ProviderContext } from '../provider.ts';
+import { ProviderError } from '../../provider-error.ts';
+import { type ProgramResult, type ProgramRun, runProgram } from '../program.ts';
 
-type VirshContext = Pick<ProviderContext, 'call' | 'environment'>;
+interface VirshContext extends Pick<ProgramRun, 'environment'> {
+  /** Runs one read, with the caller's time limit and retries. */
+  call<T>(operation: string, signal: AbortSignal, send: (signal: AbortSignal) => Promise<T>): Promise<T>;
+}
 
 /** The output of a virsh command that was run for each of several networks or domains. */
 export interface Printed {

@@ -5,7 +5,8 @@
 export type ProviderFailure = 'throttled' | 'denied' | 'gone' | 'transient';
 
 /**
- * A failed call to a provider. The message is stored and shown, so it must not contain credentials. For the same reason, it has no `cause`.
+ * A failed call to a provider, or to a program such as virsh. The message is stored and shown, so it must not contain credentials. For
+ * the same reason, it has no `cause`.
  */
 export class ProviderError extends Error {
   override readonly name = 'ProviderError';

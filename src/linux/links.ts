@@ -1,5 +1,5 @@
-import { type Cidr, enclosingNetwork } from '../../net/cidr.ts';
-import type { Programs } from './programs.ts';
+import { type Cidr, enclosingNetwork } from '../net/cidr.ts';
+import type { Iproute } from './iproute.ts';
 
 // The network interfaces of this host, as ip(8) reports them.
 
@@ -40,7 +40,7 @@ interface ReportedLink {
   readonly addr_info: readonly { readonly local: string; readonly prefixlen: number; readonly scope: string }[];
 }
 
-export async function readHostInterfaces(programs: Programs): Promise<HostInterface[]> {
+export async function readHostInterfaces(programs: Iproute): Promise<HostInterface[]> {
   const links = await report<ReportedLink>(programs, '-details', 'address');
   return links.map(({ ifname, master, link = '', linkinfo, addr_info }) => ({
     name: ifname,
@@ -58,7 +58,7 @@ export async function readHostInterfaces(programs: Programs): Promise<HostInterf
 }
 
 /** The IPv4 routes. */
-export async function readRoutes(programs: Programs): Promise<HostRoute[]> {
+export async function readRoutes(programs: Iproute): Promise<HostRoute[]> {
   const routes = await report<{ dst: string; gateway?: string; dev?: string }>(programs, 'route');
   return routes.map(({ dst, gateway, dev }) => ({
     to: enclosingNetwork(dst.includes('/') ? dst : `${dst}/32`),
@@ -68,17 +68,17 @@ export async function readRoutes(programs: Programs): Promise<HostRoute[]> {
 }
 
 /** The IPv4 addresses that this host has recently seen on a link. */
-export async function readRecentNeighbors(programs: Programs, link: string): Promise<{ ip: string; mac: string }[]> {
+export async function readRecentNeighbors(programs: Iproute, link: string): Promise<{ ip: string; mac: string }[]> {
   const neighbors = await report<{ dst: string; dev: string; lladdr?: string }>(programs, '-4', 'neighbor');
   return neighbors.flatMap(({ dst, dev, lladdr }) => (dev === link && lladdr ? [{ ip: dst, mac: lladdr }] : []));
 }
 
 /** Makes a link a port of its bridge again, after the bridge has been deleted and created. */
-export async function reattach(programs: Programs, { name, isIsolated }: HostInterface, bridge: string): Promise<void> {
+export async function reattach(programs: Iproute, { name, isIsolated }: HostInterface, bridge: string): Promise<void> {
   await programs.run('ip', 'link', 'set', 'dev', name, 'master', bridge);
   if (isIsolated) await programs.run('ip', 'link', 'set', 'dev', name, 'type', 'bridge_slave', 'isolated', 'on');
 }
 
-async function report<T>(programs: Programs, ...args: readonly string[]): Promise<T[]> {
+async function report<T>(programs: Iproute, ...args: readonly string[]): Promise<T[]> {
   return JSON.parse(await programs.run('ip', '-json', ...args)) as T[];
 }

@@ -1,5 +1,5 @@
 // The values of a guest's options; see qm.conf(5) and pct.conf(5).
-import { parseMac } from '../../net/mac.ts';
+import { parseMac } from '../net/mac.ts';
 
 /** Parses `key=value,key=value`. */
 export function parseProperties(text: string): Partial<Record<string, string>> {

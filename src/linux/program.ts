@@ -1,6 +1,5 @@
 import { execFile } from 'node:child_process';
-import { ProviderError } from './error.ts';
-import type { ProviderContext } from './provider.ts';
+import { ProviderError } from '../provider-error.ts';
 
 export interface ProgramRun {
   readonly program: string;
@@ -9,7 +8,7 @@ export interface ProgramRun {
   /** The Debian package that has the program. */
   readonly package: string;
   /** The program inherits only `PATH`, `HOME`, and `SSH_AUTH_SOCK`, which are needed to find it and its SSH keys. */
-  readonly environment: ProviderContext['environment'];
+  readonly environment: Readonly<Record<string, string | undefined>>;
   /** The working directory. The default is that of the current process. */
   readonly folder?: string | undefined;
   readonly signal: AbortSignal;

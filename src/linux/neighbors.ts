@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { parseMac } from '../../net/mac.ts';
+import { parseMac } from '../net/mac.ts';
 
 const DEFAULT_GC_THRESH3 = 1024;
 const RUN = { env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' }, timeout: 20_000, maxBuffer: 64 * 2 ** 20 } as const;

@@ -3,9 +3,11 @@ import { parseXml, XmlElement } from '@rgrove/parse-xml';
 import { parseAddress } from '../../net/address.ts';
 import type { Cidr } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
-import { canonicalAddress, canonicalCidrs } from '../canonical.ts';
-import { ProviderError } from '../error.ts';
-import type { ProviderTags } from '../tags.ts';
+import { canonicalAddress, canonicalCidrs } from '../../net/canonical.ts';
+import { ProviderError } from '../../provider-error.ts';
+
+/** The tags that ippool keeps in a network's `<metadata>`. */
+type Tags = Readonly<Record<string, string>>;
 
 export interface NetworkDefinition {
   readonly uuid: string;
@@ -17,7 +19,7 @@ export interface NetworkDefinition {
   readonly hosts: readonly LibvirtDhcpHost[];
   readonly hasDhcp: boolean;
   /** The tags of the network's first prefix. Undefined unless ippool defined the network. */
-  readonly tags: ProviderTags | undefined;
+  readonly tags: Tags | undefined;
 }
 
 /** A DHCP client and its address, from a static entry or a lease. */
@@ -55,7 +57,7 @@ export interface NewNetwork {
   readonly forward: string;
   readonly cidr: Cidr;
   readonly gateway: string;
-  readonly tags: ProviderTags;
+  readonly tags: Tags;
 }
 
 /** The XML namespace of the `<metadata>` element that holds the tags. Existing networks store it, so it must never change. */
@@ -97,7 +99,7 @@ export function formatNetwork({ uuid, name, forward, cidr, gateway, tags }: NewN
 }
 
 /** Replaces the tags in a definition, and leaves every other byte unchanged. A definition without a tags element is returned as it is. */
-export function withTags(xml: string, tags: ProviderTags): string {
+export function withTags(xml: string, tags: Tags): string {
   const element = findTags(rootOf(xml));
   return element ? xml.slice(0, element.start) + formatTags(tags) + xml.slice(element.end) : xml;
 }
@@ -106,7 +108,7 @@ function findTags(root: XmlElement): XmlElement | undefined {
   return below(root, 'metadata', 'tags').find(({ attributes }) => attributes.xmlns === NAMESPACE);
 }
 
-function formatTags(tags: ProviderTags): string {
+function formatTags(tags: Tags): string {
   const elements = Object.entries(tags).map(([key, value]) => `<tag key="${escape(key)}" value="${escape(value)}"/>`);
   return `<tags xmlns="${NAMESPACE}">${elements.join('')}</tags>`;
 }
