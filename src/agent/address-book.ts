@@ -1,7 +1,7 @@
 import { Mutex } from 'async-mutex';
 import type { NamedAddress } from '../api/values/name-blocks.ts';
 import type { HostFeedMessage, RegisteredHost } from '../api/schemas/hosts.ts';
-import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import { defaultRouteOf } from '../guest/dhcp.ts';
 import { ServedNames } from './names.ts';
 import { addressKeyOf, isLive, type VmRecord, type VrfAddress } from './record.ts';
@@ -18,7 +18,7 @@ export class AddressBook {
   readonly completed: Promise<void>;
   #onComplete: (() => void) | undefined;
   readonly #folder: AgentFolder;
-  readonly #log: DnsmasqLog;
+  readonly #log: TextLog;
   readonly #saving = new Mutex();
   #names: ServedNames;
   /**
@@ -29,7 +29,7 @@ export class AddressBook {
   #isSaved = true;
   #servesStopped = true;
 
-  constructor(segments: readonly Segment[], folder: AgentFolder, log: DnsmasqLog) {
+  constructor(segments: readonly Segment[], folder: AgentFolder, log: TextLog) {
     this.segments = segments;
     this.#folder = folder;
     this.#log = log;

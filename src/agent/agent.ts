@@ -10,7 +10,7 @@
 
 import type { Client } from '../client/client.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
-import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import { packageVersion } from '../process/version.ts';
 import { sleep } from '../timing/retry.ts';
 import { AddressBook } from './address-book.ts';
@@ -52,7 +52,7 @@ const FIRST_CONTACT_MS = 5000;
 
 interface AgentOptions {
   readonly client: Client;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
   /** Whether a hypervisor reports its VMs and calls {@link KnownVms.inspect}. Otherwise, the agent knows nothing about guests. */

@@ -1,6 +1,6 @@
 import { ApiError, Unreachable } from '../client/client.ts';
 import type { HostsClient } from '../client/hosts.ts';
-import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import { PoolError } from '../errors.ts';
 import type { VmRecord } from './record.ts';
 import type { Records } from './records.ts';
@@ -14,7 +14,7 @@ interface ClaimsOptions {
   readonly records: Records;
   readonly running: RunningGuests;
   readonly starts: Starts;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
 }
 
 /**

@@ -4,7 +4,7 @@ import { bodyWithLostQuorum, fetchFailureOf } from '../client/errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from '../client/fetch.ts';
 import { SIGN_OF_LIFE_MS } from '../client/node-choice.ts';
 import { apiErrorOf } from '../client/response.ts';
-import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import { sleep } from '../timing/retry.ts';
 import { CONFLICT } from './refusals.ts';
 
@@ -35,7 +35,7 @@ export interface FailoverOptions {
   readonly servers: readonly string[];
   readonly host: string;
   readonly fetch: Fetch;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   /** Milliseconds since any fixed time. */
   readonly now: () => number;
   /** Called when another node comes into use. */

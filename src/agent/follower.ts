@@ -1,7 +1,7 @@
 import { type DisputedAddress, type HostFeedMessage, MAX_KNOWN } from '../api/schemas/hosts.ts';
 import type { Client } from '../client/client.ts';
 import { KeyedHash } from '../collections/keyed-hash.ts';
-import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { foldVm } from '../pool/owner/uuid.ts';
 import { backoffMs, sleep } from '../timing/retry.ts';
@@ -32,7 +32,7 @@ interface FollowerOptions {
   readonly records: Records;
   readonly reporter: Reporter;
   readonly reconciler: ServiceReconciler;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
 }
 
 /** Follows this host's feed, the stream in which the service sends changes of VMs and DNS names, and reconnects whenever it ends. */

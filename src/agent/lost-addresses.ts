@@ -5,7 +5,7 @@
 import { Mutex } from 'async-mutex';
 import { furtherLossesText, lossText } from '../guest/lost-address-words.ts';
 import type { DhcpEntry } from '../api/schemas/hosts.ts';
-import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import { DAY_MS } from '../base/time-units.ts';
 import { competes } from './entries.ts';
 import { addressesInUse, isProtected } from './memory.ts';
@@ -20,7 +20,7 @@ const KEPT_MS = 365 * DAY_MS;
 interface LostAddressesOptions {
   readonly host: string;
   readonly folder: AgentFolder;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }

@@ -2,7 +2,7 @@ import { Semaphore } from 'async-mutex';
 import type { DhcpEntry, DisputedAddress, HostVm, HostVmChange } from '../api/schemas/hosts.ts';
 import type { ApiError } from '../client/client.ts';
 import type { HostsClient } from '../client/hosts.ts';
-import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { foldVm } from '../pool/owner/uuid.ts';
 import { shellWord } from '../base/shell-quote.ts';
@@ -54,7 +54,7 @@ interface ReconcilerOptions {
   readonly reporter: Reporter;
   readonly running: RunningGuests;
   readonly peers: () => Peers | undefined;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }

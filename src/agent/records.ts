@@ -1,5 +1,5 @@
 import { Mutex } from 'async-mutex';
-import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import { foldVm } from '../pool/owner/uuid.ts';
 import type { AddressBook } from './address-book.ts';
 import { UnansweredStarts } from './attempts.ts';
@@ -20,7 +20,7 @@ interface RecordsOptions {
   readonly replies?: ReplyFilter | undefined;
   /** Whether a hypervisor reports the VMs of this host. */
   readonly hasHypervisor: boolean;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }

@@ -3,7 +3,8 @@ import { isIn } from '../dnsmasq/datagrams.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { DnsmasqEntry, DnsmasqSubnet } from '../dnsmasq/entry.ts';
 import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
-import { type DnsmasqLog, Keeper, unreachedText } from '../dnsmasq/keeper.ts';
+import { Keeper, unreachedText } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import type { NameFault } from '../dnsmasq/name-claims.ts';
 import { overlaps, parseCidr } from '../net/cidr.ts';
 import { isInRanges } from '../net/range.ts';
@@ -48,7 +49,7 @@ export class Segment {
   /** The service's reasons why it cannot resolve some of the binding's networks. */
   #unresolved: readonly string[] = [];
 
-  constructor(binding: Binding, dnsmasq: SegmentDnsmasq, log: DnsmasqLog) {
+  constructor(binding: Binding, dnsmasq: SegmentDnsmasq, log: TextLog) {
     this.binding = binding;
     this.vrf = binding.vrf ?? DEFAULT_VRF;
     this.#dnsmasq = dnsmasq;

@@ -3,7 +3,7 @@ import { lostQuorumIn } from '../api/wording/lost-quorum.ts';
 import type { DhcpEntry, HostVm, HostVmRequest } from '../api/schemas/hosts.ts';
 import { ApiError, Unreachable, type Vm } from '../client/client.ts';
 import { currentEpochOf, type HostsClient } from '../client/hosts.ts';
-import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import { PoolError } from '../errors.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import { newNicName } from '../pool/owner/nic-name.ts';
@@ -97,7 +97,7 @@ interface StartsOptions {
   readonly running: RunningGuests;
   readonly guests: { reportNow(): Promise<void>; started(id: string, options: StartOptions): void };
   readonly gate: { waitedMs(id: string): number | undefined };
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }

@@ -4,7 +4,7 @@ import { open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { NamedAddress } from '../api/values/name-blocks.ts';
 import type { ServedNetwork } from '../api/schemas/hosts.ts';
-import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import { PoolError } from '../errors.ts';
 import { lockFolder, syncFolder, unwritableText } from '../process/folder.ts';
 import { isUuid } from '../pool/owner/uuid.ts';
@@ -83,18 +83,18 @@ export type AgentFolder = Pick<StateFolder, keyof StateFolder>;
 export class StateFolder {
   readonly #dir: string;
   readonly #lock: number;
-  readonly #log: DnsmasqLog;
+  readonly #log: TextLog;
   /** The VMs whose files have the extension .old. */
   readonly #outdated = new Set<string>();
 
-  private constructor(dir: string, lock: number, log: DnsmasqLog) {
+  private constructor(dir: string, lock: number, log: TextLog) {
     this.#dir = dir;
     this.#lock = lock;
     this.#log = log;
   }
 
   /** Creates the folder and locks it. @throws PoolError `usage`, `data_locked` */
-  static async open(dir: string, log: DnsmasqLog): Promise<StateFolder> {
+  static async open(dir: string, log: TextLog): Promise<StateFolder> {
     const lock = await lockFolder(dir, {
       create: () => mkdirSync(join(dir, STATE_FILES.vms), { recursive: true, mode: 0o700 }),
       unusable: (cause) => new PoolError('usage', unwritable(dir, cause), { field: 'state_dir' }, cause),

@@ -1,4 +1,4 @@
-import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import { sleep } from '../timing/retry.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Claims } from './claims.ts';
@@ -34,7 +34,7 @@ interface UpkeepOptions {
   readonly claims: Claims;
   readonly forced: ForcedReporter;
   readonly unservedNics: UnservedNics;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   readonly state: () => HostState;
   /** Milliseconds since 1970. */
   readonly now: () => number;

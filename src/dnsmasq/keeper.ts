@@ -1,3 +1,4 @@
+import type { TextLog } from '../base/text-log.ts';
 import { within } from '../timing/retry.ts';
 import type { Dnsmasq } from './dnsmasq.ts';
 
@@ -6,13 +7,8 @@ const RETRY_MS = 2000;
 /** How often the files are compared with what they should contain; milliseconds. */
 const REPAIR_MS = 60_000;
 
-export interface DnsmasqLog {
-  info(message: string): void;
-  warn(message: string): void;
-}
-
 interface KeeperOptions {
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   /** How long {@link Keeper.wait} waits; milliseconds. */
   readonly waitMs: number;
   /** The problem that {@link Keeper.wait} reports when it times out. */

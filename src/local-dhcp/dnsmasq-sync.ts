@@ -4,7 +4,8 @@ import type { DnsmasqSettings } from '../config/dnsmasq-settings.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
 import { readOwnAddresses } from '../linux/own-addresses.ts';
-import { type DnsmasqLog, Keeper } from '../dnsmasq/keeper.ts';
+import { Keeper } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../base/text-log.ts';
 import type { NameFault } from '../dnsmasq/name-claims.ts';
 import type { Network } from '../pool/network/network.ts';
 import { type DhcpServer, type LocalDhcp, SERVER } from '../service/holds/dhcp-servers.ts';
@@ -33,7 +34,7 @@ type Target = Pick<
 export async function openDnsmasqSync(
   { dir, vrf }: DnsmasqSettings,
   state: Omit<DnsmasqEntriesOptions, 'vrf'>,
-  log: DnsmasqLog,
+  log: TextLog,
 ): Promise<DnsmasqSync> {
   return new DnsmasqSync(await Dnsmasq.open(dir), { ...state, vrf }, log);
 }
@@ -44,7 +45,7 @@ export class DnsmasqSync implements LocalDhcp {
   readonly #keeper: Keeper;
   readonly #entries: DnsmasqEntries;
   readonly #options: DnsmasqEntriesOptions;
-  readonly #log: DnsmasqLog;
+  readonly #log: TextLog;
   /** The networks that each request has affected, keyed by the request's scope. */
   readonly #affected = new WeakMap<Scope, { readonly networks: Set<string>; isServed: boolean }>();
   #gaps: readonly Gap[] = [];
@@ -55,7 +56,7 @@ export class DnsmasqSync implements LocalDhcp {
   #reserving = Promise.resolve();
   #isReserveQueued = false;
 
-  constructor(dnsmasq: Target, options: DnsmasqEntriesOptions, log: DnsmasqLog) {
+  constructor(dnsmasq: Target, options: DnsmasqEntriesOptions, log: TextLog) {
     this.#dnsmasq = dnsmasq;
     this.#entries = new DnsmasqEntries(options, dnsmasq.files);
     this.#options = options;

@@ -10,7 +10,7 @@ import type { SegmentDnsmasq } from '../../src/agent/segment.ts';
 import { type AgentSettings, type Binding, withDefaults } from '../../src/agent/settings.ts';
 import type { HostVm } from '../../src/api/schemas/hosts.ts';
 import { Dnsmasq } from '../../src/dnsmasq/dnsmasq.ts';
-import type { DnsmasqLog } from '../../src/dnsmasq/keeper.ts';
+import type { TextLog } from '../../src/base/text-log.ts';
 import { discard, evidenceFolder } from '../support/evidence.ts';
 import { eventually } from '../support/until.ts';
 
@@ -161,7 +161,7 @@ interface Access {
   readonly token?: string;
   readonly networks?: string[];
   readonly machine?: string[];
-  readonly log?: DnsmasqLog;
+  readonly log?: TextLog;
   readonly now?: () => number;
   /** Whether the agent waits for {@link Hypervisor.inspect}. */
   readonly hasHypervisor?: boolean;

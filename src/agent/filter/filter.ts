@@ -9,7 +9,7 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { Mutex } from 'async-mutex';
-import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
+import type { TextLog } from '../../base/text-log.ts';
 import { within } from '../../timing/retry.ts';
 import { isEmptyRecord, newRecord, type VmRecord } from '../record.ts';
 import type { Segment } from '../segment.ts';
@@ -48,7 +48,7 @@ export class PortFilter {
   /** Asks the hypervisor for its ports again, if they can change without an event. */
   recheckPorts: (() => void) | undefined;
   readonly #table: FilterTable;
-  readonly #log: DnsmasqLog;
+  readonly #log: TextLog;
   /** The filtered segments, by zone ID. */
   readonly #segments: ReadonlyMap<string, Segment>;
   readonly #mutex = new Mutex();
@@ -64,7 +64,7 @@ export class PortFilter {
   #nextWrite: Promise<void> | undefined;
   #problem: string | undefined;
 
-  constructor(table: FilterTable, segments: readonly Segment[], log: DnsmasqLog) {
+  constructor(table: FilterTable, segments: readonly Segment[], log: TextLog) {
     this.#table = table;
     this.#log = log;
     const filtered = segments.filter(({ binding }) => isFiltered(binding));

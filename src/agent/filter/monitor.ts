@@ -1,6 +1,6 @@
 import type { FilterFinding } from '../../api/schemas/filter.ts';
 import type { HostsClient } from '../../client/hosts.ts';
-import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
+import type { TextLog } from '../../base/text-log.ts';
 import { parseAddress } from '../../net/address.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { sleep, within } from '../../timing/retry.ts';
@@ -35,7 +35,7 @@ interface MonitorOptions {
   readonly records: Records;
   readonly reconciler: ServiceReconciler;
   readonly follower: FeedFollower;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }

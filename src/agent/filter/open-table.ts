@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
+import type { TextLog } from '../../base/text-log.ts';
 import { ACK_TABLE } from '../guests/dhcp-acks.ts';
 import { type AgentSettings, type Binding, isFiltered, usesNftables } from '../settings.ts';
 import { DHCP_TABLE } from '../shared-dhcp/ruleset.ts';
@@ -25,7 +25,7 @@ export const NFTABLES_TABLES: readonly { readonly name: string; readonly isNeede
 export async function openTable(
   { bindings, state_dir }: AgentSettings,
   PATH: string | undefined,
-  log: DnsmasqLog,
+  log: TextLog,
 ): Promise<FilterTable | undefined> {
   const marker = join(state_dir, STATE_FILES.filter);
   const needless = NFTABLES_TABLES.flatMap(({ name, isNeededBy }) => (bindings.some(isNeededBy) ? [] : name));

@@ -1,4 +1,4 @@
-import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
+import type { TextLog } from '../../base/text-log.ts';
 import type { AddressBook } from '../address-book.ts';
 import type { StartGate } from '../hooks/start-gate.ts';
 import type { Records } from '../records.ts';
@@ -11,7 +11,7 @@ interface NotesOptions {
   readonly book: AddressBook;
   readonly records: Records;
   readonly gate: StartGate;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }

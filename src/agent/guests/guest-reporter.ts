@@ -9,7 +9,7 @@ import {
 import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
 import { readOwnAddresses } from '../../linux/own-addresses.ts';
-import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
+import type { TextLog } from '../../base/text-log.ts';
 import { nearestHostName } from '../../net/host-name.ts';
 import { backoffMs, sleep } from '../../timing/retry.ts';
 import type { AddressBook } from '../address-book.ts';
@@ -38,7 +38,7 @@ interface GuestReporterOptions {
   readonly host: string;
   readonly book: AddressBook;
   readonly records: Records;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   readonly nft?: Nft | undefined;
   readonly ports?: () => readonly AttachedPort[];
   /** Milliseconds since 1970. */

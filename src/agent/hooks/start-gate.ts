@@ -6,7 +6,7 @@
  */
 
 import { ApiError } from '../../client/client.ts';
-import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
+import type { TextLog } from '../../base/text-log.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
 import type { AddressBook } from '../address-book.ts';
@@ -40,7 +40,7 @@ interface StartGateOptions {
   readonly book: AddressBook;
   readonly ownership: Ownership;
   readonly guests: GuestReporter;
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }

@@ -1,6 +1,6 @@
 import { Mutex } from 'async-mutex';
 import { readOwnAddresses } from '../../linux/own-addresses.ts';
-import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
+import type { TextLog } from '../../base/text-log.ts';
 import { sleep, within } from '../../timing/retry.ts';
 import type { AddressBook } from '../address-book.ts';
 import { type Nft, removalOf } from '../../linux/nft.ts';
@@ -28,7 +28,7 @@ interface ReplyFilterOptions {
   readonly book: AddressBook;
   /** Returns the VMs' records, and a counter that increases whenever a record changes. */
   readonly records: () => { readonly all: readonly VmRecord[]; readonly changes: number };
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   readonly ownAddresses?: () => readonly string[];
 }
 

@@ -8,7 +8,7 @@ import { type Device, MAX_SIGHTINGS } from '../../api/schemas/sightings.ts';
 import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
-import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
+import type { TextLog } from '../../base/text-log.ts';
 import { sleep } from '../../timing/retry.ts';
 import { readNeighbors } from '../../linux/neighbors.ts';
 import { Ledger, REPEAT_MS } from './ledger.ts';
@@ -23,7 +23,7 @@ interface ObserverOptions {
   readonly hosts: HostsClient;
   readonly host: string;
   readonly segments: readonly ObservedSegment[];
-  readonly log: DnsmasqLog;
+  readonly log: TextLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
