@@ -11,7 +11,11 @@ import { ProviderError } from '../provider-error.ts';
  */
 export function withShape<Schema extends TSchema>(schema: Schema, response: unknown, source: string): Static<Schema> {
   if (Check(schema as TSchema, response)) return response as Static<Schema>;
-  throw new ProviderError(
+  throw unexpectedFormat(source);
+}
+
+export function unexpectedFormat(source: string): ProviderError {
+  return new ProviderError(
     'denied',
     `The response from ${source} has an unexpected format: check its address and version`,
   );

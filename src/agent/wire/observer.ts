@@ -1,6 +1,6 @@
 /*
  * This folder finds the devices that use addresses on this host's segments. In each round of the `Observer`, `survey.ts` collects evidence
- * from the kernel's neighbor table (`kernel.ts`) and from leases, `ledger.ts` decides what is news to the service and which devices to
+ * from the kernel's neighbor table and from leases, `ledger.ts` decides what is news to the service and which devices to
  * probe, and `probe.ts` sends the probes. Separately and on request, `sweep.ts` scans a whole subnet, and `ask.ts` checks given addresses.
  */
 

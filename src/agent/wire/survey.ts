@@ -3,7 +3,9 @@ import { isIn } from '../../dnsmasq/datagrams.ts';
 import { type OwnAddress, readOwnAddresses } from '../../linux/own-addresses.ts';
 import { type Cidr, parseCidr } from '../../net/cidr.ts';
 import type { Segment } from '../segment.ts';
-import { readGuestPorts, readLinks, readNeighbors } from '../../linux/neighbors.ts';
+import { SYSTEM_IPROUTE } from '../../linux/iproute.ts';
+import { readGuestPorts, readHostInterfaces } from '../../linux/links.ts';
+import { readNeighbors } from '../../linux/neighbors.ts';
 import { attachmentTo } from './probe.ts';
 
 export type ObservedSegment = Pick<Segment, 'binding' | 'vrf' | 'networks' | 'leases'>;
@@ -44,8 +46,9 @@ export class Surveyor {
 
   /** @param now milliseconds since any fixed time @throws Error if iproute2 fails */
   async take(now: number): Promise<Survey> {
-    const links = await readLinks();
-    const [ports, neighbors, own] = [await readGuestPorts(links), await readNeighbors(), readOwnAddresses()];
+    const links = await readHostInterfaces(SYSTEM_IPROUTE);
+    const ports = await readGuestPorts(SYSTEM_IPROUTE, links);
+    const [neighbors, own] = [await readNeighbors(), readOwnAddresses()];
     const [evidence, guests, attachments]: [WireEvidence[], Guest[], Attachment[]] = [[], [], []];
     for (const segment of this.#segments) {
       const { vrf, binding, networks } = segment;

@@ -1,19 +1,12 @@
 import { nextSlice } from '../../timing/time-slicer.ts';
 import { ProviderError } from '../../provider-error.ts';
-import { tryParseJson } from '../json.ts';
 import { ownAccount } from '../own-account.ts';
+import { type HostInterface, parseHostInterfaces } from '../../linux/links.ts';
+import { parseNeighbors } from '../../linux/neighbors.ts';
 import { runProgram } from '../../linux/program.ts';
 import type { Provider, ProviderContext } from '../provider.ts';
-import { withShape } from '../shape.ts';
-import {
-  interfaceAddressesOf,
-  interfaceSubnetsOf,
-  type NeighborInterface,
-  NeighborInterfaces,
-  Neighbors,
-  neighborsOn,
-  piecesOf,
-} from './table.ts';
+import { unexpectedFormat } from '../shape.ts';
+import { interfaceAddressesOf, interfaceSubnetsOf, neighborsOn, piecesOf } from './table.ts';
 
 /**
  * Reports this machine's interfaces, and the neighbors that have responded on them. It sends no packets.
@@ -33,16 +26,16 @@ export function neighborProvider(names: readonly string[] | undefined, context: 
       const failure = /not (?:permitted|supported)|denied/.test(stderr) ? 'denied' : 'transient';
       throw new ProviderError(failure, `ip ${object} failed: ${stderr.trim()}`);
     });
-  const isChosen = (link: NeighborInterface) =>
-    names?.includes(link.ifname) ?? (link.link_type !== 'loopback' && interfaceSubnetsOf(link).length > 0);
+  const isChosen = (link: HostInterface) =>
+    names?.includes(link.name) ?? (!link.isLoopback && interfaceSubnetsOf(link).length > 0);
   const readLinks = async (signal: AbortSignal) =>
-    withShape(NeighborInterfaces, tryParseJson(await show('address', signal)), 'ip address').filter(isChosen);
+    parsed(parseHostInterfaces, await show('address', signal), 'ip address').filter(isChosen);
 
   return {
     name: 'neighbor',
     capabilities: ['networks', 'subnets', 'addresses'],
     async validate(signal) {
-      const found = (await readLinks(signal)).map(({ ifname }) => ifname);
+      const found = (await readLinks(signal)).map(({ name }) => name);
       const absent = names?.find((name) => !found.includes(name));
       if (absent === undefined) return `on the interfaces ${found.join(', ') || '(none)'}`;
       throw new ProviderError(
@@ -53,21 +46,30 @@ export function neighborProvider(names: readonly string[] | undefined, context: 
     accounts: () => ownAccount(context),
     async *listNetworks({ signal }) {
       const links = await readLinks(signal);
-      yield { resources: links.map(({ ifname }) => ({ kind: 'network', id: ifname, name: ifname, cidrs: [] })) };
+      yield { resources: links.map(({ name }) => ({ kind: 'network', id: name, name, cidrs: [] })) };
     },
     async *listSubnets({ signal }) {
       yield { resources: (await readLinks(signal)).flatMap(interfaceSubnetsOf) };
     },
     async *listAddresses({ signal }) {
       const links = await readLinks(signal);
-      const ifnames = new Set(links.map(({ ifname }) => ifname));
+      const ifnames = new Set(links.map(({ name }) => name));
       const resources = links.flatMap(interfaceAddressesOf);
       for (const piece of piecesOf(await show('neighbor', signal))) {
-        resources.push(...neighborsOn(ifnames, withShape(Neighbors, tryParseJson(piece), 'ip neighbor')));
+        resources.push(...neighborsOn(ifnames, parsed(parseNeighbors, piece, 'ip neighbor')));
         await nextSlice();
       }
       // The kernel knows only the neighbors that this machine has talked to recently, so a missing address may still be in use.
       yield { resources, isSample: true };
     },
   };
+}
+
+/** @throws ProviderError `denied` */
+function parsed<Row>(parse: (json: string) => Row[], json: string, source: string): Row[] {
+  try {
+    return parse(json);
+  } catch {
+    throw unexpectedFormat(source);
+  }
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Resource } from '../../../src/drift/resource.ts';
+import { parseNeighbors } from '../../../src/linux/neighbors.ts';
 import { neighborsOn } from '../../../src/provider/neighbor/table.ts';
 import { NEIGHBOR } from '../../../src/provider/neighbor/type.ts';
 import { missingChroot } from '../../support/programs/chroot.ts';
@@ -106,7 +107,7 @@ describe('the neighbor table', () => {
       { ...entry, dst: '10.1.0.3', updated: 3601 },
     ];
     assert.deepEqual(
-      neighborsOn(new Set(['wire']), neighbors).map(({ ip }) => ip),
+      neighborsOn(new Set(['wire']), parseNeighbors(JSON.stringify(neighbors))).map(({ ip }) => ip),
       ['10.1.0.2'],
     );
   });

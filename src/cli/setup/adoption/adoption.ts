@@ -13,7 +13,7 @@ import { printable } from '../../output/printable.ts';
 import type { LeaseFileEntry } from '../../observe/lease.ts';
 import { flagError } from '../../parse/input.ts';
 import type { Hypervisor } from '../hypervisor.ts';
-import { readRecentNeighbors } from '../../../linux/links.ts';
+import { readRecentNeighbors } from '../../../linux/neighbors.ts';
 import type { Programs } from '../programs.ts';
 import { bindingLabelOf, type SetupSegment } from '../record.ts';
 import { setupRefusal, type StepPlan } from '../steps.ts';

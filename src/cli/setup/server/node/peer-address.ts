@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, isIP, isIPv6 } from 'node:net';
 import { memberClientAddress, parseHostPort } from '../../../../config/cluster-file.ts';
 import { machineAddresses } from '../../../../config/machine-names.ts';
+import { type HostInterface, readDefaultLink, readHostInterfaces } from '../../../../linux/links.ts';
 import { flagError, type Input } from '../../../parse/input.ts';
 import { listenerOn } from '../../listener.ts';
 import type { Programs } from '../../programs.ts';
@@ -13,15 +14,6 @@ import { setupRefusal } from '../../steps.ts';
 const PEER_PORT = 7380;
 /** The private bridges of libvirt, Docker, LXC, and Podman, which usually have the same addresses on every host. */
 const PRIVATE_BRIDGE = /^(?:virbr|docker|lxcbr|podman)\d/;
-
-interface Link {
-  readonly ifname?: string;
-  readonly addr_info?: readonly {
-    readonly local?: string;
-    readonly temporary?: boolean;
-    readonly secondary?: boolean;
-  }[];
-}
 
 /**
  * Returns host:port for a new member, and checks that its ports are free.
@@ -60,14 +52,16 @@ function withPort(host: string, port: number): string {
 
 /** Returns the address on the interface of the default route, or else the only address that other hosts can reach. IPv4 is preferred. */
 async function mainAddress(programs: Programs): Promise<string> {
-  const ip = async <T>(...args: string[]) => JSON.parse(await programs.run('ip', '-json', ...args)) as T[];
   const local = readRecord().segments.flatMap(({ is_local, bridge }) => (is_local ? [bridge] : []));
-  for (const family of ['-4', '-6']) {
-    const links = await ip<Link>(family, 'address', 'show', 'up', 'scope', 'global');
-    const routes = await ip<{ readonly dev?: string }>(family, 'route', 'show', 'default');
-    const shared = links.filter(({ ifname = '' }) => !PRIVATE_BRIDGE.test(ifname) && !local.includes(ifname));
-    const routed = addressesOf(shared.filter(({ ifname }) => ifname === routes[0]?.dev));
-    const [address, ...others] = routed.length > 0 ? routed : addressesOf(shared);
+  const links = await readHostInterfaces(programs);
+  const shared = links.filter(({ name, isUp }) => isUp && !PRIVATE_BRIDGE.test(name) && !local.includes(name));
+  for (const family of [4, 6] as const) {
+    const uplink = await readDefaultLink(programs, family);
+    const routed = addressesOf(
+      shared.filter(({ name }) => name === uplink),
+      family,
+    );
+    const [address, ...others] = routed.length > 0 ? routed : addressesOf(shared, family);
     if (others.length > 0)
       throw flagError(
         'peer-address',
@@ -81,9 +75,14 @@ async function mainAddress(programs: Programs): Promise<string> {
 }
 
 /** Leaves out the addresses that are likely to change or move, such as a floating address. */
-function addressesOf(links: readonly Link[]): string[] {
-  const entries = links.flatMap(({ addr_info = [] }) => addr_info);
-  return entries.flatMap(({ local, temporary, secondary }) => (local && !temporary && !secondary ? [local] : []));
+function addressesOf(links: readonly HostInterface[], family: 4 | 6): string[] {
+  return links
+    .flatMap(({ addresses }) => addresses)
+    .filter(
+      ({ cidr, isGlobal, isTemporary, isSecondary }) =>
+        cidr.family === family && isGlobal && !isTemporary && !isSecondary,
+    )
+    .map(({ ip }) => ip);
 }
 
 async function requireFree(port: number, programs: Programs): Promise<void> {
