@@ -1,3 +1,4 @@
+import { parseStatusFile } from '../linux/libvirt/leases.ts';
 import { parseAddress } from '../net/address.ts';
 import { parseMac } from '../net/mac.ts';
 import { leaseLabelOf } from './lease-labels.ts';
@@ -56,10 +57,10 @@ export function parseExpiries(text: string): Map<string, string> {
 /** Converts libvirt's JSON lease file to dnsmasq's format. A partly written file yields no leases. */
 function fromLibvirt(json: string): string {
   try {
-    const lines = (JSON.parse(json) as Partial<Record<string, string>>[]).map((lease) => {
-      const { 'ip-address': ip = '', 'client-id': client = '', 'server-duid': server = '' } = lease;
-      return `duid ${server}\n${lease['expiry-time'] ?? 0} ${(ip.includes(':') ? lease.iaid : lease['mac-address']) ?? ''} ${ip} * ${client}`;
-    });
+    const lines = parseStatusFile(json).map(
+      ({ ip = '', mac = '', iaid = '', expiry = 0, clientId = '', serverDuid = '' }) =>
+        `duid ${serverDuid}\n${expiry} ${ip.includes(':') ? iaid : mac} ${ip} * ${clientId}`,
+    );
     return lines.join('\n');
   } catch {
     return '';

@@ -1,5 +1,6 @@
 import { lineError } from '../../input/file-error.ts';
-import { isObject, linesOfItems, readJson } from '../../input/json.ts';
+import { linesOfItems, readJson } from '../../input/json.ts';
+import { libvirtLeaseOf } from '../../linux/libvirt/leases.ts';
 import { addressAt, type LeaseFileEntry } from './lease.ts';
 
 /** Parses a lease file of libvirt, such as /var/lib/libvirt/dnsmasq/virbr0.status. @throws PoolError `usage`, `import_refused` */
@@ -8,12 +9,8 @@ export function parseLibvirtLeases(text: string, file: string): LeaseFileEntry[]
   const lines = linesOfItems(text).get('');
   return entries.map((entry, index) => {
     const line = lines?.[index] ?? 1;
-    const expiry = isObject(entry) ? entry['expiry-time'] : undefined;
-    if (!isObject(entry) || typeof expiry !== 'number')
-      throw lineError(file, line, 'starts an entry without an expiry-time in seconds');
-    const [ip, mac, hostname] = [entry['ip-address'], entry['mac-address'], entry.hostname].map((value) =>
-      typeof value === 'string' ? value : undefined,
-    );
+    const { ip, mac, hostname, expiry } = libvirtLeaseOf(entry);
+    if (expiry === undefined) throw lineError(file, line, 'starts an entry without an expiry-time in seconds');
     return { ip: addressAt(file, line, ip), expiry: expiry || Infinity, mac, hostname };
   });
 }

@@ -173,14 +173,6 @@ function taggingOf([vlan]: readonly XmlElement[]): { readonly isTagged?: true } 
   return isPlain ? {} : { isTagged: true };
 }
 
-/** Parses the table of `virsh net-dhcp-leases`: expiry, MAC, protocol, address, hostname, and client id. */
-export function parseVirshLeases(table: string): LibvirtDhcpHost[] {
-  return [...table.matchAll(/(\S+) +ipv[46] +(\S+)\/\d+ +(\S+)/g)].flatMap(([, mac = '', address, hostname]) => {
-    const ip = canonicalAddress(address);
-    return ip ? [{ ip, mac: parseMac(mac), hostname: hostname === '-' ? undefined : hostname }] : [];
-  });
-}
-
 /** Without a netmask, libvirt takes 64 for IPv6, and the class of the address for IPv4 (RFC 791 section 2.3). */
 function prefixLength(ip: string, netmask = ''): number {
   const mask = parseAddress(netmask);

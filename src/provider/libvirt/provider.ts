@@ -6,7 +6,8 @@
 
 import { ownAccount } from '../own-account.ts';
 import type { Provider, ProviderContext } from '../provider.ts';
-import { parseDomain, parseNetworkXml, parseVirshLeases } from '../../linux/libvirt/definition.ts';
+import { parseDomain, parseNetworkXml } from '../../linux/libvirt/definition.ts';
+import { parseVirshLeases } from '../../linux/libvirt/leases.ts';
 import { readTaggedNetworks } from './networks.ts';
 import { translateLibvirtAddresses, translateLibvirtNetwork, translateLibvirtSubnets } from './resources.ts';
 import { Virsh } from '../../linux/libvirt/virsh.ts';

@@ -2,6 +2,7 @@ import { isInRanges } from '../../../net/range.ts';
 import { setupRequestFor } from '../../../pool/reservation/reservation-kind.ts';
 import { canonicalAddress } from '../../../net/canonical.ts';
 import { type LibvirtDhcpHost, parseNetworkXml } from '../../../linux/libvirt/definition.ts';
+import { parseStatusFile } from '../../../linux/libvirt/leases.ts';
 import { DAY_SECONDS } from '../../../base/time-units.ts';
 import type { UsedAddress } from '../addresses.ts';
 import { type Clue, neighborClues } from '../adoption/evidence.ts';
@@ -116,15 +117,11 @@ export function macsOn({ libvirt_network, bridge }: SetupSegment, { interfaces }
 
 /** Returns the leases that have not expired, the latest first. An expiry of 0 means that the lease never expires. */
 function leasesIn(json: string, now: number): Sighting[] {
-  const leases = JSON.parse(json.trim() || '[]') as {
-    'ip-address': string;
-    'mac-address'?: string;
-    'expiry-time': number;
-  }[];
-  return leases
-    .toSorted((a, b) => b['expiry-time'] - a['expiry-time'])
-    .flatMap(({ 'ip-address': ip, 'mac-address': mac, 'expiry-time': end }): Sighting[] => {
-      if (end === 0) return [{ ip, mac, source: 'lease' }];
-      return end > now ? [{ ip, mac, source: 'lease', seconds: Math.ceil(end - now) }] : [];
+  return parseStatusFile(json)
+    .toSorted((a, b) => (b.expiry ?? 0) - (a.expiry ?? 0))
+    .flatMap(({ ip, mac, expiry }): Sighting[] => {
+      if (ip === undefined || expiry === undefined) return [];
+      if (expiry === 0) return [{ ip, mac, source: 'lease' }];
+      return expiry > now ? [{ ip, mac, source: 'lease', seconds: Math.ceil(expiry - now) }] : [];
     });
 }
