@@ -8,9 +8,8 @@
 
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { Mutex } from 'async-mutex';
 import type { TextLog } from '../../base/text-log.ts';
-import { within } from '../../timing/retry.ts';
+import { NftQueue } from '../../linux/nft-queue.ts';
 import { isEmptyRecord, newRecord, type VmRecord } from '../record.ts';
 import type { Segment } from '../segment.ts';
 import { type Binding, isFiltered } from '../settings.ts';
@@ -25,9 +24,6 @@ import {
   zoneOf,
 } from './rules.ts';
 import { isExpressible } from './ruleset.ts';
-
-/** How long a start waits for nft; milliseconds. */
-const PATIENCE_MS = 3000;
 
 /** A port as the hypervisor reports it. */
 export interface GuestPort extends Pick<FilteredPort, 'name' | 'vmid' | 'mac' | 'staticIps' | 'undecidedIps'> {
@@ -48,10 +44,9 @@ export class PortFilter {
   /** Asks the hypervisor for its ports again, if they can change without an event. */
   recheckPorts: (() => void) | undefined;
   readonly #table: FilterTable;
-  readonly #log: TextLog;
   /** The filtered segments, by zone ID. */
   readonly #segments: ReadonlyMap<string, Segment>;
-  readonly #mutex = new Mutex();
+  readonly #queue: NftQueue;
   /**
    * The VMs' records. This copy is updated before the one in ../records.ts, so that an address passes the filter before dnsmasq offers it.
    */
@@ -61,19 +56,24 @@ export class PortFilter {
   readonly #rules = new Map<string, PortRules>();
   #zones: ReadonlyMap<string, FilterZone> = new Map();
   #areZonesOutdated = false;
-  #nextWrite: Promise<void> | undefined;
-  #problem: string | undefined;
 
   constructor(table: FilterTable, segments: readonly Segment[], log: TextLog) {
     this.#table = table;
-    this.#log = log;
+    this.#queue = new NftQueue(
+      () =>
+        table.write(this.rules).then(
+          () => undefined,
+          (error: unknown) => this.#giveUp(error as Error),
+        ),
+      (problem) => log.warn(`Port filter: ${problem}`),
+    );
     const filtered = segments.filter(({ binding }) => isFiltered(binding));
     this.#segments = new Map(filtered.map((segment) => [zoneIdOf(segment.binding), segment]));
   }
 
   /** Why the rules are not in the kernel. */
   get problem(): string | undefined {
-    return this.#problem;
+    return this.#queue.problem;
   }
 
   get rules(): Rules {
@@ -99,7 +99,7 @@ export class PortFilter {
     this.#zones = new Map(Array.from(this.#segments, ([id, segment]) => [id, zoneOf(id, segment, records)]));
     this.#areZonesOutdated = false;
     this.#decide(this.#ports.keys());
-    return this.#write();
+    return this.#queue.writeForStart();
   }
 
   /**
@@ -110,7 +110,8 @@ export class PortFilter {
     if (isEmptyRecord(record)) this.#records.delete(record.id);
     else this.#records.set(record.id, record);
     this.#areZonesOutdated = true;
-    if (this.#decide(this.ports.flatMap(({ name, vmId }) => (vmId === record.id ? name : [])))) await this.#write();
+    if (this.#decide(this.ports.flatMap(({ name, vmId }) => (vmId === record.id ? name : []))))
+      await this.#queue.writeForStart();
   }
 
   /**
@@ -127,26 +128,26 @@ export class PortFilter {
       for (const { binding, ...port } of ports)
         if (binding && isFiltered(binding)) this.#ports.set(port.name, { ...port, vmId, zone: zoneIdOf(binding) });
     // Even if nothing has changed, wait for a write in progress, which may be removing the rules of an earlier port with the same name.
-    if (this.#decide(names) || this.#mutex.isLocked()) await this.#write();
+    if (this.#decide(names) || this.#queue.isBusy) await this.#queue.writeForStart();
   }
 
   /** Stops filtering a NIC until the hypervisor reports its port again. */
   async forgetNic(vmId: string, mac: string | undefined): Promise<void> {
     const names = this.ports.flatMap((port) => (port.vmId === vmId && port.mac === mac ? port.name : []));
     for (const name of names) this.#ports.delete(name);
-    if (this.#decide(names)) await this.#write();
+    if (this.#decide(names)) await this.#queue.writeForStart();
   }
 
   /** Returns the violations that the kernel has recorded since the last call, and repairs the table. Call it every few seconds. */
   async takeUses(): Promise<PortUse[]> {
-    const uses = await this.#mutex.runExclusive(() => this.#table.takeUses()).catch(() => []);
-    await (this.#areZonesOutdated ? this.refresh() : this.#write());
+    const uses = await this.#queue.run(() => this.#table.takeUses()).catch(() => []);
+    await (this.#areZonesOutdated ? this.refresh() : this.#queue.writeForStart());
     return uses;
   }
 
   /** Resolves when no nft is running. */
   idle(): Promise<void> {
-    return this.#mutex.waitForUnlock();
+    return this.#queue.idle();
   }
 
   /** Recomputes the rules of the named ports. @returns whether any have changed */
@@ -162,24 +163,6 @@ export class PortFilter {
       else this.#rules.delete(name);
     }
     return isChanged;
-  }
-
-  /** Writes the rules to the kernel, and waits a limited time for that. Calls that arrive during a write share the next write. */
-  #write(): Promise<void> {
-    const next = (this.#nextWrite ??= this.#mutex.runExclusive(async () => {
-      this.#nextWrite = undefined;
-      const problem = await this.#table.write(this.rules).then(
-        () => undefined,
-        (error: unknown) => this.#giveUp(error as Error),
-      );
-      if (problem !== undefined && problem !== this.#problem) this.#log.warn(`Port filter: ${problem}`);
-      this.#problem = problem;
-    }));
-    return within(
-      PATIENCE_MS,
-      () => next,
-      () => undefined,
-    );
   }
 
   /** Removes the table after a failed write, because outdated rules could cut off a well-behaved guest. @returns the problem to report */

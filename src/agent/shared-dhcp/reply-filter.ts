@@ -1,9 +1,9 @@
-import { Mutex } from 'async-mutex';
 import { readOwnAddresses } from '../../linux/own-addresses.ts';
 import type { TextLog } from '../../base/text-log.ts';
-import { sleep, within } from '../../timing/retry.ts';
+import { sleep } from '../../timing/retry.ts';
 import type { AddressBook } from '../address-book.ts';
 import { type Nft, removalOf } from '../../linux/nft.ts';
+import { NftQueue } from '../../linux/nft-queue.ts';
 import { mayBeLive, type ServedEntry, type VmRecord } from '../record.ts';
 import type { Segment } from '../segment.ts';
 import { DHCP_TABLE, renewalScriptOf } from './ruleset.ts';
@@ -12,8 +12,6 @@ import { DHCP_TABLE, renewalScriptOf } from './ruleset.ts';
 const ROUND_MS = 2000;
 /** The rules are renewed after this many rounds, so that several renewals fit into their lifetime; see ruleset.ts. */
 const ROUNDS_PER_RENEWAL = 4;
-/** How long a start waits for nft; milliseconds. */
-const PATIENCE_MS = 3000;
 
 /** The status of a binding with `keep_dhcp`, for `ippool doctor`. */
 export interface ReplyFilterStatus {
@@ -39,15 +37,17 @@ interface ReplyFilterOptions {
 export class ReplyFilter {
   readonly #options: ReplyFilterOptions;
   readonly #segments: readonly Segment[];
-  readonly #mutex = new Mutex();
+  readonly #queue: NftQueue;
   /** The MACs that were last written to the kernel's rules. */
   #written: ReadonlySet<string> = new Set();
-  #nextWrite: Promise<void> | undefined;
-  #problem: string | undefined;
 
   constructor(options: ReplyFilterOptions) {
     this.#options = options;
     this.#segments = options.book.segments.filter(({ binding }) => binding.keep_dhcp);
+    this.#queue = new NftQueue(
+      () => this.#write(),
+      (problem) => options.log.warn(`Other DHCP servers can answer the guests: ${problem}`),
+    );
   }
 
   /** Resolves when the signal is aborted and no nft is running. The rules stay, so they outlast a restart of the agent. */
@@ -55,23 +55,19 @@ export class ReplyFilter {
     let known: string | undefined;
     for (let round = 0; !signal.aborted; round++) {
       const state = JSON.stringify([this.#options.records().changes, this.#segments.map(({ answered }) => answered)]);
-      if (state !== known || round % ROUNDS_PER_RENEWAL === 0) await this.#write();
+      if (state !== known || round % ROUNDS_PER_RENEWAL === 0) await this.#queue.write();
       known = state;
       await sleep(ROUND_MS, signal);
     }
-    await this.#mutex.waitForUnlock();
+    await this.#queue.idle();
   }
 
   /** Waits a limited time until the rules cover the NICs of a changed VM, whose guest may be about to ask for its address. */
   async admit(record: VmRecord): Promise<void> {
     const entries = this.#segments.flatMap((segment) => this.#entriesOf([record], segment));
     // A write that is under way may be removing one of these NICs.
-    if (entries.every(({ mac }) => this.#written.has(mac) && !this.#mutex.isLocked())) return;
-    await within(
-      PATIENCE_MS,
-      () => this.#write(),
-      () => undefined,
-    );
+    if (entries.every(({ mac }) => this.#written.has(mac) && !this.#queue.isBusy)) return;
+    await this.#queue.writeForStart();
   }
 
   statusOf(segment: Segment): ReplyFilterStatus {
@@ -79,7 +75,7 @@ export class ReplyFilter {
     const outdated = isOutdated ? 'the service is too old to tell the agent the range. Upgrade the service' : null;
     const macs = this.#entriesOf(this.#options.records().all, segment).map(({ mac }) => mac);
     return {
-      problem: this.#problem ?? outdated,
+      problem: this.#queue.problem ?? outdated,
       nics: new Set(macs.filter((mac) => this.#written.has(mac))).size,
     };
   }
@@ -105,19 +101,15 @@ export class ReplyFilter {
     return entries.filter(({ network }) => answered.includes(network));
   }
 
-  /** Writes the rules to the kernel. Calls that arrive during a write share the next write. */
-  #write(): Promise<void> {
-    return (this.#nextWrite ??= this.#mutex.runExclusive(async () => {
-      this.#nextWrite = undefined;
-      const problem = await this.#renew().then(
-        () => undefined,
-        (error: unknown) => (error as Error).message,
-      );
-      if (problem !== undefined && problem !== this.#problem)
-        this.#options.log.warn(`Other DHCP servers can answer the guests: ${problem}`);
-      if (problem !== undefined) this.#written = new Set();
-      this.#problem = problem;
-    }));
+  /** @returns the problem, if the rules could not be written */
+  async #write(): Promise<string | undefined> {
+    try {
+      await this.#renew();
+      return undefined;
+    } catch (error) {
+      this.#written = new Set();
+      return (error as Error).message;
+    }
   }
 
   async #renew(): Promise<void> {
