@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 import { closeSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
+import { rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { NamedAddress } from '../api/values/name-blocks.ts';
 import type { ServedNetwork } from '../api/schemas/hosts.ts';
 import type { TextLog } from '../base/text-log.ts';
 import { PoolError } from '../errors.ts';
 import { lockFolder, syncFolder, unwritableText } from '../process/folder.ts';
+import { replaceFile } from '../process/replace-file.ts';
 import { isUuid } from '../pool/owner/uuid.ts';
 import type { VmRecord } from './record.ts';
 import { formatFile, parseFile, READERS } from './state-files.ts';
@@ -205,10 +206,8 @@ export class StateFolder {
   async #write(name: string, content: object | undefined): Promise<void> {
     const path = join(this.#dir, name);
     try {
-      if (content) {
-        await writeDurably(`${path}.tmp`, formatFile(content));
-        await rename(`${path}.tmp`, path);
-      } else await rm(path, { force: true });
+      if (content) await replaceFile(path, formatFile(content));
+      else await rm(path, { force: true });
       await syncFolder(dirname(path));
     } catch (cause) {
       throw new PoolError('data_io', unwritable(this.#dir, cause), {}, cause);
@@ -225,16 +224,6 @@ function stemOf(id: string): string {
   const encoded = encodeURIComponent(id);
   if (encoded.length <= MAX_STEM) return encoded;
   return `${encoded.slice(0, 100)}+${createHash('sha256').update(id).digest('hex')}`;
-}
-
-async function writeDurably(path: string, text: string): Promise<void> {
-  const file = await open(path, 'w');
-  try {
-    await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
 }
 
 function unwritable(dir: string, cause: unknown): string {

@@ -1,12 +1,17 @@
 // Replaces a file atomically: a reader sees the old or the new content, even after a crash. The new content is synced before it gets the
 // file's name. If the replacement must survive a power failure, call `syncFolder` afterwards.
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 
-interface ReplaceOptions {
-  /** The mode of the new file, before the umask is applied. The default is 0o666. */
-  readonly mode?: number;
+interface TemporaryName {
   /** Whether several processes may replace the file at the same time. Each then uses its own temporary file. */
   readonly isShared?: boolean;
+  /** Whether the temporary file's name begins with a dot, for a folder in which another program reads or runs every file. */
+  readonly isHidden?: boolean;
+}
+
+interface ReplaceOptions extends TemporaryName {
+  /** The mode of the new file, before the umask is applied. The default is 0o666. */
+  readonly mode?: number;
 }
 
 interface Owner {
@@ -18,11 +23,11 @@ interface Owner {
 export async function replaceFile(
   path: string,
   text: string,
-  { mode, isShared, owner }: ReplaceOptions & { readonly owner?: Owner | undefined } = {},
+  { mode, owner, ...naming }: ReplaceOptions & { readonly owner?: Owner | undefined } = {},
 ): Promise<void> {
   // Every command loads this file, but few of them need this module.
   const { open, rename, rm } = process.getBuiltinModule('node:fs/promises');
-  const temporary = temporaryPath(path, isShared);
+  const temporary = temporaryPath(path, naming);
   await rm(temporary, { force: true }); // a leftover may have a wider mode, or be a link
   try {
     const file = await open(temporary, 'wx', mode);
@@ -40,12 +45,29 @@ export async function replaceFile(
   }
 }
 
-/** Like {@link replaceFile}, for callers that cannot wait for a promise. @throws Error from the file system */
-export function replaceFileSync(path: string, text: string, { mode, isShared }: ReplaceOptions = {}): void {
-  const temporary = temporaryPath(path, isShared);
+/**
+ * Like {@link replaceFile}, for callers that cannot wait for a promise.
+ *
+ * @param options with `ignoresUmask`, the file gets exactly `mode`
+ * @throws Error from the file system
+ */
+export function replaceFileSync(
+  path: string,
+  text: string,
+  { mode = 0o666, ignoresUmask, ...naming }: ReplaceOptions & { readonly ignoresUmask?: boolean } = {},
+): void {
+  replaceWith(path, naming, (temporary) => {
+    writeFileSync(temporary, text, { flag: 'wx', mode, flush: true });
+    if (ignoresUmask) chmodSync(temporary, mode);
+  });
+}
+
+/** Replaces a path with the file or link that `create` makes at a temporary path. @throws Error from the file system */
+export function replaceWith(path: string, naming: TemporaryName, create: (temporary: string) => void): void {
+  const temporary = temporaryPath(path, naming);
   rmSync(temporary, { force: true });
   try {
-    writeFileSync(temporary, text, { flag: 'wx', mode, flush: true });
+    create(temporary);
     renameSync(temporary, path);
   } catch (error) {
     rmSync(temporary, { force: true });
@@ -53,6 +75,7 @@ export function replaceFileSync(path: string, text: string, { mode, isShared }: 
   }
 }
 
-function temporaryPath(path: string, isShared = false): string {
-  return isShared ? `${path}.${process.pid}.tmp` : `${path}.tmp`;
+function temporaryPath(path: string, { isShared, isHidden }: TemporaryName): string {
+  const stem = isHidden ? path.replace(/[^/]*$/, '.$&') : path;
+  return isShared ? `${stem}.${process.pid}.tmp` : `${stem}.tmp`;
 }

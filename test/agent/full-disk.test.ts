@@ -21,7 +21,7 @@ function fillDisk(t: TestContext, { settings }: Hypervisor): () => void {
   const [{ writeFileSync }, { open }] = [fs, fs.promises];
   const mocks = [
     t.mock.method(fs, 'writeFileSync', (path, ...rest) => (refuse(path), writeFileSync(path, ...rest))),
-    t.mock.method(fs.promises, 'open', async (path, flags) => (flags === 'w' && refuse(path), open(path, flags))),
+    t.mock.method(fs.promises, 'open', async (path, flags) => (flags === 'wx' && refuse(path), open(path, flags))),
   ];
   syncBuiltinESMExports();
   const repair = () => {

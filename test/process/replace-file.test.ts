@@ -55,3 +55,23 @@ for (const replace of [replaceFile, replaceFileSync]) {
     });
   });
 }
+
+describe('the options of replaceFileSync', () => {
+  it('gives the file its exact mode if the umask is to be ignored', (t) => {
+    const { path } = setUp(t);
+    const umask = process.umask(0o077);
+    try {
+      replaceFileSync(path, 'new', { mode: 0o755, ignoresUmask: true });
+    } finally {
+      process.umask(umask);
+    }
+    assert.equal(statSync(path).mode & 0o777, 0o755);
+  });
+
+  it('starts the name of a hidden temporary file with a dot', (t) => {
+    const { folder, path } = setUp(t);
+    for (const name of ['.file.tmp', 'file.tmp']) writeFileSync(join(folder, name), 'left by a crash');
+    replaceFileSync(path, 'new', { isHidden: true });
+    assert.deepEqual(readdirSync(folder).sort(), ['file', 'file.tmp']);
+  });
+});

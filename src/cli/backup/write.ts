@@ -1,11 +1,12 @@
 import { createWriteStream } from 'node:fs';
-import { open, rename, rm, stat } from 'node:fs/promises';
+import { rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { emptyReducers } from '../../compose/offline.ts';
 import { PoolError } from '../../errors.ts';
 import { checkedBackup, type LoadedBackup, loadBackup } from '../../migration/restore.ts';
+import { syncFolder } from '../../process/folder.ts';
 
 export interface WrittenBackup extends LoadedBackup {
   /** The size of the file, in bytes. */
@@ -38,8 +39,7 @@ export async function writeBackup(file: string, lines: AsyncIterable<string>): P
     );
     const backup = await loadBackup(temporary, emptyReducers(), file);
     await rename(temporary, file);
-    const folder = await open(dirname(file));
-    await folder.sync().finally(() => folder.close());
+    await syncFolder(dirname(file));
     return { ...backup, file, size: (await stat(file)).size };
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined);

@@ -1,15 +1,6 @@
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { replaceFileSync, replaceWith } from '../../process/replace-file.ts';
 import type { SetupStep } from './steps.ts';
 
 export const SETTINGS_FOLDER = '/etc/ippool';
@@ -26,10 +17,7 @@ export function jsonText(value: object): string {
 export function writeSetupFile(path: string, text: string, mode = 0o644): void {
   const folder = dirname(path);
   if (mkdirSync(folder, { recursive: true }) !== undefined) chmodSync(folder, 0o755);
-  const temporary = temporaryFor(path);
-  writeFileSync(temporary, text, { mode: 0o600, flush: true });
-  chmodSync(temporary, mode);
-  renameSync(temporary, path);
+  replaceFileSync(path, text, { mode, ignoresUmask: true, isHidden: true });
 }
 
 /** Like {@link writeSetupFile}, but keeps the mode of an existing file, which the user may have written. */
@@ -38,16 +26,7 @@ export function rewriteFile(path: string, text: string): void {
 }
 
 export function replaceLink(path: string, target: string): void {
-  const temporary = temporaryFor(path);
-  symlinkSync(target, temporary);
-  renameSync(temporary, path);
-}
-
-/** Returns the path of a temporary file in the same folder, and removes any leftover file at that path. */
-function temporaryFor(path: string): string {
-  const temporary = join(dirname(path), `.${basename(path)}.tmp`);
-  rmSync(temporary, { force: true });
-  return temporary;
+  replaceWith(path, { isHidden: true }, (temporary) => symlinkSync(target, temporary));
 }
 
 export function isWritten(path: string, text: string, mode = 0o644): boolean {
