@@ -202,6 +202,8 @@ export const LAYERS = {
     imports: ['errors.ts', 'timing/', 'api/wording/lost-quorum.ts', 'config/', 'store/'],
     node: true,
   },
+  'migration/': { imports: ['errors.ts', 'timing/', 'pool/', 'store/'], node: true },
+  // layer 5, and the wiring
   'succession/': {
     imports: [
       'errors.ts',
@@ -209,15 +211,16 @@ export const LAYERS = {
       'api/',
       'config/',
       'system/',
+      'service/',
+      'http/',
       'store/reducers.ts',
+      'store/store.ts',
       'process/folder.ts',
       'process/replace-file.ts',
     ],
-    packages: ['async-mutex'],
+    packages: ['async-mutex', 'pino'],
     node: true,
   },
-  'migration/': { imports: ['errors.ts', 'timing/', 'pool/', 'store/'], node: true },
-  // layer 5, and the wiring
   'importer/': {
     imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'input/', 'api/', 'client/'],
   },

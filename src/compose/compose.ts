@@ -55,7 +55,7 @@ import { logClock, logReady } from './startup-log.ts';
 import { listenForScrapes, metricsOf } from './metrics.ts';
 import { spansTo } from './tracing.ts';
 import { openableStore } from './stores.ts';
-import type { SuccessionHooks } from './succession.ts';
+import type { SuccessionHooks } from '../succession/hooks.ts';
 import { sweepExpired } from './sweep.ts';
 import { backgroundWorkers } from './background-workers.ts';
 
