@@ -36,7 +36,7 @@ export const LAYERS = {
     node: true,
   },
   'config/': {
-    imports: ['errors.ts', 'net/', 'pool/', 'access/', 'input/', 'process/version.ts', 'timing/'],
+    imports: ['errors.ts', 'net/', 'pool/', 'access/', 'input/', 'timing/'],
     packages: ['croner'],
     node: true,
   },
@@ -67,7 +67,7 @@ export const LAYERS = {
     packages: ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'pg'],
     node: true,
   },
-  'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'marks.ts', 'claim.ts'] },
+  'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'claim.ts'] },
   'health-checks/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'marks.ts'] },
   'provider/': {
     imports: [
@@ -142,7 +142,7 @@ export const LAYERS = {
   },
   'local-dhcp/': {
     imports: [
-      ...['net/', 'access/tenant-table.ts', 'pool/', 'plan/', 'guest/', 'linux/', 'dnsmasq/', 'service/'],
+      ...['access/tenant-table.ts', 'pool/', 'plan/', 'guest/', 'linux/', 'dnsmasq/', 'service/'],
       ...['api/values/warning-limits.ts', 'config/dnsmasq-settings.ts', 'store/delivered.ts', 'store/reducers.ts'],
     ],
     node: true,
@@ -202,7 +202,7 @@ export const LAYERS = {
     imports: ['errors.ts', 'timing/', 'api/wording/lost-quorum.ts', 'config/', 'store/'],
     node: true,
   },
-  'migration/': { imports: ['errors.ts', 'timing/', 'pool/', 'store/'], node: true },
+  'migration/': { imports: ['errors.ts', 'timing/', 'store/'], node: true },
   // layer 5, and the wiring
   'succession/': {
     imports: [
@@ -233,7 +233,7 @@ export const LAYERS = {
       ...['net/', 'errors.ts', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'api/'],
       ...['process/', 'config/', 'store/', 'service/', 'oidc/', 'http/', 'webhooks/', 'integration/', 'client/'],
       'web/',
-      ...['etcd-member/', 'migration/', 'dnsmasq/', 'local-dhcp/', 'site-dns/', 'agent/', 'auto-tls/', 'timing/'],
+      ...['etcd-member/', 'migration/', 'local-dhcp/', 'site-dns/', 'agent/', 'auto-tls/', 'timing/'],
       ...['succession/', 'linux/', 'provider-error.ts'],
     ],
     packages: ['pino', 'ioredis', '@opentelemetry', 'light-my-request'],
