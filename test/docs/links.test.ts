@@ -84,12 +84,15 @@ describe('a page that an earlier release names', () => {
 });
 
 describe('the table of folders in ARCHITECTURE.md', () => {
-  it('the folder table in ARCHITECTURE.md lists exactly the files and folders of src/', () => {
+  it('the folder table in ARCHITECTURE.md lists exactly the files and folders of src/, and the rooms', () => {
     const listed = tableRows('ARCHITECTURE.md', 'in `src/`').flatMap(([cell = '']) =>
       [...cell.matchAll(/`([^`]+)`/g)].map(([, name]) => name),
     );
     const entries = readdirSync(join(ROOT, 'src'), { withFileTypes: true });
     const found = entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
-    assert.deepEqual(listed.sort(), found.sort());
+    const rooms = readdirSync(join(ROOT, 'src/service'), { withFileTypes: true }).filter((entry) =>
+      entry.isDirectory(),
+    );
+    assert.deepEqual(listed.sort(), [...found, ...rooms.map(({ name }) => `service/${name}/`)].sort());
   });
 });
