@@ -3,8 +3,8 @@ import type { Operation } from '../../src/api/operations/operation.ts';
 import { type Area, AREAS, endpointsOf, linkTo } from './api-areas.ts';
 import { type Example, EXAMPLES, requestOf } from './api-examples.ts';
 import { bullets, code, codeList, page, plain, sentence, shell, table } from './markdown.ts';
-import { rateClassOf, rolesOf } from './permissions.ts';
-import { descriptionOf, fieldNames, fieldsOf, responseText, type Schema, typeOf } from './schema.ts';
+import { rolesOf } from './permissions.ts';
+import { descriptionOf, fieldNames, fieldsOf, responseText, type Schema, typeOf, withoutType } from './schema.ts';
 import { type Row, SharedRows } from './shared-rows.ts';
 
 const MIB = 1024 * 1024;
@@ -13,8 +13,13 @@ const MAX_BODY_LINE = 69;
 /** A response with at least this many fields is spelled out only for the first call that returns it. */
 const MIN_SHARED_FIELDS = 8;
 const INPUT_HEADS = ['name', 'in', 'type', 'description'];
+/** The index names these statuses once for all calls. */
+const USUAL_ERRORS = [400, 403, 413, 415, 503, 507];
+const USUAL_RATE_CLASSES = { get: 'read', other: 'network' };
 
 const placeOf = ([, place = '']: Row) => place;
+/** A call's heading shows the parameters of its path, and the index says which calls take X-Actor. */
+const isImplied = (row: Row) => placeOf(row) === 'path' || row[0] === code('X-Actor');
 
 const IN_READING_ORDER = AREAS.flatMap(endpointsOf);
 const INPUTS = new SharedRows(
@@ -22,6 +27,7 @@ const INPUTS = new SharedRows(
     endpointsOf(area).map((subject) => ({ subject, page: area.name, rows: inputRows(subject.operation) })),
   ),
   (row) => inputNames([row]),
+  isImplied,
 );
 
 export function apiIndexPage(): string {
@@ -38,8 +44,14 @@ export function apiIndexPage(): string {
           .join(', '),
       ]),
     ),
+    '## What all calls have in common',
+    bullets([
+      `A call can fail with any of these [statuses](errors.md): ${USUAL_ERRORS.join(', ')}. Its section lists any further ones.`,
+      `A call that needs a token has the [rate limit class](../operate/limits.md#rates) ${code(USUAL_RATE_CLASSES.get)} if it is a GET, and otherwise ${code(USUAL_RATE_CLASSES.other)}. Its section names any other class.`,
+      'A GET that returns an array is also available as [`application/x-ndjson`](api-conventions.md#streaming-a-list).',
+    ]),
     '## Common parameters',
-    'Many calls accept these parameters. The section of each call names the ones that it accepts.',
+    'Many calls accept these parameters. The section of each call names the ones that it accepts in its query. Calls that change something accept `X-Actor`.',
     table(
       INPUT_HEADS,
       INPUTS.common.toSorted((a, b) => placeOf(a).localeCompare(placeOf(b))),
@@ -51,7 +63,7 @@ export function apiPage(area: Area): string {
   return page(
     `HTTP API: ${area.title}`,
     area.intro,
-    '[All calls](../api.md) · [Conventions](../api-conventions.md) · [Errors](../errors.md) · [Rate limits](../../operate/limits.md)',
+    '[All calls](../api.md) · [Usual errors and rate limits](../api.md#what-all-calls-have-in-common) · [Conventions](../api-conventions.md)',
     ...endpointsOf(area).flatMap(section),
   );
 }
@@ -59,6 +71,7 @@ export function apiPage(area: Area): string {
 function section(endpoint: Endpoint): string[] {
   const { id, operation } = endpoint;
   const { own, borrowed, common } = INPUTS.of(endpoint);
+  const named = common.filter((row) => !isImplied(row));
   return [
     `## ${code(id)}`,
     sentence(operation.summary),
@@ -66,13 +79,13 @@ function section(endpoint: Endpoint): string[] {
     table(INPUT_HEADS, own),
     bullets([
       ...borrowed.map(({ from, rows }) => `As in ${linkTo(from)}: ${inputNames(rows)}`),
-      ...(common.length > 0 ? [`[Common parameters](../api.md#common-parameters): ${inputNames(common)}`] : []),
+      ...(named.length > 0 ? [`[Common parameters](../api.md#common-parameters): ${inputNames(named)}`] : []),
       ...facts(endpoint),
     ]),
   ];
 }
 
-/** Such as "`limit`, `cursor` (query); `X-Actor` (header)". */
+/** Such as "`limit`, `cursor` (query); `If-Match` (header)". */
 function inputNames(rows: readonly Row[]): string {
   const namesIn = (place: string) => rows.filter((row) => placeOf(row) === place).map(([name]) => name);
   return [...new Set(rows.map(placeOf))].map((place) => `${namesIn(place).join(', ')} (${place})`).join('; ');
@@ -90,20 +103,21 @@ function inputRows({ parameters = [], body }: Operation): string[][] {
       isRequired ? `${code(name)} (required)` : code(name),
       'body',
       typeOf(schema),
-      plain(descriptionOf(schema)),
+      plain(withoutType(descriptionOf(schema), schema)),
     ]),
   ];
 }
 
 function facts(endpoint: Endpoint): string[] {
-  const { bodyLimit, isFrozen, isTolerant, hasETag, errors } = endpoint.operation;
+  const { bodyLimit, isFrozen, isTolerant, hasETag, errors, rateClass } = endpoint.operation;
   const roles = rolesOf(endpoint);
-  const rateClass = rateClassOf(endpoint);
+  const usualClass = USUAL_RATE_CLASSES[endpoint.id.startsWith('GET ') ? 'get' : 'other'];
+  const furtherErrors = errors.filter((status) => !USUAL_ERRORS.includes(status)).toSorted((a, b) => a - b);
   return [
     ...responses(endpoint),
-    errors.length > 0 && `Errors: ${errors.toSorted((a, b) => a - b).join(', ')}`,
+    furtherErrors.length > 0 && `Further errors: ${furtherErrors.join(', ')}`,
     roles ? `Roles: ${roles.join(', ')}` : 'Needs no token',
-    rateClass !== undefined && `Rate limit class: ${code(rateClass)}`,
+    roles !== undefined && rateClass !== usualClass && `Rate limit class: ${code(rateClass)}`,
     bodyLimit !== undefined && `The body may have up to ${bodyLimit / MIB} MiB`,
     hasETag === true && 'Returns an [ETag](../api-conventions.md#concurrent-changes)',
     (isFrozen ?? isTolerant) === true && '[Lenient](../api-conventions.md#unknown-fields) about unknown names',
@@ -119,7 +133,12 @@ function responses(endpoint: Endpoint): string[] {
       contentType === undefined ? responseText(schema, (names) => fieldsText(endpoint, names)) : code(contentType);
     statuses.set(text, [...(statuses.get(text) ?? []), status]);
   }
-  const types = [...texts, ...(lines ? ['application/x-ndjson'] : []), ...(isStream ? ['text/event-stream'] : [])];
+  const isList = Object.values<Schema | null>(schemas).some((schema) => schema?.items);
+  const types = [
+    ...texts,
+    ...(lines && !isList ? ['application/x-ndjson'] : []), // the index says that of all lists
+    ...(isStream ? ['text/event-stream'] : []),
+  ];
   return [
     ...Array.from(statuses, ([text, all]) => `Response ${all.join(' or ')}: ${text}`),
     ...(types.length > 0 ? [`Also available as ${codeList(types)}`] : []),

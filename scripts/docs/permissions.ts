@@ -11,7 +11,3 @@ export function rolesOf({ operation }: Endpoint): Role[] | undefined {
 export function isForOwnTokens({ operation }: Endpoint): boolean {
   return isPermitted({ role: 'allocator', host: 'hv-1' }, operation);
 }
-
-export function rateClassOf({ operation }: Endpoint): string | undefined {
-  return operation.rateClass === 'none' ? undefined : operation.rateClass;
-}

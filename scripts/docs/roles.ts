@@ -1,6 +1,5 @@
 import { ALL_ROLES, type Role } from '../../src/access/roles.ts';
-import type { Endpoint } from '../../src/api/endpoints.ts';
-import { ENDPOINTS, linkTo } from './api-areas.ts';
+import { ENDPOINTS } from './api-areas.ts';
 import { code, codeList, page, shell, table } from './markdown.ts';
 import { isForOwnTokens, rolesOf } from './permissions.ts';
 
@@ -18,8 +17,6 @@ const PURPOSES: Readonly<Record<Role, string>> = {
 export function rolesPage(): string {
   const open = ENDPOINTS.filter((endpoint) => !rolesOf(endpoint)).map(({ id }) => id);
   const guarded = ENDPOINTS.filter((endpoint) => rolesOf(endpoint));
-  const rolesText = (endpoint: Endpoint) => codeList(rolesOf(endpoint) ?? []);
-  const links = (endpoints: readonly Endpoint[]) => endpoints.map((endpoint) => linkTo(endpoint, 'api/')).join(', ');
   return page(
     'Roles',
     'Every [token](../operate/security.md) has one role:',
@@ -29,14 +26,7 @@ export function rolesPage(): string {
       ALL_ROLES.map((role) => [code(role), PURPOSES[role]]),
     ),
     '## Calls',
-    `These calls need no token: ${codeList(open)}.`,
-    table(
-      ['roles', 'calls'],
-      [...new Set(guarded.map(rolesText))].map((roles) => [
-        roles,
-        links(guarded.filter((endpoint) => rolesText(endpoint) === roles)),
-      ]),
-    ),
+    `The [API reference](api.md) lists the roles of each call. These calls need no token: ${codeList(open)}.`,
     '## Calls of a token with `--own`',
     'A token with `--own` may make only those calls of its role that are also listed here. The role `allocator` is then enough to reconcile the VMs of its host.',
     codeList(guarded.filter(isForOwnTokens).map(({ id }) => id)),

@@ -35,6 +35,14 @@ export function descriptionOf({ description = '', anyOf = [] }: Schema): string 
   return inner.length > description.length ? inner : description;
 }
 
+/** Removes the beginning of a description if it only repeats the type, as "true or false" does. */
+export function withoutType(description: string, schema: Schema): string {
+  const type = typeOf(schema);
+  const repeat = type === 'boolean' ? 'true or false' : `one of ${type.replaceAll('`', '')}`;
+  const [first, ...rest] = description.split('; ');
+  return first === repeat ? rest.join('; ') : description;
+}
+
 /** Such as "string", or the allowed values. Null is left out, because it only means "not set". */
 export function typeOf(schema: Schema): string {
   return [...new Set(alternativesOf(schema))].join(', ');

@@ -30,9 +30,14 @@ export class SharedRows<Subject> {
   /**
    * @param sections in reading order
    * @param nameOf how a section names a row that is described elsewhere
+   * @param isImplied whether a section need not name a row. Such a row is common as soon as two sections have it.
    */
-  constructor(sections: readonly Section<Subject>[], nameOf: (row: Row) => string) {
-    this.common = commonRows(sections, nameOf);
+  constructor(
+    sections: readonly Section<Subject>[],
+    nameOf: (row: Row) => string,
+    isImplied: (row: Row) => boolean = () => false,
+  ) {
+    this.common = commonRows(sections, nameOf, isImplied);
     for (const { subject, rows } of sections) this.#placements.set(subject, this.#place(rows));
   }
 
@@ -61,13 +66,19 @@ export class SharedRows<Subject> {
 }
 
 /** If a name has several frequent meanings, only the most frequent becomes common, so that the name identifies its row. */
-function commonRows(sections: readonly Section<unknown>[], nameOf: (row: Row) => string): Row[] {
+function commonRows(
+  sections: readonly Section<unknown>[],
+  nameOf: (row: Row) => string,
+  isImplied: (row: Row) => boolean,
+): Row[] {
   const uses = new Map<string, { row: Row; pages: string[] }>();
   for (const { page, rows } of sections) {
     for (const row of rows) uses.set(keyOf(row), { row, pages: [...(uses.get(keyOf(row))?.pages ?? []), page] });
   }
   return [...uses.values()]
-    .filter(({ pages }) => pages.length >= MIN_COMMON_USES && new Set(pages).size > 1)
+    .filter(({ row, pages }) =>
+      isImplied(row) ? pages.length > 1 : pages.length >= MIN_COMMON_USES && new Set(pages).size > 1,
+    )
     .toSorted((a, b) => b.pages.length - a.pages.length)
     .map(({ row }) => row)
     .filter((row, index, all) => all.findIndex((other) => nameOf(other) === nameOf(row)) === index);
