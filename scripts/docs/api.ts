@@ -7,7 +7,8 @@ import { rolesOf } from './permissions.ts';
 import { descriptionOf, fieldNames, fieldsOf, responseText, type Schema, typeOf, withoutType } from './schema.ts';
 import { type Row, SharedRows } from './shared-rows.ts';
 
-const MIB = 1024 * 1024;
+const KIB = 1024;
+const MIB = 1024 * KIB;
 /** The length of the longest body that fits on one line of a wrapped command, with its flag and quotes. */
 const MAX_BODY_LINE = 69;
 /** A response with at least this many fields is spelled out only for the first call that returns it. */
@@ -118,7 +119,8 @@ function facts(endpoint: Endpoint): string[] {
     furtherErrors.length > 0 && `Further errors: ${furtherErrors.join(', ')}`,
     roles ? `Roles: ${roles.join(', ')}` : 'Needs no token',
     roles !== undefined && rateClass !== usualClass && `Rate limit class: ${code(rateClass)}`,
-    bodyLimit !== undefined && `The body may have up to ${bodyLimit / MIB} MiB`,
+    bodyLimit !== undefined &&
+      `The body may have up to ${bodyLimit < MIB ? `${bodyLimit / KIB} KiB` : `${bodyLimit / MIB} MiB`}`,
     hasETag === true && 'Returns an [ETag](../api-conventions.md#concurrent-changes)',
     (isFrozen ?? isTolerant) === true && '[Lenient](../api-conventions.md#unknown-fields) about unknown names',
   ].filter((fact) => fact !== false);

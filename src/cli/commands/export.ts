@@ -13,7 +13,7 @@ export const exporting: Command = {
       short: 'f',
       kind: 'text',
       choices: FORMATS,
-      help: 'json: all but tokens and history (default); csv: allocations, for a spreadsheet',
+      help: 'json: networks and addresses (default); csv: allocations, for a spreadsheet',
     },
     {
       name: 'networks',

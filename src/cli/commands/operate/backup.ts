@@ -12,7 +12,7 @@ export const backup: Command = {
   group: 'Service',
   operand: '<file>',
   operandCompletes: 'file',
-  help: 'Back up everything to a file or a folder, while the service runs',
+  help: 'Back up the data, without the CA, to a file or a folder, while the service runs',
   flags: [
     { name: 'every', kind: 'text', help: 'Keep running, and write a backup to the folder at this interval: 12h, 1d' },
     { name: 'keep', kind: 'text', help: 'Keep this many backups in the folder, and delete older ones' },
