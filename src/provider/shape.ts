@@ -11,11 +11,7 @@ import { ProviderError } from '../provider-error.ts';
  */
 export function withShape<Schema extends TSchema>(schema: Schema, response: unknown, source: string): Static<Schema> {
   if (Check(schema as TSchema, response)) return response as Static<Schema>;
-  throw unexpectedFormat(source);
-}
-
-export function unexpectedFormat(source: string): ProviderError {
-  return new ProviderError(
+  throw new ProviderError(
     'denied',
     `The response from ${source} has an unexpected format: check its address and version`,
   );

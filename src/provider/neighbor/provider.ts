@@ -5,7 +5,6 @@ import { type HostInterface, parseHostInterfaces } from '../../linux/links.ts';
 import { parseNeighbors } from '../../linux/neighbors.ts';
 import { runProgram } from '../../linux/program.ts';
 import type { Provider, ProviderContext } from '../provider.ts';
-import { unexpectedFormat } from '../shape.ts';
 import { interfaceAddressesOf, interfaceSubnetsOf, neighborsOn, piecesOf } from './table.ts';
 
 /**
@@ -70,6 +69,9 @@ function parsed<Row>(parse: (json: string) => Row[], json: string, source: strin
   try {
     return parse(json);
   } catch {
-    throw unexpectedFormat(source);
+    throw new ProviderError(
+      'denied',
+      `The output of ${source} has an unexpected format: check the version of iproute2`,
+    );
   }
 }
