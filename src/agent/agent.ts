@@ -241,6 +241,9 @@ export class Agent {
 
 /** @throws PoolError as {@link Dnsmasq.open} */
 function openDnsmasq(binding: Binding): Promise<SegmentDnsmasq> {
-  const { dnsmasq, pid_file, leases_file } = binding;
-  return Dnsmasq.open(dnsmasq, { pidFile: pid_file, leasesFile: leases_file }, restartDnsmasqCommand(binding));
+  const { dnsmasq, pid_file, leases_file, dedicated_domain, libvirt_network } = binding;
+  // systemd-resolved also sends a libvirt network's reverse queries to its dnsmasq, which must not send them back.
+  const hasLocalReverse = dedicated_domain !== undefined && libvirt_network !== undefined;
+  const own = { pidFile: pid_file, leasesFile: leases_file, localDomain: dedicated_domain, hasLocalReverse };
+  return Dnsmasq.open(dnsmasq, own, restartDnsmasqCommand(binding));
 }

@@ -7,6 +7,7 @@ import { Vrf } from '../api/schemas/networks.ts';
 import { checker } from '../api/validation/validate.ts';
 import { isMissingFile, readSettingsJson } from '../config/input-file.ts';
 import { PoolError } from '../errors.ts';
+import { isHostName } from '../net/host-name.ts';
 import { FILTER_MODES } from './filter/modes.ts';
 
 export const DEFAULT_SETTINGS_FILE = '/etc/ippool/agent.json';
@@ -57,6 +58,8 @@ const Binding = Type.Object(
     filter: Type.Optional(Type.Enum(FILTER_MODES, { description: 'off, report, or enforce' })),
     /** Whether another DHCP server shares the segment, and owns the addresses outside the ranges; see shared-dhcp/. Absent: false. */
     keep_dhcp: Type.Optional(Type.Boolean({ description: 'true or false' })),
+    /** A DNS domain that contains only VMs. dnsmasq answers all queries for it, and forwards none. */
+    dedicated_domain: Type.Optional(Type.String({ description: 'a DNS name such as vm.internal' })),
   },
   { description: 'a JSON object such as {"bridge":"br0","networks":["lan"],"dnsmasq":"/var/lib/ippool-dnsmasq/br0"}' },
 );
@@ -190,6 +193,8 @@ export function checkSettings(value: unknown): SettingsFile {
       throw new Error(`bindings[${index}].filter needs to know the guests: add libvirt_network or bridge`);
     if (binding.keep_dhcp && binding.bridge === undefined)
       throw new Error(`bindings[${index}].keep_dhcp needs to know the guests: add bridge`);
+    if (binding.dedicated_domain !== undefined && !isHostName(binding.dedicated_domain))
+      throw new Error(`bindings[${index}].dedicated_domain must be a DNS name such as vm.internal`);
     if (!binding.networks && isHooked(binding))
       throw new Error(`bindings[${index}].networks is missing: list the networks in which its NICs get addresses`);
   }

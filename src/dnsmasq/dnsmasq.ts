@@ -32,7 +32,7 @@ import {
   sendDhcpRelease,
   versionIn,
 } from './datagrams.ts';
-import { type DnsmasqEntry, type DnsmasqSubnet, type OwnFiles, routedGatewayOf } from './entry.ts';
+import { type DnsmasqEntry, type DnsmasqSubnet, type OwnSettings, routedGatewayOf } from './entry.ts';
 import { type DnsmasqChange, Files, unwritable } from './files.ts';
 import { createDnsmasqFolder, readIfExists } from './folder.ts';
 import { devicesIn, readOwnAddresses, spansSubnet } from '../linux/own-addresses.ts';
@@ -76,7 +76,7 @@ export class Dnsmasq {
   readonly files: Pick<Files, 'get' | 'nameFaultAt' | 'set' | 'replace' | 'configPath'>;
   readonly #files: Files;
   readonly #localNames: LocalNames;
-  readonly #own: OwnFiles;
+  readonly #own: OwnSettings;
   readonly #pidFile: string;
   readonly #leasesFile: string;
   readonly #lock: number;
@@ -110,7 +110,7 @@ export class Dnsmasq {
   #last: Promise<unknown> = Promise.resolve();
   #next: Promise<string | undefined> | undefined;
 
-  private constructor(dir: string, own: OwnFiles, lock: number, restartCommand: string | undefined) {
+  private constructor(dir: string, own: OwnSettings, lock: number, restartCommand: string | undefined) {
     this.#restartCommand = restartCommand;
     this.#own = own;
     this.#pidFile = own.pidFile ?? defaultPidFile(dir);
@@ -131,7 +131,7 @@ export class Dnsmasq {
    * @param restartCommand starts or restarts this dnsmasq; it only appears in messages
    * @throws PoolError `usage`, `data_locked`
    */
-  static async open(path: string, own: OwnFiles = {}, restartCommand?: string): Promise<Dnsmasq> {
+  static async open(path: string, own: OwnSettings = {}, restartCommand?: string): Promise<Dnsmasq> {
     const dir = resolve(path);
     const lock = await lockFolder(dir, {
       create: () => {

@@ -2,10 +2,15 @@ import type { DefaultRoute, GuestNetwork } from '../guest/dhcp.ts';
 import { parseAddress } from '../net/address.ts';
 import type { GivenNames, NameSpace } from '../net/host-name.ts';
 
-/** The paths of a dnsmasq that another program, such as libvirt, configures. A file without a path here is in our folder. */
-export interface OwnFiles {
+/** The settings that differ from one dnsmasq to another. */
+export interface OwnSettings {
+  /** The paths of a dnsmasq that another program, such as libvirt, configures. A file without a path here is in our folder. */
   readonly pidFile?: string | undefined;
   readonly leasesFile?: string | undefined;
+  /** A valid DNS domain whose queries are never forwarded. */
+  readonly localDomain?: string | undefined;
+  /** Whether reverse queries for the subnets are never forwarded. */
+  readonly hasLocalReverse?: boolean | undefined;
 }
 
 /** A subnet, and the settings that its guests get. Addresses of the other family are ignored. */

@@ -6,7 +6,7 @@ import { parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, overlaps, parseCidr } from '../net/cidr.ts';
 import { DnsDomains } from '../net/host-name.ts';
 import { filesPerBatch, isReloadCheaper } from './cost.ts';
-import type { DnsmasqEntry, DnsmasqSubnet, OwnFiles } from './entry.ts';
+import type { DnsmasqEntry, DnsmasqSubnet, OwnSettings } from './entry.ts';
 import {
   createDnsmasqFolder,
   DnsmasqFolder,
@@ -81,7 +81,7 @@ export class Files {
   readonly tagsPath: string;
   readonly localNamesPath: string;
   readonly #dir: string;
-  readonly #own: OwnFiles;
+  readonly #own: OwnSettings;
   readonly #dhcp: DnsmasqFolder;
   readonly #hosts: DnsmasqFolder;
   readonly #options: DnsmasqFolder;
@@ -108,7 +108,7 @@ export class Files {
   #usesLabels = false;
 
   /** @param dir an absolute path */
-  constructor(dir: string, own: OwnFiles, surroundings: FileSurroundings) {
+  constructor(dir: string, own: OwnSettings, surroundings: FileSurroundings) {
     this.#surroundings = surroundings;
     this.#dir = dir;
     this.#own = own;

@@ -3,7 +3,8 @@ import { formatAddress } from '../net/address.ts';
 import { type Cidr, formatCidr, lastHost } from '../net/cidr.ts';
 import { parseMac } from '../net/mac.ts';
 import { netmaskOf } from '../net/netmask.ts';
-import { type DnsmasqEntry, type DnsmasqSubnet, type OwnFiles, routedGatewayOf } from './entry.ts';
+import { reverseZonesOf } from '../net/reverse-name.ts';
+import { type DnsmasqEntry, type DnsmasqSubnet, type OwnSettings, routedGatewayOf } from './entry.ts';
 import { isLeaseLabel } from './lease-labels.ts';
 import { defaultPidFile } from './process.ts';
 import { tagOf } from './tags.ts';
@@ -52,7 +53,7 @@ export function namesInHostsLine(line = ''): string[] {
 export function configText(
   dir: string,
   subnets: readonly DnsmasqSubnet[],
-  { pidFile, leasesFile }: OwnFiles = {},
+  { pidFile, leasesFile, localDomain, hasLocalReverse }: OwnSettings = {},
 ): string {
   const path = (name: string) => quoteForDnsmasq(join(dir, name));
   const lines = [
@@ -71,8 +72,17 @@ export function configText(
     'dhcp-ignore-names',
     ...subnets.map(({ cidr }) => rangeLine(cidr)).sort(),
     ...subnets.flatMap(sharedNetworkLine).sort(),
+    ...(localDomain === undefined ? [] : [`local=/${localDomain}/`]),
+    ...(hasLocalReverse ? subnets.flatMap(({ cidr }) => reverseZonesOf(cidr)) : [])
+      .map((zone) => `server=/${zone}/`)
+      .sort(),
   ];
   return `${lines.join('\n')}\n`;
+}
+
+/** Returns the local domain of a text from {@link configText}. */
+export function localDomainIn(config = ''): string | undefined {
+  return /^local=\/(.+)\/$/m.exec(config)?.[1];
 }
 
 export function serversFileLine(path: string): string {

@@ -48,6 +48,16 @@ describe('the configuration of a dnsmasq', () => {
     );
   });
 
+  it('keeps a local domain from being forwarded, and on request exactly the reverse zones of the subnets', () => {
+    const subnets = ['10.1.2.0/23', '10.2.0.4/31', 'fd00:1::/64'].map((text) => ({ cidr: parseCidr(text)! }));
+    const rules = (own: object) => configText('/a', subnets, own).match(/(?<=^(?:local|server)=\/).*(?=\/$)/gm);
+    assert.deepEqual([rules({}), rules({ localDomain: 'vm.test' })], [null, ['vm.test']]);
+    assert.deepEqual(rules({ hasLocalReverse: true }), [
+      '0.0.0.0.0.0.0.0.1.0.0.0.0.0.d.f.ip6.arpa',
+      ...['2.1.10', '3.1.10', '4.0.2.10', '5.0.2.10'].map((zone) => `${zone}.in-addr.arpa`),
+    ]);
+  });
+
   it("libvirt's dnsmasq leaves the pid file and the leases to libvirt, which stores leases as JSON", () => {
     assert.doesNotMatch(configText('/a', [], { pidFile: '/b', leasesFile: '/c' }), /pid-file|leasefile/);
     const ipv6 = { 'ip-address': 'fd00::2', iaid: '7', 'client-id': '00:03', 'server-duid': '00:01' };
