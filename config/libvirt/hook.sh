@@ -6,6 +6,7 @@
 #   ippool show DOMAIN                           prints the addresses and settings of a domain as shell variables
 #   ippool force DOMAIN                          lets the next start succeed, even while the service or the agent is down
 #   ippool forget UUID                           releases the addresses of a domain that libvirt no longer has
+#   ippool register NETWORK                      tells systemd-resolved about a network's DNS domain, as each start of the network does
 #
 # libvirt passes almost no environment to a hook, so the settings are in /etc/ippool/hook.conf:
 #
@@ -15,6 +16,8 @@
 # IPPOOL_HOOK_FILTER    yes if a binding has a port filter
 # IPPOOL_HOOK_STATE     the agent's state folder; default /var/lib/ippool-agent
 # IPPOOL_HOOK_WAIT      how many seconds to wait for an agent that is not running; default 5
+#
+# A network with a dedicated DNS domain also has /etc/ippool/resolved-NETWORK.conf, with one line: BRIDGE ADDRESS DOMAIN.
 #
 # Exit codes: 0 success, 1 the agent refused or is unreachable, 2 invalid usage.
 set -fu
@@ -205,6 +208,12 @@ force() {
   permit "$uuid" "$1"
 }
 
+# register NETWORK: the first call keeps systemd-resolved from sending the host's other queries to the network's dnsmasq.
+register() {
+  IFS=' ' read -r bridge address domain <"${settings%/*}/resolved-$1.conf" &&
+    resolvectl default-route "$bridge" false && resolvectl domain "$bridge" "$domain" && resolvectl dns "$bridge" "$address"
+}
+
 # Whether $input, the XML of a domain or of a network's port, names a bound network or bridge.
 is_bound() {
   for name in $IPPOOL_HOOK_NETWORKS; do
@@ -222,6 +231,10 @@ case $#:${1:-} in
     force "$2"
     exit
     ;;
+  2:register)
+    register "$2" || exit 1
+    exit
+    ;;
   2:show | 2:forget)
     load_settings
     input=$2
@@ -236,7 +249,14 @@ esac
 case $2 in
   prepare | restore | migrate | release | port-created | updated) ;;
   start) has_filter || exit 0 ;;
-  started) [ -d "$permits" ] || exit 0 ;;
+  started)
+    # libvirt waits until the hook's output is closed, so the background job must not inherit it.
+    if [ -f "${settings%/*}/resolved-$1.conf" ]; then (
+      exec </dev/null >/dev/null 2>&1
+      register "$1" &
+    ); fi
+    [ -d "$permits" ] || exit 0
+    ;;
   *) exit 0 ;;
 esac
 [ -e "$settings" ] || exit 0

@@ -101,6 +101,22 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(received, [xml, xml]);
   });
 
+  it('lets a network start while resolvectl hangs, fails, or is missing', async () => {
+    writeFileSync(join(folder, 'resolved-lan.conf'), 'ippool0 10.20.0.1 vm.internal\n');
+    const start = (path: string) => run(['lan', 'started', 'begin', '-'], '', path);
+    assert.deepEqual(await start(folder), SILENT);
+    // It hangs until the test lets it fail, or removes the folder.
+    const stuck = `touch called; while [ -e ${folder}/hang ]; do sleep 0.1; done; echo refused >&2; exit 1`;
+    mkdirSync(join(folder, 'bin'));
+    writeFileSync(join(folder, 'bin/resolvectl'), `#!/bin/sh\n${stuck}\n`, { mode: 0o755 });
+    writeFileSync(join(folder, 'hang'), '');
+    const path = `${folder}/bin:${process.env.PATH}`;
+    assert.deepEqual(await start(path), SILENT);
+    await until(() => existsSync(join(folder, 'called')));
+    rmSync(join(folder, 'hang'));
+    assert.deepEqual(await run(['register', 'lan'], '', path), { code: 1, stdout: '', stderr: 'refused\n' });
+  });
+
   it('the libvirt hook blames its confinement if it may not run curl', async () => {
     writeFileSync(join(folder, 'curl'), '#!/bin/sh\nexit 126\n', { mode: 0o755 });
     assert.match((await call('prepare', BOUND, folder)).stderr, /may not run curl.*AppArmor/);
