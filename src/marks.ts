@@ -40,6 +40,8 @@ interface Marks {
   readonly dotmacName: string;
   /** The only host on which this network exists. */
   readonly localTo: string;
+  /** The DNS domain that contains only this network's VMs. Hosts that join inherit it, unless the network has another domain by then. */
+  readonly dedicatedDomain: string;
 }
 
 /** Changes to marks. An undefined value leaves a mark unchanged, and null removes it. */
@@ -153,6 +155,7 @@ const CODECS: Readonly<{ [Name in keyof Marks]: Codec<Marks[Name]> }> = {
   netboxOwnGateway: text('ippool/netbox-gateway'),
   dotmacName: text('dotmac/name'),
   localTo: text('local-to'),
+  dedicatedDomain: text('ippool/dedicated-domain'),
 };
 const ALL_CODECS: readonly Pick<Codec<unknown>, 'owns'>[] = Object.values(CODECS);
 

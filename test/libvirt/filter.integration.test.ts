@@ -27,10 +27,10 @@ it('setup installs, checks, and removes the port filter and --keep-dhcp', { skip
   const settings = () =>
     host.run('jq -c "[.bindings[].keep_dhcp]" /etc/ippool/agent.json; jq .version /etc/ippool/setup.json');
   await host.run('ippool setup libvirt --filter off');
-  assert.equal(await settings(), '[null,true]\n3\n');
+  assert.equal(await settings(), '[null,true]\n4\n');
   assert.match(await traces(), /table bridge ippool_dhcp/);
   assert.match(await host.run('ippool doctor | grep DHCP'), /br0: the replies of other servers are dropped for 0 NICs/);
-  await host.run('ippool setup libvirt --no-keep-dhcp');
+  await host.run('ippool setup libvirt --no-keep-dhcp --no-dedicated-domain');
   assert.equal(await settings(), '[null,null]\n1\n');
   assert.equal(await traces(), 'table bridge other\n');
   await host.run('ippool setup libvirt --keep-dhcp --filter report');

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE, serversOf } from '../../agent/settings.ts';
 import { type AgentSocketStatus, isOtherRelease, readAgentStatus } from './agent-status.ts';
+import { hasDedicatedDomain } from './dnsmasq-config.ts';
 import { changedAt, jsonText, readTextIfExists, writeSteps } from './files.ts';
 import { poll } from './poll.ts';
 import type { Programs } from './programs.ts';
@@ -49,14 +50,14 @@ export async function agentSteps(
     starts.push({ text: `Restart ippool agent, so that it ${purpose}` });
   }
 
-  const isReady = starts.length === 0 && settings.bindings.every(hasRanges);
+  const isReady = starts.length === 0 && settings.bindings.every(isConfigured);
   return [...writes, ...starts, ...(isReady ? [] : [connectionStep(settings)])];
 }
 
 export function connectionStep(settings: AgentSettings): Required<SetupStep> {
   const run = () =>
     waitFor(settings, ({ is_connected, problems, bindings }) => {
-      if (is_connected && settings.bindings.every(hasRanges)) return undefined;
+      if (is_connected && settings.bindings.every(isConfigured)) return undefined;
       return (
         problems[0] ??
         bindings.find(({ problem }) => problem)?.problem ??
@@ -75,10 +76,11 @@ export function confirmationStep(settings: AgentSettings, folders: readonly stri
   return { text: 'Check that dnsmasq answers', run };
 }
 
-/** Whether the agent has written a `dhcp-range` for each network. dnsmasq reads these lines only when it starts. */
-function hasRanges({ dnsmasq, networks = [] }: Binding): boolean {
+/** Whether the agent has written a `dhcp-range` for each network, and the dedicated domain. dnsmasq reads them only when it starts. */
+function isConfigured(binding: Binding): boolean {
+  const { dnsmasq, networks = [] } = binding;
   const config = readTextIfExists(join(dnsmasq, 'ippool.conf')) ?? '';
-  return (config.match(/^dhcp-range=/gm) ?? []).length >= networks.length;
+  return (config.match(/^dhcp-range=/gm) ?? []).length >= networks.length && hasDedicatedDomain(binding);
 }
 
 /** Whether the agent's settings, token, or CA have changed since it started. The time of its socket file shows when that was. */

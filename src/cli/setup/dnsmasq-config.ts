@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Binding } from '../../agent/settings.ts';
 import { configurationOf } from '../../dnsmasq/configuration.ts';
-import { includeLine, serversFileLine } from '../../dnsmasq/format.ts';
+import { includeLine, localDomainIn, serversFileLine } from '../../dnsmasq/format.ts';
 import { defaultPidFile, findDnsmasq } from '../../dnsmasq/process.ts';
 import { tagsText } from '../../dnsmasq/tags.ts';
 import { readTextIfExists, writeSetupFile } from './files.ts';
@@ -21,6 +21,11 @@ export function withholdsHostNames({ dnsmasq: folder }: Binding): boolean {
   return readdirSync(options).some(
     (name) => name.startsWith('ippool-') && NAME_OPTION.test(readTextIfExists(join(options, name)) ?? ''),
   );
+}
+
+/** Whether ippool.conf has the binding's dedicated domain, or has none if the binding has none. */
+export function hasDedicatedDomain({ dnsmasq: folder, dedicated_domain }: Binding): boolean {
+  return localDomainIn(readTextIfExists(join(folder, 'ippool.conf'))) === dedicated_domain;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Binding } from '../../agent/settings.ts';
 import { defaultPidFile, findDnsmasq } from '../../dnsmasq/process.ts';
-import { configUpgradeSteps } from './dnsmasq-config.ts';
+import { configUpgradeSteps, hasDedicatedDomain } from './dnsmasq-config.ts';
 import { changedAt } from './files.ts';
 import type { Programs } from './programs.ts';
 import { bindingOf, type SetupSegment } from './record.ts';
@@ -25,7 +25,9 @@ export async function dnsmasqSteps(segment: SetupSegment, programs: Programs): P
     return [...installs, ...(await unit.startSteps(installs.length > 0 || needsRestart(bindingOf(segment))))];
   }
   if (isDnsmasqRunning(bindingOf(segment)))
-    return upgrades.length === 0 ? [] : [...upgrades, { text: `Restart the dnsmasq on ${segment.bridge}` }];
+    return upgrades.length === 0 && !needsRestart(bindingOf(segment))
+      ? []
+      : [...upgrades, { text: `Restart the dnsmasq on ${segment.bridge}` }];
   const flags = `--conf-file=${folder}/ippool.conf --interface=${segment.bridge} --except-interface=lo --bind-dynamic`;
   return [{ text: `Have your service manager run this as root, at every boot and before VMs start: dnsmasq ${flags}` }];
 }
@@ -40,7 +42,8 @@ export function isDnsmasqRunning({ dnsmasq, pid_file = defaultPidFile(dnsmasq) }
   return findDnsmasq(pid_file) !== undefined;
 }
 
-/** Whether the agent has changed the configuration file since dnsmasq read it. */
-export function needsRestart({ dnsmasq, pid_file = defaultPidFile(dnsmasq) }: Binding): boolean {
-  return changedAt(join(dnsmasq, 'ippool.conf')) > changedAt(pid_file);
+/** Whether the agent has changed the configuration file since dnsmasq read it, or will change it for this binding. */
+export function needsRestart(binding: Binding): boolean {
+  const { dnsmasq, pid_file = defaultPidFile(dnsmasq) } = binding;
+  return changedAt(join(dnsmasq, 'ippool.conf')) > changedAt(pid_file) || !hasDedicatedDomain(binding);
 }

@@ -11,12 +11,14 @@ import { checksumSteps } from './checksums.ts';
 import { appArmorSteps } from './confinement.ts';
 import { findPortConflict } from './dnsmasq-ports.ts';
 import { dnsmasqSteps } from './dnsmasq.ts';
+import { domainMarkSteps, planDomain } from './domain.ts';
 import { writeSteps } from './files.ts';
 import { filterOf, filterSteps } from './filter.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { requireUnusedName } from './host-registration.ts';
 import { inherit } from './join/inherit.ts';
 import { keepDhcpNotes, withKeepDhcp } from './keep-dhcp.ts';
+import { resolvedFileSteps, resolvedSteps } from './libvirt/resolved.ts';
 import { isOurService, planServiceStart, planServiceUpkeep } from './local-service.ts';
 import { networkSetupSteps, type NewSegment, placeSegment, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
@@ -45,6 +47,8 @@ export interface SetupPlan extends StepPlan {
    */
   readonly first: StepPlan;
   readonly segments: readonly SetupSegment[];
+  /** The segments whose dedicated domain is new, or was asked for again. The user is told how to use their names. */
+  readonly named: readonly SetupSegment[];
 }
 
 /** Adds the selected segment, and repairs everything that was set up before. @throws PoolError, ApiError, Unreachable */
@@ -76,9 +80,17 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
   const inherited = await Promise.all(segments.map((segment) => inherit(segment, networks ?? [], joining)));
   const conflicts = await checkPorts(segments, setup);
   const defaultFilters = new Map(inherited.map(({ segment, filter }) => [bindingLabelOf(segment), filter]));
+  const naming = { input, selected, recorded: record.segments, networks: networks ?? [], client: service.client };
+  const domains = inherited.map(({ segment }) => planDomain(segment, naming));
   const wanted = withKeepDhcp(
-    inherited.map(({ segment }) => segment),
+    domains.map(({ segment }) => segment),
     setup,
+  );
+  const marks = networks && !join ? await Promise.all(wanted.map((each) => domainMarkSteps(each, naming))) : [];
+  const named = wanted.filter(
+    (each, index) =>
+      each.dedicated_domain !== record.segments[index]?.dedicated_domain ||
+      (input.on('dedicated-domain') && bindingLabelOf(selected ?? each) === bindingLabelOf(each)),
   );
   const plan = await planSegments(
     { ...setup, defaultFilters },
@@ -87,7 +99,7 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
     networks,
   );
   const last = { steps: join?.lastSteps() ?? [], notes: [...inherited.flatMap(({ notes }) => notes), ...conflicts] };
-  return { first, segments: wanted, ...joinPlans(plan, last) };
+  return { first, segments: wanted, named, ...joinPlans(...domains, plan, planOf(marks.flat()), last) };
 }
 
 /**
@@ -137,6 +149,7 @@ export async function planSegments(
   const addsGuests = hypervisor.name === 'proxmox' && setup.allGuests && former.all_guests !== true;
   const [adoptions, connections, notes]: [SetupStep[], SetupStep[], string[]] = [[], [], []];
   const own: Binding[] = [];
+  const registrations: SetupStep[] = [];
   for (const segment of record.segments) {
     const filter = await filterOf(segment, former, setup);
     const plan = await hypervisor.planSegment(segment);
@@ -157,7 +170,8 @@ export async function planSegments(
       ...filter,
       ...(exact_name && !isSurveyed && { exact_name }),
     });
-    connections.push(...plan.steps);
+    connections.push(...resolvedFileSteps(segment), ...plan.steps);
+    registrations.push(...(await resolvedSteps(segment, plan.steps.length > 0, programs)));
     if (segment.libvirt_network === undefined) connections.push(...(await dnsmasqSteps(segment, programs)));
     notes.push(...plan.notes, ...adopted.notes, ...(await keepDhcpNotes(segment, programs)));
   }
@@ -188,6 +202,7 @@ export async function planSegments(
     ...connections,
     ...(await checksumSteps(record.segments, programs)),
     ...hooks.steps,
+    ...registrations,
   ];
   const folders = record.segments.map((segment) => bindingOf(segment).dnsmasq);
   if (steps.length > 0) steps.push(confirmationStep(settings, folders));
@@ -209,7 +224,6 @@ function requireSame(segment: SetupSegment, input: Input): void {
     cidr: networks.map(({ cidr }) => cidr),
     range: networks.flatMap(({ ranges }) => ranges ?? []),
     gateway: networks.map(({ gateway }) => gateway),
-    domain: networks.map(({ domain }) => domain),
     'dns-servers': networks.flatMap(({ dns_servers }) => dns_servers ?? []),
     vrf: [vrf],
   };

@@ -4,12 +4,16 @@ import type { Binding } from '../../agent/settings.ts';
 import type { NetworkRequest } from '../../api/schemas/networks.ts';
 import { readSettingsText } from '../../config/input-file.ts';
 import { PoolError } from '../../errors.ts';
+import { dnsName } from '../../net/host-name.ts';
 import { jsonText, readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSetupFile } from './files.ts';
 import { setupRefusal, type SetupStep } from './steps.ts';
 
 export const RECORD_PATH = join(SETTINGS_FOLDER, 'setup.json');
-/** The format version of setup.json. A file without one lacks `has_service`. Version 2 adds `server`, and 3 `keep_dhcp` and `vlan`. */
-const VERSION = 3;
+/**
+ * The format version of setup.json. A file without one lacks `has_service`. Version 2 adds `server`, 3 `keep_dhcp` and `vlan`, and
+ * 4 `dedicated_domain`.
+ */
+const VERSION = 4;
 export const DNSMASQ_FOLDER = '/var/lib/ippool-dnsmasq';
 
 /** A bridge of this host whose VMs get their addresses from ippool. */
@@ -29,6 +33,8 @@ export interface SetupSegment {
   readonly former_dhcp?: Readonly<Record<string, string>>;
   /** For a plain bridge: whether another DHCP server, such as the router's, stays on. */
   readonly keep_dhcp?: true;
+  /** The DNS domain of the networks in lower case, if it contains only VMs. */
+  readonly dedicated_domain?: string;
 }
 
 /** What `ippool setup server` has set up. */
@@ -60,7 +66,7 @@ export function readRecord(path = RECORD_PATH): SetupRecord {
       'data_mismatch',
       `${path} has version ${version}, which is from a newer ippool. Install that one`,
     );
-  const isKnown = (version === 1 || version === 2 || version === VERSION) && (server === undefined || isServer(server));
+  const isKnown = [1, 2, 3, VERSION].includes(version as number) && (server === undefined || isServer(server));
   if (!isKnown || !Array.isArray(segments) || !segments.every(isSegment))
     throw setupRefusal(`${path} is damaged. Restore it from a backup of /etc`);
   return { segments, has_token: has_token === true, has_service: has_service === true, ...(server && { server }) };
@@ -90,7 +96,8 @@ export function recordText(record: SetupRecord): string {
 
 /** The oldest version that can hold the record, so that an earlier release can still read it. */
 function versionOf({ segments, server }: SetupRecord): number {
-  if (segments.some(({ keep_dhcp, vlan }) => keep_dhcp ?? vlan)) return VERSION;
+  if (segments.some(({ dedicated_domain }) => dedicated_domain)) return VERSION;
+  if (segments.some(({ keep_dhcp, vlan }) => keep_dhcp ?? vlan)) return 3;
   return server ? 2 : 1;
 }
 
@@ -112,8 +119,14 @@ export function bindingLabelOf({ libvirt_network, bridge = '' }: Pick<Binding, '
   return libvirt_network === undefined ? `the bridge ${bridge}` : `the libvirt network ${libvirt_network}`;
 }
 
-export function bindingOf({ libvirt_network: name, bridge, networks, vrf, keep_dhcp, vlan }: SetupSegment): Binding {
-  const served = { networks: networks.map(({ cidr }) => cidr), vrf };
+/** Returns the DNS domain that setup has given a segment's networks, in lower case. The service may have another one by now. */
+export function domainOf({ networks }: Pick<SetupSegment, 'networks'>): string | undefined {
+  return dnsName(networks[0]?.domain ?? '');
+}
+
+export function bindingOf(segment: SetupSegment): Binding {
+  const { libvirt_network: name, bridge, networks, vrf, keep_dhcp, vlan, dedicated_domain } = segment;
+  const served = { networks: networks.map(({ cidr }) => cidr), vrf, ...(dedicated_domain && { dedicated_domain }) };
   // config/ippool-dnsmasq@.service expects this folder.
   if (name === undefined)
     return {

@@ -16,8 +16,10 @@ import type { Context } from '../command.ts';
 import { Adoption } from './adoption/adoption.ts';
 import { seLinuxChanges } from './confinement.ts';
 import type { Hypervisor } from './hypervisor.ts';
+import { routerLinesOf } from './domain.ts';
 import { joinOf } from './join/flags.ts';
 import { inheritsAllGuests } from './join/inherit.ts';
+import { resolvedNotes } from './libvirt/resolved.ts';
 import { movedLoginSteps } from './moved-login.ts';
 import { watchForOtherServers } from './other-dhcp.ts';
 import { planSetup, type Setup } from './plan.ts';
@@ -29,6 +31,9 @@ import { Service } from './service.ts';
 import { planOf, setupRefusal } from './steps.ts';
 import { planUndo } from './undo.ts';
 import { planUpgrade } from './upgrade.ts';
+
+const ROUTER_ADVICE =
+  "To reach VMs by name from the LAN, add these lines to your router's dnsmasq. If the LAN has search domains, list them first in the last line, as in domain-search,lan,…";
 
 /** Sets up a hypervisor, or undoes that, and prints each step. Returns the exit code. */
 export async function runSetup(
@@ -103,7 +108,11 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
     progress.note(notes);
     for (const text of warnings) out.warn(text);
   }
-  return progress.finish(plan.segments.map(summaryOf), { vms: setup.adoption.rows });
+  if (plan.steps.length > 0 && !input.on('dry-run'))
+    for (const segment of plan.named) progress.note(await resolvedNotes(segment, setup.programs));
+  const lines = (await Promise.all(plan.named.map((segment) => routerLinesOf(segment, setup.programs)))).flat();
+  const summary = [...plan.segments.map(summaryOf), ...(lines.length > 0 ? [ROUTER_ADVICE, ...lines] : [])];
+  return progress.finish(summary, { vms: setup.adoption.rows, ...(lines.length > 0 && { router_lines: lines }) });
 }
 
 function summaryOf(segment: SetupSegment): string {

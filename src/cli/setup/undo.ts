@@ -13,6 +13,7 @@ import { removeSteps } from './files.ts';
 import { filterRemovalSteps } from './filter.ts';
 import { planHostRemoval, planRevocation } from './host-registration.ts';
 import { JOIN_KEY_PATH } from './join/flags.ts';
+import { resolvedRemovalSteps } from './libvirt/resolved.ts';
 import { planServiceRemoval } from './local-service.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
 import { planSegments, type Setup } from './plan.ts';
@@ -49,6 +50,7 @@ export async function planUndo(setup: Setup): Promise<StepPlan> {
   for (const segment of removed) {
     // For a plain bridge, `planRemoval` only checks that no VM is running, so --force can skip it.
     const isForced = segment.libvirt_network === undefined && setup.input.on('force');
+    disconnections.push(planOf(resolvedRemovalSteps(segment)));
     if (!isForced) disconnections.push(await hypervisor.planRemoval(segment));
     if (segment.libvirt_network === undefined)
       disconnections.push(planOf(await dnsmasqRemovalSteps(segment, programs)));

@@ -31,6 +31,14 @@ describe('setup.json', () => {
     assert.deepEqual(versions, [1, 3, 3]);
   });
 
+  it('keeps all of fixture-v4/setup.json, and needs that version only for a dedicated domain', () => {
+    const path = fileURLToPath(new URL('fixture-v4/setup.json', import.meta.url));
+    const record = readRecord(path);
+    assert.deepEqual(JSON.parse(recordText(record)), JSON.parse(readFileSync(path, 'utf8')));
+    const versions = record.segments.map((each) => JSON.parse(recordText({ ...record, segments: [each] })).version);
+    assert.deepEqual(versions, [4, 1, 4]);
+  });
+
   it('a damaged or newer setup.json is refused', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-record-'));
     t.after(() => rmSync(folder, { recursive: true }));
@@ -47,6 +55,6 @@ describe('setup.json', () => {
       '{"version":"1","segments":[]}',
     ])
       assert.throws(read(text), { code: 'precondition_failed' });
-    assert.throws(read('{"version":4}'), { code: 'data_mismatch' });
+    assert.throws(read('{"version":5}'), { code: 'data_mismatch' });
   });
 });

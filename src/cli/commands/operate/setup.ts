@@ -14,6 +14,7 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   'keep-dhcp': ['name', 'cidr', 'adopt', 'undo'],
   'all-guests': ['undo'],
   domain: ['undo'],
+  'dedicated-domain': ['undo'],
   'dns-servers': ['undo'],
   vrf: ['undo'],
   port: ['undo'],
@@ -29,6 +30,12 @@ const KEEP_DHCP_FLAG = {
   name: 'keep-dhcp',
   kind: 'switch',
   help: "Work beside the router's DHCP server on the bridge; --no-keep-dhcp ends that",
+} as const;
+
+const DEDICATED_DOMAIN_FLAG = {
+  name: 'dedicated-domain',
+  kind: 'switch',
+  help: 'The domain contains only VMs, so this host or the router may send all its queries to ippool',
 } as const;
 
 const ADOPTION_FLAGS = [
@@ -71,7 +78,7 @@ const SERVICE_FLAGS = [
 ] as const;
 
 const SETUP_FLAG_GROUPS = {
-  Network: ['gateway', 'domain', 'dns-servers', 'vrf'],
+  Network: ['gateway', 'domain', 'dedicated-domain', 'dns-servers', 'vrf'],
   'Existing VMs': ['leases', 'sweep', 'match-names', 'skip'],
   Protection: ['observe', 'filter', 'force'],
   'This host': ['host', 'port'],
@@ -92,6 +99,7 @@ export const setupLibvirt: Command = {
     KEEP_DHCP_FLAG,
     { name: 'gateway', kind: 'list', help: "With --bridge: the router (default: that of the bridge's default route)" },
     { name: 'domain', kind: 'text', help: 'DNS domain of the VMs (default for a new NAT network: vm.internal)' },
+    DEDICATED_DOMAIN_FLAG,
     { name: 'dns-servers', kind: 'list', help: "DNS servers of the VMs (default: this host's dnsmasq)" },
     { name: 'vrf', kind: 'text', help: "VRF (default: the host's own for NAT with a shared service, else default)" },
     ...ADOPTION_FLAGS,
@@ -105,6 +113,7 @@ export const setupLibvirt: Command = {
     'setup libvirt',
     'setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --keep-dhcp',
     'setup libvirt --bridge br0 --join SECRET',
+    'setup libvirt --bridge br0 --domain vm.example.com --dedicated-domain',
     'setup libvirt --adopt default --dry-run',
     'setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --server https://ippool.example.com:8080',
     'setup libvirt --bridge br0 --leases dnsmasq.leases --sweep --dry-run',
@@ -132,6 +141,7 @@ export const setupProxmox: Command = {
     KEEP_DHCP_FLAG,
     { name: 'gateway', kind: 'list', help: "The router (default: that of the bridge's default route)" },
     { name: 'domain', kind: 'text', help: 'DNS domain of the VMs' },
+    DEDICATED_DOMAIN_FLAG,
     { name: 'dns-servers', kind: 'list', help: "DNS servers of the VMs (default: this node's dnsmasq)" },
     { name: 'vrf', kind: 'text', help: 'VRF of the network (default: default)' },
     ...ADOPTION_FLAGS,

@@ -9,7 +9,8 @@ import { LIBVIRT_HOOK } from '../shipped.ts';
 import { setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
 
 const FOLDER = '/etc/libvirt/hooks';
-export const HOOK_PATHS: readonly string[] = [join(FOLDER, 'qemu.d/ippool'), join(FOLDER, 'network.d/ippool')];
+export const NETWORK_HOOK_PATH = join(FOLDER, 'network.d/ippool');
+export const HOOK_PATHS: readonly string[] = [join(FOLDER, 'qemu.d/ippool'), NETWORK_HOOK_PATH];
 /** The folder to which replaced hooks are moved. Renaming them inside qemu.d is not enough, because libvirt would still run them. */
 const REPLACED = join(SETTINGS_FOLDER, 'replaced-hooks');
 const DAEMONS: readonly string[] = ['libvirtd', 'virtqemud', 'virtnetworkd'];

@@ -20,14 +20,22 @@ import { readHostInterfaces, readRoutes, reattach } from '../../../linux/links.t
 import { readRecentNeighbors } from '../../../linux/neighbors.ts';
 import type { NewSegment } from '../networks.ts';
 import type { Programs } from '../programs.ts';
-import { bindingLabelOf, bindingOf, readRecord, type SetupSegment } from '../record.ts';
+import { bindingLabelOf, bindingOf, domainOf, readRecord, type SetupSegment } from '../record.ts';
 import { setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
 import { refuseSwitchPort } from '../switch-port.ts';
 import { adoptedSegment, macsOn, usedAddresses } from './adoption.ts';
 import { existingLibvirtVms } from './existing-vms.ts';
 import { hookRemovalSteps, planHooks } from './hooks.ts';
 import { Libvirtd, type LibvirtDomain, type LibvirtNetwork } from './libvirtd.ts';
-import { boundXml, includesAgentFiles, networkFactsOf, newXml, optionsOf, unboundXml } from './network-xml.ts';
+import {
+  boundXml,
+  includesAgentFiles,
+  networkFactsOf,
+  newXml,
+  optionsOf,
+  unboundXml,
+  xmlWithDomain,
+} from './network-xml.ts';
 import { DEFAULT_NAME, newNetworkSegment } from './new-network.ts';
 
 /** libvirt's part of the setup. */
@@ -99,9 +107,11 @@ export class LibvirtSetup implements Hypervisor {
     const { live, stored, isAutostarted } = network;
     const last = isAutostarted || former_dhcp ? [] : [autostart];
     const isServed = isBound(stored, segment) && isBound(live ?? stored, segment);
-    const isCurrent = isServed && hasOptions(stored, segment) && hasOptions(live ?? stored, segment);
+    const domain = newDomainOf(stored, segment);
+    const isCurrent =
+      isServed && domain === undefined && hasOptions(stored, segment) && hasOptions(live ?? stored, segment);
     if (isCurrent && live === undefined) {
-      const isUsed = (await this.#vmsOn(segment)).some((domain) => domain.isRunning);
+      const isUsed = (await this.#vmsOn(segment)).some(({ isRunning }) => isRunning);
       const note = `Running VMs were detached when ${name} stopped. Restart them, or libvirtd, which attaches them again.`;
       return { steps: [start, ...last], used: [], notes: isUsed ? [note] : [] };
     }
@@ -110,7 +120,8 @@ export class LibvirtSetup implements Hypervisor {
       return { steps: last, used: [], notes: [] };
 
     const text = `Let ippool serve DHCP in the libvirt network ${name}`;
-    const steps = [...upgrades, await this.#redefineStep(text, network, boundXml(stored, segment), bridge)];
+    const xml = boundXml(domain === undefined ? stored : xmlWithDomain(stored, domain), segment);
+    const steps = [...upgrades, await this.#redefineStep(text, network, xml, bridge)];
     steps.push(...(live === undefined ? [start] : []), ...last);
     if (isServed) return { steps, used: [], notes: [] };
     const evidence = {
@@ -212,6 +223,13 @@ export class LibvirtSetup implements Hypervisor {
     const effect = length === 0 ? '' : `, which interrupts ${plural(length, 'running NIC')} for a few seconds`;
     return { text: `${text}, and restart it${effect}`, run };
   }
+}
+
+/** Returns the domain that `--domain` gives a network that setup has created. A domain that the user has put into its XML stays. */
+function newDomainOf(xml: string, segment: SetupSegment): string | undefined {
+  const recorded = readRecord().segments.find((each) => bindingLabelOf(each) === bindingLabelOf(segment));
+  if (!recorded || segment.former_dhcp || domainOf(recorded) === domainOf(segment)) return undefined;
+  return networkFactsOf(xml).domain?.toLowerCase() === domainOf(recorded) ? domainOf(segment) : undefined;
 }
 
 function hasOptions(xml: string, segment: SetupSegment): boolean {

@@ -78,6 +78,13 @@ export function newXml(segment: SetupSegment): string {
   return boundXml(format(root), segment);
 }
 
+/** Replaces the name in a network's `<domain>` element. */
+export function xmlWithDomain(xml: string, domain: string): string {
+  const root = parse(xml);
+  for (const element of below(root, 'domain')) element.attributes.name = domain;
+  return format(root);
+}
+
 /** Whether the dnsmasq of a network reads the agent's files. */
 export function includesAgentFiles(xml: string, segment: SetupSegment): boolean {
   return networkFactsOf(xml).options.includes(includeOption(bindingOf(segment).dnsmasq));

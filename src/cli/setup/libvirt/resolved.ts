@@ -1,0 +1,78 @@
+// Makes the names of a libvirt network with a dedicated domain resolve on its host. systemd-resolved forgets a bridge's settings when the
+// network stops, so config/libvirt/hook.sh repeats them at each start, from a file that setup writes for the network.
+import { join } from 'node:path';
+import { formatAddress } from '../../../net/address.ts';
+import { firstHost, parseCidr } from '../../../net/cidr.ts';
+import { shellWord } from '../../../base/shell-quote.ts';
+import { removeSteps, SETTINGS_FOLDER, writeSteps } from '../files.ts';
+import type { Programs } from '../programs.ts';
+import type { SetupSegment } from '../record.ts';
+import type { SetupStep } from '../steps.ts';
+import { NETWORK_HOOK_PATH } from './hooks.ts';
+
+export const NSS_ADVICE =
+  'install libnss-libvirt, and add libvirt_guest to the line "hosts" in /etc/nsswitch.conf if it is missing';
+
+/** Returns the steps that write or remove a network's file. They must run before the network starts or restarts. */
+export function resolvedFileSteps(segment: SetupSegment): SetupStep[] {
+  const { libvirt_network: name, bridge, dedicated_domain: domain } = segment;
+  if (name === undefined || domain === undefined) return resolvedRemovalSteps(segment);
+  return writeSteps(pathOf(name), `${bridge} ${ownAddressOf(segment)} ${domain}\n`);
+}
+
+export function resolvedRemovalSteps({ libvirt_network: name }: SetupSegment): SetupStep[] {
+  return name === undefined ? [] : removeSteps(pathOf(name));
+}
+
+/**
+ * Returns the step that tells systemd-resolved now, which needs the installed hook. It does not fail, because VMs work without it;
+ * {@link resolvedNotes} reports the result.
+ *
+ * @param isRestarted whether earlier steps may start the network, which creates a new bridge
+ */
+export async function resolvedSteps(
+  segment: SetupSegment,
+  isRestarted: boolean,
+  programs: Programs,
+): Promise<SetupStep[]> {
+  const { libvirt_network: name, bridge, dedicated_domain: domain } = segment;
+  if (name === undefined || domain === undefined || !(await hasResolved(programs))) return [];
+  if (!isRestarted && (await isRegistered(segment, programs))) return [];
+  const run = () => programs.attempt('sh', NETWORK_HOOK_PATH, 'register', name);
+  return [{ text: `Tell systemd-resolved to look up ${domain} on ${bridge}`, run }];
+}
+
+/** Says whether this host can resolve the short names of a segment's VMs, once the steps have run. */
+export async function resolvedNotes(segment: SetupSegment, programs: Programs): Promise<string[]> {
+  const { libvirt_network: name, dedicated_domain: domain } = segment;
+  if (name === undefined || domain === undefined) return [];
+  if (!(await hasResolved(programs)))
+    return [`systemd-resolved is not running. To reach VMs by name from this host, ${NSS_ADVICE}.`];
+  if (await isRegistered(segment, programs)) return [`On this host, VMs resolve as NAME and as NAME.${domain}.`];
+  return [
+    `systemd-resolved has not accepted ${domain}. To see why, run: ${NETWORK_HOOK_PATH} register ${shellWord(name)}`,
+  ];
+}
+
+export async function hasResolved(programs: Programs): Promise<boolean> {
+  return programs.find('resolvectl') !== undefined && (await programs.attempt('resolvectl', 'dns')).isSuccess;
+}
+
+/** Whether systemd-resolved sends the queries for a segment's dedicated domain to its dnsmasq. */
+export async function isRegistered(segment: SetupSegment, programs: Programs): Promise<boolean> {
+  const has = async (setting: string, value = '') =>
+    (await programs.attempt('resolvectl', setting, segment.bridge)).stdout.split(/\s+/).includes(value);
+  return (await has('domain', segment.dedicated_domain)) && has('dns', ownAddressOf(segment));
+}
+
+function pathOf(network: string): string {
+  return join(SETTINGS_FOLDER, `resolved-${network}.conf`);
+}
+
+/** Returns the host's address in a libvirt network. It is the gateway, or the excluded address of an isolated network. */
+function ownAddressOf({ networks }: SetupSegment): string {
+  const { cidr = '', gateway, excluded } = networks.find((each) => !each.cidr.includes(':')) ?? networks[0] ?? {};
+  const subnet = parseCidr(cidr);
+  if (gateway === 'first' && subnet) return formatAddress(subnet.family, firstHost(subnet));
+  return (gateway === 'none' ? excluded?.[0] : gateway) ?? '';
+}
