@@ -22,6 +22,7 @@ import { checkKeepDhcp } from './keep-dhcp.ts';
 import { checkLibvirt } from './libvirt.ts';
 import { checkOtherServers } from './other-dhcp.ts';
 import { checkProxmox } from './proxmox.ts';
+import { checkResolver } from './resolver.ts';
 import { checkUnit } from './units.ts';
 
 /** How long a node may take to report its health; milliseconds. */
@@ -40,11 +41,12 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
     return [problem('Agent', (error as Error).message, 'correct the file')];
   }
   const programs = new Programs(env);
-  // The search takes seconds if no DHCP server answers, so it runs in parallel with the other checks.
+  // These two take seconds if no server answers, so they run in parallel with the other checks.
   const otherServers = Promise.all(settings.bindings.map((binding) => checkOtherServers(binding, settings)));
+  const repair = repairOf(settings);
+  const names = Promise.all(segments.map((segment) => checkResolver(segment, programs, repair)));
   const status = await readAgentStatus(settings.socket);
   const service = await checkNodes(settings);
-  const repair = repairOf(settings);
   const dnsmasqs = await checkConfinement(programs, repair);
   for (const binding of settings.bindings) {
     const { libvirt_network, bridge } = binding;
@@ -77,6 +79,7 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
     ...service,
     ...dnsmasqs,
     ...(await otherServers).flat(),
+    ...(await names).flat(),
     ...settings.bindings.flatMap((binding) => checkFilter(binding, status, repair)),
     ...(await checkLeftoverFilter(settings.bindings, programs)),
     ...(status ? diagnosePorts(status.agent) : []),
