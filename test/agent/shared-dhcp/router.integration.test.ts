@@ -165,8 +165,11 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     const forwarding = /title="dnsmasq.conf"\n([^`]*)/.exec(guide)![1]!;
     site.host.write('resolver.conf', forwarding.replace(/.*10\.1\.0\.12\n/, ''));
     await site.lan.run('router', 'dnsmasq -C resolver.conf --user=root --pid-file= --no-resolv --stop-dns-rebind');
+    await site.stopAgent('TERM');
     await site.stopDnsmasq();
-    await site.startDnsmasq(`--server=10.1.0.1 ${/--local=\S+/.exec(guide)![0]}`);
+    await site.startAgent({ keep_dhcp: true, filter: 'enforce', dedicated_domain: 'vm.test' });
+    await site.host.machine.until('grep ^local= /var/lib/br0/ippool.conf');
+    await site.startDnsmasq('--server=10.1.0.1');
     const lookUp = (name: string) => site.lan.run('laptop', `nslookup -type=A ${name}.vm.test 10.1.0.1 || true`);
     assert.match(await lookUp('vm1'), /Address: 10\.1\.0\.100/);
     assert.match(await lookUp('typo'), /NXDOMAIN/);
