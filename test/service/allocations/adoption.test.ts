@@ -22,7 +22,7 @@ describe('an allocation that a VM adopts, before that is durable', () => {
     ['adopt', 'claim'],
     ['adopt', 'adopt'],
   ] as const) {
-    it(`an address being adopted goes to no other VM: ${first}, then ${second}`, async () => {
+    it(`when two VMs ask for one existing address at once, only the first VM gets the address: ${first}, then ${second}`, async () => {
       const service = await start();
       const one = service[first]('vm-1');
       await settled();
@@ -35,7 +35,7 @@ describe('an allocation that a VM adopts, before that is durable', () => {
     });
   }
 
-  it('an address being adopted is not allocated to the same VM a second time', async () => {
+  it('a VM that requests an address while taking over an existing allocation gets that address, not a second one', async () => {
     const { adopt, allocate, durable } = await start();
     const one = adopt('vm-1');
     await settled();

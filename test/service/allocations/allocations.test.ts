@@ -56,7 +56,7 @@ describe('allocations.allocate', () => {
     );
   });
 
-  it("an owner's second request allocates if the first request fails", async () => {
+  it("a VM's second allocation request gets an address if its concurrent first request fails", async () => {
     const { allocate, commit } = await startService();
     const first = allocate('a');
     const second = allocate('a');
@@ -94,7 +94,7 @@ describe('allocations.allocate', () => {
     assert.deepEqual(counts(), { total: 5, allocated: 2, available: 3 });
   });
 
-  it('reports "exhausted" while the last address is in flight, and allocates it if that commit fails', async () => {
+  it('the last free address counts as taken while its allocation is being stored, and is available again if storing fails', async () => {
     const { allocate, commit } = await startService('10.0.0.0/30');
     const first = allocate('a');
     await rejects(allocate('b'), 'pool_exhausted');
@@ -106,7 +106,7 @@ describe('allocations.allocate', () => {
     assert.equal(ipOf(await again), '10.0.0.2');
   });
 
-  it('reports "exhausted" only after catching up with the store, which may bring a release', async () => {
+  it('a node reports an exhausted network only after reading the latest changes, which may have freed an address', async () => {
     const { allocate, hold, store, commit } = await startService('10.0.0.0/30');
     await hold('a');
     store.barriers = 0;
@@ -119,7 +119,7 @@ describe('allocations.allocate', () => {
     assert.equal(ipOf(await late), '10.0.0.2');
   });
 
-  it('returns an existing allocation only after catching up, which may bring its release', async () => {
+  it("a node returns a VM's existing allocation only after checking that no other node has released it", async () => {
     const { allocate, hold, store, commit } = await startService();
     await hold('a');
     store.atBarrier = () => {
@@ -132,7 +132,7 @@ describe('allocations.allocate', () => {
     assert.equal((await again).created, true);
   });
 
-  it('retries an allocation after a conflict, on the state that the other writer left', async () => {
+  it('an allocation is retried with the next free address if another node takes the chosen address first', async () => {
     const { allocate, store, commit } = await startService();
     const allocation = allocate('a');
     await settled();

@@ -49,7 +49,7 @@ describe('a lease', () => {
     await rejects(renewed, 'allocation_not_found');
   });
 
-  it('the sweeper releases an expired lease in a separate commit', async () => {
+  it('the periodic cleanup releases an expired lease in a commit of its own', async () => {
     const { sweep, pass, commit, store, visible } = await startLeased();
     await sweep();
     assert.equal(store.commits.length, 0);

@@ -126,7 +126,7 @@ describe('a filtered list of allocations', () => {
     });
   }
 
-  it('a filtered list checks each block once, and again if the block gains an allocation meanwhile', async (t) => {
+  it('a filtered allocation list skips storage blocks without a match, but finds a match that is added during the read', async (t) => {
     const { add, release, network } = await startSite(3000);
     add(3001, { description: 'long enough for a block with larger slots', tags: ['gold'] });
     release(2000); // the next allocation of this size gets its slot
@@ -140,13 +140,13 @@ describe('a filtered list of allocations', () => {
     assert.deepEqual(found, ['vm-3001', 'v']);
   });
 
-  it('a filtered list counts skipped allocations as an eighth of the work, so it still pauses', async () => {
+  it('a filtered allocation list counts each skipped allocation as a little work, so that it still pauses for other requests', async () => {
     const { network } = await startSite(4000);
     const work = workOf(network, { tag: 'gold' });
     assert.ok(work >= 500 && work < 550, `${work} glances`);
   });
 
-  it('a filtered list counts the search for scattered allocations as work', async () => {
+  it('a filtered allocation list counts the search for widely scattered allocations toward its next pause', async () => {
     const { pool } = await createTestApp({ cidr: '10.0.0.0/8' });
     for (let n = 0; n < 100; n++)
       pool.apply({ type: 'ip_allocated', ...ELSEWHERE, ip: `10.${n}.0.5`, vm_id: `vm-${n}` });
@@ -154,19 +154,19 @@ describe('a filtered list of allocations', () => {
     assert.ok(work >= 100 * 32, `${work} glances`);
   });
 
-  it('a filtered list counts building its text filters as work', async () => {
+  it('the first text search of allocations counts the building of its index toward its next pause', async () => {
     const { network } = await startSite(5);
     const [first, second] = [workOf(network, { text: 'none' }), workOf(network, { text: 'none' })];
     assert.ok(first > second + 1000, `${first} glances, and then ${second}`);
   });
 
-  it('the filter for expiring leases finds them all, even beyond the number that it sorts', async () => {
+  it('the filter for expiring leases finds every lease, even if more than 4,000 expire at once', async () => {
     const { add, list } = await startSite(4100, { expires_at: NOW + 60_000 });
     add(1, { expires_at: NOW + 60_001 });
     assert.equal((await list({ expiresWithin: 60 })).length, 4100);
   });
 
-  it('a search reuses earlier filters to skip allocations, except for a limited caller', async (t) => {
+  it('a repeated text search skips allocations that cannot match, unless the caller is limited to some networks', async (t) => {
     const { list } = await startSite(3000);
     for (const text of ['needle', 'needle']) await list({ text });
     const contains = t.mock.method(RecordCursor.prototype, 'contains');

@@ -7,7 +7,7 @@ const HELD = 20_000;
 const [READ, SKIPPED] = [250, 10_000];
 
 describe('listing.list', () => {
-  it('a list yields after every 250 allocations that it reads, and every 10,000 that it skims', async () => {
+  it('listing allocations lets other requests run after every 250 allocations that it returns, or 10,000 that it filters out', async () => {
     const { listing, pool } = await createTestApp({ cidr: '10.0.0.0/16' });
     for (let n = 0; n < HELD; n++) {
       const ip = `10.0.${(n >> 8) + 1}.${n & 255}`;

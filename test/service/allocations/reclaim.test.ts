@@ -36,7 +36,7 @@ async function start(gone = 0) {
 const startSliced = () => start(500);
 
 describe('reconciliation.run', () => {
-  it('reconcile ignores an allocation that is not durable yet', async () => {
+  it('the cleanup of vanished VMs (reconcile) ignores an allocation that is still being stored', async () => {
     const { run, allocate, commit } = await start();
     const requested = allocate('new');
     await settled();
@@ -46,7 +46,7 @@ describe('reconciliation.run', () => {
     await requested;
   });
 
-  it('reconcile waits for a change of the same VM, and spares an allocation that it renewed', async () => {
+  it("the cleanup of vanished VMs (reconcile) waits for a VM's request in progress, and then spares that VM's allocation", async () => {
     const { run, missing, allocate, commit, visible } = await start();
     assert.deepEqual(await missing(run(['a', 'b'])), [['c', false]]);
     const again = allocate('c', 'alive'); // a VM that makes a request is alive
@@ -59,7 +59,7 @@ describe('reconciliation.run', () => {
     assert.deepEqual(visible(), ['a', 'b', 'c']);
   });
 
-  it('reconcile skips an allocation that is released while the run waits', async () => {
+  it('the cleanup of vanished VMs (reconcile) skips an allocation that is being released at the same time', async () => {
     const { run, release, commit, missing, visible } = await start();
     await missing(run(['a', 'b']));
     const released = release('c');
@@ -72,7 +72,7 @@ describe('reconciliation.run', () => {
     assert.deepEqual(visible(), ['a', 'b']);
   });
 
-  it('reconcile does not free an address that has changed its owner in the meantime', async () => {
+  it('the cleanup of vanished VMs (reconcile) does not free an address that has gone to another VM during the run', async () => {
     const { run, missing, store, visible } = await startSliced();
     await missing(run(['a', 'b']));
     const running = run(['a', 'b']);
@@ -86,7 +86,7 @@ describe('reconciliation.run', () => {
     assert.deepEqual(visible(), ['a', 'b', 'd']);
   });
 
-  it('reconcile skips a network that is removed in the meantime', async () => {
+  it('the cleanup of vanished VMs (reconcile) skips a network that is removed during the run', async () => {
     const { run, missing, store, add, allocations, durable, pool } = await startSliced();
     await add('10.9.0.0/24', 'nine');
     const allocated = await durable(allocations.allocate(SCOPE, requestOf('z', { network: 'nine' })));
@@ -100,7 +100,7 @@ describe('reconciliation.run', () => {
     assert.ok(!found.some(([vm_id]) => vm_id === 'z'));
   });
 
-  it('reconcile frees addresses a few hundred per commit, so that other requests can run', async () => {
+  it('the cleanup of vanished VMs (reconcile) frees at most 500 addresses per commit', async () => {
     const { run, missing, store } = await start(1200);
     await missing(run(['a', 'b', 'c']));
     const running = run(['a', 'b', 'c']);
@@ -108,7 +108,7 @@ describe('reconciliation.run', () => {
     assert.equal((await running).missing.filter(({ released }) => released).length, 1200);
   });
 
-  it('reconcile reports the releases that failed, and leaves those allocations in place', async () => {
+  it('the cleanup of vanished VMs (reconcile) fails if the store is full, and leaves the allocations for the next run', async () => {
     const { run, missing, commit, visible } = await start();
     await missing(run(['a', 'b']));
     const running = run(['a', 'b']);

@@ -37,7 +37,7 @@ describe('a probe', () => {
     },
   });
 
-  it("a probe of a killed node takes precedence over the node's stale entry in the store", async () => {
+  it('the cluster status shows a killed node as not responding, although the store still lists the node as live', async () => {
     const members = new FakeMembership([member('10'), member('2'), member('1')]);
     members.nodes = () => Promise.resolve(['10', '2', '1'].map(live));
     const found = await cluster(members, silent('10')).status(SCOPE);
@@ -55,7 +55,7 @@ describe('a probe', () => {
     );
   });
 
-  it('a probe shows that a killed leader no longer leads, and protects the quorum at once', async () => {
+  it('right after the leader is killed, the cluster status shows no leader, and a removal that would lose the quorum fails', async () => {
     const members = new FakeMembership([member('1'), member('2'), member('3')]);
     const service = cluster(members, { ...silent('1'), node: '2' });
     assert.equal((await service.status(SCOPE)).leader, undefined);
@@ -137,7 +137,7 @@ describe('cluster.remove', () => {
     });
   }
 
-  it('cluster.remove also finds a member by its ID or address, and fences off its node', async () => {
+  it("cluster.remove also finds an etcd member by its ID or address, and bars the member's node from the cluster", async () => {
     for (const named of ['a3', '10.0.0.3:5001']) {
       const members = new FakeMembership([member('1'), member('2'), member('3')]);
       await cluster(members).remove(SCOPE, named);
@@ -151,14 +151,14 @@ describe('cluster.remove', () => {
     assert.deepEqual(members.calls, ['remove a2', 'fence 2']);
   });
 
-  it('cluster.remove fences off a node that has no etcd member', async () => {
+  it('cluster.remove bars a node from the cluster even if the node has no etcd member', async () => {
     const members = new FakeMembership([member('1')]);
     members.fences.add('host-a');
     await cluster(members).remove(SCOPE, 'host-a');
     assert.deepEqual(members.calls, ['fence host-a']);
   });
 
-  it('cluster.remove keeps a node fenced off if etcd does not remove its member', async () => {
+  it("cluster.remove keeps a node barred from the cluster if etcd does not remove the node's member", async () => {
     const members = three();
     members.remove = () => Promise.reject(new PoolError('quorum_at_risk', 'unhealthy cluster'));
     await assert.rejects(cluster(members).remove(SCOPE, '3'), { code: 'quorum_at_risk' });

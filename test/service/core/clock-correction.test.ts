@@ -117,7 +117,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(expiryOf('vm-1'), undefined);
   });
 
-  it('when the clock is set, a reservation restarts under its ID, unless its end was a correct time', async () => {
+  it('when a system clock that said 1970 is set, a reservation made before then restarts with the same ID and duration', async () => {
     const { reservations, setClock, sweep, network, events } = await boot();
     const reserve = async (range: string, expires_at: number) => {
       const spec = { range: parseRange(range)!, reason: 'test', owner: undefined, expires_at };
@@ -131,7 +131,7 @@ describe('a clock that is set after the start', () => {
     assert.deepEqual(replayed(events), [...network.reservations.values()]);
   });
 
-  it('when the clock is set, a reserved network keeps its duration, unless its end was a correct time', async () => {
+  it('when a system clock that said 1970 is set, a temporarily reserved network keeps its duration, unless its end was a real date', async () => {
     const { networks, setClock, sweep } = await boot();
     const reserve = (id: string, cidr: string, expires_at: number) =>
       networks.add(SCOPE, { cidr: parseCidr(cidr)!, gateway: 'first', status: 'reserved', expires_at }, id);
@@ -151,7 +151,7 @@ describe('a clock that is set after the start', () => {
     );
   });
 
-  it('a clock correction keeps the end of a reservation that was given as a correct time', async () => {
+  it('when an unset system clock is corrected, a reservation keeps an expiry that was given as a real date', async () => {
     const { reservations, setClock, sweep, network } = await boot();
     const spec = { range: parseRange('10.0.0.5')!, reason: 'test', owner: undefined, expires_at: TODAY + DAY };
     const { reservation } = await reservations.add(SCOPE, 'default', spec);
@@ -175,7 +175,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(network.cooldown.cooling, 0n);
   });
 
-  it('a clock correction restarts only the leases made since the boot, and leaves earlier ones', async () => {
+  it('correcting the system clock after a boot restarts only the leases made since that boot', async () => {
     const first = await boot();
     first.setClock(TODAY);
     await first.sweep();

@@ -127,7 +127,7 @@ describe('clock.jump', () => {
   const YEAR = 365 * 24 * 3_600_000;
   const RIGHT = 56 * YEAR; // 2025
 
-  it('clock.jump reports that an unset clock was set, and time stays put until follow is called', () => {
+  it('when an unset system clock is set, clock.jump reports the step, and clock.now ignores the step until clock.follow is called', () => {
     const { clock, time, pass } = start(1_000_000);
     clock.now();
     pass(5_000);
@@ -139,7 +139,7 @@ describe('clock.jump', () => {
     assert.deepEqual([clock.jump, clock.now()], [undefined, RIGHT]);
   });
 
-  it('a clock jump begins at the newest record, whether the record or the clock was read first', () => {
+  it('clock.jump measures a forward step of the system clock from the time of the newest stored record', () => {
     const { clock, time } = start(1_000_000);
     clock.now();
     clock.notBefore(RIGHT);

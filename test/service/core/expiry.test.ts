@@ -11,7 +11,7 @@ describe('expired leases', () => {
   const conflict = () => new PoolError('conflict', 'another was first');
   const typesOf = (events: readonly PoolEvent[]) => events.map(({ type }) => type);
 
-  it('expired leases delay only the requests that need them released', async () => {
+  it('the release of an expired lease does not delay requests that do not need its address', async () => {
     const { ask, pass, durable, networks, commit, store } = await startService();
     await durable(ask('a', { ttl: 10 }));
     await durable(ask('b', { ttl: 100 }));
@@ -104,7 +104,7 @@ describe('expired leases', () => {
 });
 
 describe('the sweeper', () => {
-  it('the sweeper continues while it makes progress, however often other nodes commit first', async () => {
+  it('the periodic cleanup of expired leases continues while it makes progress, however often other nodes commit first', async () => {
     const { askAll, pass, durable, network, store, networks } = await startService('10.0.0.0/24', { atOnce: 1 });
     await durable(askAll(...Array.from({ length: 20 }, (_, n) => requestOf(`vm-${n}`, { ttl: 10 }))));
     pass(11_000);
@@ -121,7 +121,7 @@ describe('the sweeper', () => {
     assert.equal(network.count, 0);
   });
 
-  it('the sweeper skips a reservation whose network is removed while it waits', async () => {
+  it('the periodic cleanup skips an expired reservation whose network is being removed', async () => {
     const { networks, reservations, add, pass, commit, durable, store } = await startService();
     const network = await add('10.9.0.0/24', 'other');
     const range = parseRange('10.9.0.9') ?? assert.fail();
@@ -138,7 +138,7 @@ describe('the sweeper', () => {
     assert.deepEqual(store.commits, []);
   });
 
-  it('the sweeper continues with other networks and reservations after a conflict in one network', async () => {
+  it('the periodic cleanup of expired leases and reservations continues in other networks after conflicts in one network', async () => {
     const { ask, add, networks, reservations, pass, durable, store, network } = await startService();
     const other = await add('10.9.0.0/24', 'other');
     const range = parseRange('10.0.0.6') ?? assert.fail();
@@ -159,7 +159,7 @@ describe('the sweeper', () => {
     assert.deepEqual([network.reservations.size, other.count], [0, 0]);
   });
 
-  it('the sweeper gives up after repeated conflicts', async () => {
+  it('the periodic cleanup of expired leases gives up after repeated write conflicts', async () => {
     const { ask, pass, commit, durable, networks, store } = await startService();
     await durable(ask('a', { ttl: 10 }));
     pass(11_000);
@@ -175,7 +175,7 @@ describe('the sweeper', () => {
     await swept;
   });
 
-  it('the sweeper delays a request only once, however many leases expire', async () => {
+  it('a request in a full network waits for only one release of expired leases, even if more leases expire meanwhile', async () => {
     const { ask, pass, commit, durable, hold } = await startService();
     await durable(ask('a', { ttl: 10 }));
     await durable(ask('b', { ttl: 20 }));

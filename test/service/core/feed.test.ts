@@ -66,7 +66,7 @@ describe('service.feed', () => {
     assert.deepEqual(seen, [1]);
   });
 
-  it('the event feed resumes from the history into its ring buffer, delivering each commit once', async () => {
+  it('an event subscriber that resumes from an old position gets each commit once, from the history and then from memory', async () => {
     for (let from = 0; from <= 30; from++) {
       const { feed, commit } = await site();
       feed.subscribe(noting().listener); // keeps the ring filled
@@ -138,7 +138,7 @@ describe('service.feed', () => {
     assert.deepEqual([late.ended, late.seen.length], [[], 40_000]);
   });
 
-  it('the event feed ends with position_gone if the history is empty or too short', async () => {
+  it('an event subscription ends with position_gone if its starting position is too old, in the future, or malformed', async () => {
     const { feed, commit } = await site();
     await commit(10_050);
     for (const position of [formatPosition(49), formatPosition(20_000), 'x']) {
@@ -215,7 +215,7 @@ describe('service.feed', () => {
   });
 });
 
-it('a feed that keeps recent commits resumes without the history, although it had no listener', async () => {
+it('the event feed keeps recent commits in memory on request, so that a later subscriber resumes without reading the history', async () => {
   const feed = new Feed({ history: { after: assert.fail }, barrier: assert.fail, log: { warn: () => undefined } });
   feed.keepRecent();
   const { position } = feed;

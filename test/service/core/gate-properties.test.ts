@@ -45,7 +45,7 @@ function forEachState(
 }
 
 describe(`the checks of the gate, seed ${SEED}`, () => {
-  it('the commit gate accepts exactly the commits that replay accepts', () => {
+  it('the validation before a commit accepts exactly the commits that could be replayed after a restart', () => {
     const counts = { accepted: 0, refused: 0 };
     forEachState((history, decide, random) => {
       const [stored, draft] = [replayed(history), replayed(history)];
@@ -64,7 +64,7 @@ describe(`the checks of the gate, seed ${SEED}`, () => {
     assert.ok(Math.min(counts.accepted, counts.refused) > 10, JSON.stringify(counts));
   });
 
-  it('the commit gate lets commits overlap only if replay accepts them, whichever of them fails', () => {
+  it('commits are written concurrently only if they can be replayed after a restart, whichever of them fails', () => {
     const counts = { together: 0, conflicts: 0 };
     forEachState((history, decide) => {
       const stored = replayed(history);

@@ -22,7 +22,7 @@ describe('the gate', () => {
     'one token twice': [token, token],
   })) {
     for (const method of ['commit', 'commitLarge'] as const) {
-      it(`the gate's ${method} refuses ${name}, writes nothing, and logs and counts it`, async () => {
+      it(`the validation in ${method} refuses ${name}, writes nothing, and logs and counts the refusal`, async () => {
         const { gate, hold, store, log } = await startService();
         await hold('a');
         await rejects(gate[method](events), 'internal');
@@ -35,14 +35,14 @@ describe('the gate', () => {
     }
   }
 
-  it('the commit gate accepts events that build on each other', async () => {
+  it('the validation before a commit accepts events that depend on earlier events of the same commit', async () => {
     const { gate, hold, durable, visible } = await startService();
     await hold('a');
     await durable(gate.commit([released('10.0.0.2', 'a'), allocated('10.0.0.2', 'b'), allocated('10.0.0.3', 'a')]));
     assert.deepEqual(visible(), ['b', 'a']);
   });
 
-  it('the commit gate lets independent commits share a disk sync', async () => {
+  it('independent commits go to the store concurrently, so that they can share a disk sync', async () => {
     const { gate, store, durable } = await startService();
     const both = [gate.commit([allocated('10.0.0.2', 'a')]), gate.commit([allocated('10.0.0.3', 'b')])];
     assert.equal(store.commits.length, 2);
@@ -50,7 +50,7 @@ describe('the gate', () => {
   });
 
   for (const outcome of ['succeed', 'fail'] as const) {
-    it(`the commit gate reports a conflict only when the commit in flight has ended (${outcome})`, async () => {
+    it(`a commit that conflicts with one being written is rejected only when that write has ended (${outcome})`, async () => {
       const { gate, store, commit } = await startService();
       gate.commit([allocated('10.0.0.2', 'a')]).catch(() => undefined);
       const second = rejects(gate.commit([allocated('10.0.0.2', 'b')]), 'conflict');
@@ -61,7 +61,7 @@ describe('the gate', () => {
     });
   }
 
-  it('the commit gate checks a large commit after those in flight, and blocks others until it is applied', async () => {
+  it('a large commit is validated after the commits being written, and blocks later commits until it is applied', async () => {
     const { gate, store, commit, durable, visible } = await startService();
     void gate.commit([allocated('10.0.0.2', 'a')]);
     const overtaken = rejects(gate.commitLarge([allocated('10.0.0.2', 'b')]), 'conflict');
@@ -88,7 +88,7 @@ describe('the gate', () => {
   });
 
   for (const method of ['commit', 'commitLarge'] as const) {
-    it(`the gate's ${method} remembers that the store is full until a commit succeeds`, async () => {
+    it(`after ${method} fails on a full store, the store counts as full until a commit succeeds`, async () => {
       const { gate, store, commit, durable } = await startService();
       const failed = rejects(gate[method]([allocated('10.0.0.2', 'a')]), 'storage_full');
       await store.untilCommit();
@@ -100,7 +100,7 @@ describe('the gate', () => {
     });
   }
 
-  it('the commit gate is the only code that commits to a store', () => {
+  it('only one source file, which validates every commit, calls store.commit', () => {
     const src = new URL('../../../src/', import.meta.url);
     const files = readdirSync(src, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
     const callers = files.filter((name) => /store\.commit\(/i.test(readFileSync(new URL(name, src), 'utf8')));
@@ -109,7 +109,7 @@ describe('the gate', () => {
 });
 
 describe('a use case that forgets its locks', () => {
-  it('a use case that forgets its locks is retried as often as needed, and loses no update', async (t) => {
+  it('40 concurrent moves of one floating address are retried and all succeed, even with locking turned off', async (t) => {
     const { ask, durable, visible, gate } = await startService();
     t.mock.method(InFlight.prototype, 'before', () => undefined);
     const takeOver = (n: number) => ask(`lb${n}`, { ip: '10.0.0.5', attributes: { floating: true } });

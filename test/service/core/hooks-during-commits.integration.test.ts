@@ -50,7 +50,7 @@ async function start(t: TestContext) {
 }
 
 describe('while half of a large commit is applied', () => {
-  it('hooks, declarations, agents, and CNI wait for a half-applied commit, and then succeed', async (t) => {
+  it('address requests from hooks, the API, agents, and CNI wait while a large commit is partly applied, and then succeed', async (t) => {
     const { api, applyHalf, pool } = await start(t);
     const applyRest = await applyHalf();
     const responses = Promise.all([
@@ -70,7 +70,7 @@ describe('while half of a large commit is applied', () => {
     assert.equal(pool.network('default').count, 4);
   });
 
-  it('lookups wait for a half-applied commit if it is in their network, or the network is unknown', async (t) => {
+  it('a lookup waits for a partly applied large commit that affects its network, or if its network is unknown', async (t) => {
     const { listing, vmDirectory, hostVms, applyHalf } = await start(t);
     const applyRest = await applyHalf();
     const owner = { vm_id: `vm-${MANY - 1}`, nic: '' };
@@ -83,7 +83,7 @@ describe('while half of a large commit is applied', () => {
     assert.equal(ipOf(await last), ips.at(-1));
   });
 
-  it('during a half-applied commit, the history shows no position that the feed would refuse', async (t) => {
+  it('while a large commit is partly applied, the history returns no position that the event feed would refuse to resume from', async (t) => {
     const { store, feed, applyHalf } = await start(t);
     const before = feed.position;
     const applyRest = await applyHalf();

@@ -182,5 +182,6 @@ async function run(random: Random): Promise<void> {
 
 describe('large commits, interleaved at random with small requests and failed writes', () => {
   for (let seed = SEED; seed < SEED + RUNS; seed++)
-    it(`interleaved commits match a replay and keep to the quota (seed ${seed})`, () => run(new Random(seed)));
+    it(`randomly interleaved commits keep to the quota, and give the same state as replaying them (seed ${seed})`, () =>
+      run(new Random(seed)));
 });

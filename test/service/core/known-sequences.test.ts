@@ -43,7 +43,7 @@ describe('a bulk that takes over a floating address', () => {
 });
 
 describe('a reconcile beside takeovers of a floating address', () => {
-  it("reconcile does not judge a floating address's new VM by what it found about the previous VM", async (t) => {
+  it('the cleanup of vanished VMs (reconcile) does not mark a floating address as leaked after it has moved to a live VM', async (t) => {
     const { durable, takeOver, reclaim, network, commit } = await start(t);
     await durable(takeOver('lb1'));
     const second = takeOver('lb2');
@@ -83,7 +83,7 @@ describe('an expired lease that a change names twice', () => {
 describe('an import with one UUID in both cases', () => {
   const UUID = '6f9619ff-8b86-d011-b42d-00c04fc964ff';
 
-  it('an import with one UUID in both cases refuses the rows that repeat a spelling', async () => {
+  it('an import may have one VM UUID in upper and in lower case, but refuses a second row with the same spelling', async () => {
     const { handler, pool } = await createTestApp({ cidr: '10.0.0.0/24' });
     const allocations = [
       { vm_id: UUID, ip: '10.0.0.11' },

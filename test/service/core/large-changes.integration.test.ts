@@ -92,7 +92,7 @@ describe('a change of a network with many allocations', () => {
     assert.deepEqual([service.pool.network('large').count, service.pool.ofVm('late').length], [COUNT + 1, 1]);
   });
 
-  it('a large network change frees what it has prepared if the commit fails', async () => {
+  it('moving a large network leaves no prepared allocation IDs behind if the commit fails', async () => {
     const service = await start();
     const moved = rejects(changes.move(service), 'storage_full');
     await service.store.untilCommit();
@@ -114,7 +114,7 @@ describe('a change with many parts', () => {
   const many = <T>(item: (n: number) => T) => Array.from({ length: MANY }, (_, n) => item(n));
   const vmsOf = ({ commit }: Service) => commit().events.map((event) => ('vm_id' in event ? event.vm_id : ''));
 
-  it('a large change makes other VMs wait, and then gives them other addresses', async () => {
+  it("a VM's request waits for a large batch of allocations in its network, and then gets an address outside the batch", async () => {
     const service = await startService('10.0.0.0/20');
     const { allocate, askAll, durable, network } = service;
     const all = askAll(...many((n) => requestOf(`vm-${n}`)));
@@ -127,7 +127,7 @@ describe('a change with many parts', () => {
     assert.equal(network.count, MANY + 1);
   });
 
-  it('a large change counts against a quota before it is durable', async () => {
+  it('a large batch of allocations counts against a quota while it is still being stored', async () => {
     const service = await startService('10.0.0.0/20', { max_addresses: MANY });
     const all = service.askAll(...many((n) => requestOf(`vm-${n}`)));
     await settled();
@@ -152,7 +152,7 @@ describe('a change with many parts', () => {
     return imports.restore(SCOPE, [{ list: 'networks', index: 0, row: network }, ...allocations], false);
   };
 
-  it('a new allocation avoids an ID that a concurrent restore of an export is using', async () => {
+  it('a new allocation avoids an allocation ID that a concurrent import of an export is using', async () => {
     const service = await startService();
     const restored = restore(service, `0a000002-${NOW.toString(36)}`);
     await service.store.untilCommit();
@@ -162,7 +162,7 @@ describe('a change with many parts', () => {
     assert.deepEqual([service.pool.network('new').count, allocation.allocated_at], [MANY, NOW + 1]);
   });
 
-  it('a large carving runs in slices that readers do not notice, and gives no block twice', async () => {
+  it('creating many networks in a container pauses for other requests, shows no partial result, and uses no CIDR twice', async () => {
     const { carving, pool, store, durable } = await startService();
     store.deliver({ type: 'container_added', ...ELSEWHERE, network: 'top', cidr: '11.0.0.0/8', excluded: [] });
     let keys = 0;
@@ -192,7 +192,7 @@ describe('a change with many parts', () => {
     assert.equal(new Set(cidrs).size, MANY + 94);
   });
 
-  it('a large plan is made in slices that other readers of the free space do not notice', async () => {
+  it("computing a large network plan pauses for other requests, which see the container's free space unchanged", async () => {
     const { plans, pool, store, allocate, commit } = await startService();
     store.deliver({ type: 'container_added', ...ELSEWHERE, network: 'top', cidr: '11.0.0.0/8', excluded: [] });
     const wanted = many((n) => ({ ref: `p${n}`, kind: 'network', prefixLength: 24, settings: {} }));

@@ -82,7 +82,7 @@ async function assertStored({ store, place, pool }: Service): Promise<void> {
 }
 
 describe('while a large commit is being applied', () => {
-  it("during a large commit, other networks wait, and feed and history keep the journal's order", async (t) => {
+  it('allocations in other networks wait for a large commit, so that the event feed keeps the order of the commits', async (t) => {
     const service = await start(t);
     const { allocations, allocate, feed, store } = service;
     const published: number[] = [];
@@ -161,7 +161,7 @@ describe('while a large commit is being applied', () => {
     await assertStored(service);
   });
 
-  it('a hook waits for a network that an import is replacing', async (t) => {
+  it("a hook's allocation request waits while an import is replacing the network", async (t) => {
     const service = await start(t);
     const { imports, allocate, pool } = service;
     const settings = { vrf: 'default', excluded: [], strategy: 'lowest', created_at: 1, updated_at: 1 };
@@ -193,7 +193,7 @@ describe('a large commit in a store that the test controls', () => {
     return service;
   }
 
-  it('a large commit is applied before a later commit of other state is written', async () => {
+  it('a tenant change is written only after an earlier large commit of allocations is fully applied', async () => {
     const { askAll, commit, store, tokens, pool } = await start();
     const allocated = askAll(...requests());
     await until(() => store.commits.length === 1, EVERY_TURN);

@@ -4,7 +4,7 @@ import { ELSEWHERE, SCOPE, startService } from '../../support/service.ts';
 
 const DAY = 86_400_000;
 
-it('a change by a node whose clock is a day ahead ends no lease', async () => {
+it('no lease ends early because another node, whose clock is a day ahead, has stored a change', async () => {
   const { durable, ask, store, networks, network, pass, visible } = await startService(undefined, {
     timeoutMs: 60_000,
   });

@@ -19,7 +19,7 @@ async function finished<T>({ store }: Service, change: Promise<T>): Promise<T> {
 }
 
 describe('a list of allocations that is decided in slices', () => {
-  it('a large batch takes a floating address from a VM that just got it, which then cannot release it', async () => {
+  it('a VM cannot release a floating address that a large batch of allocations is moving to another VM', async () => {
     const service = await startService('10.0.0.0/20');
     const { allocations, askAll, commit, store } = service;
     const floating = (vm_id: string) =>
@@ -36,7 +36,7 @@ describe('a list of allocations that is decided in slices', () => {
     await finished(service, Promise.all([all, refused]));
   });
 
-  it('a large batch earmarks its address if a renumbering leads all its requests to one allocation', async () => {
+  it("during a renumbering, an address chosen for a large batch of one VM's repeated requests goes to no other VM", async () => {
     const service = await startService('10.0.0.0/20');
     const { add, ask, askAll, durable, renumberings } = service;
     await add('10.1.0.0/20', 'new');
@@ -48,7 +48,7 @@ describe('a list of allocations that is decided in slices', () => {
     assert.notEqual(ipOf(a!), ipOf(b));
   });
 
-  it('a large batch does not return a lease that expired while it waited for another change', async () => {
+  it('a large batch of allocations does not return a lease that expired while the batch was waiting', async () => {
     const service = await startService('10.0.0.0/20');
     const { ask, askAll, durable, networks, pass } = service;
     await durable(ask('vm-0', { ttl: 10 }));

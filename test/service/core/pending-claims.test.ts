@@ -36,7 +36,7 @@ const INDEPENDENT: Pairs = {
 
 describe('PendingClaims', () => {
   for (const [name, [inFlight, later]] of Object.entries(CONFLICTING)) {
-    it(`a pending commit conflicts with a second commit until it has ended: ${name}`, () => {
+    it(`a commit that is being written conflicts with a later commit until the write has ended: ${name}`, () => {
       const pending = new PendingClaims();
       const commit = commitOf(inFlight);
       pending.add(commit);
@@ -48,14 +48,14 @@ describe('PendingClaims', () => {
   }
 
   for (const [name, [inFlight, later]] of Object.entries(INDEPENDENT)) {
-    it(`two pending commits do not conflict: ${name}`, () => {
+    it(`two commits can be written concurrently without a conflict: ${name}`, () => {
       const pending = new PendingClaims();
       pending.add(commitOf(inFlight));
       assert.equal(pending.conflictWith(later), undefined);
     });
   }
 
-  it('a pending commit keeps its claims when other commits in the same network end', () => {
+  it('a commit that is being written keeps its address locked when other commits in the same network end', () => {
     const pending = new PendingClaims();
     const [first, second, third] = [5, 6, 7].map((address) => commitOf(claiming(['take', 'n', address])));
     for (const commit of [first, second, third]) pending.add(commit);

@@ -20,7 +20,7 @@ const CHANGE: NetworkUpdated = {
 };
 
 describe('a change with a precondition', () => {
-  it('a change with a precondition is refused if another node commits first', async () => {
+  it('a conditional network update is refused if another node changes the network first', async () => {
     const { networks, store, commit, network } = await startService();
     const change = networks.update(SCOPE, 'default', { description: 'ours' }, undefined, described(undefined));
     await settled();
@@ -32,7 +32,7 @@ describe('a change with a precondition', () => {
     assert.equal(network.settings.description, 'theirs');
   });
 
-  it('a change with a precondition waits for an earlier change on the same node', async () => {
+  it('of two concurrent conditional network updates on one node, the second fails its precondition', async () => {
     const { networks, commit, network } = await startService();
     const [one, two] = ['one', 'two'].map((description) =>
       networks.update(SCOPE, 'default', { description }, undefined, described(undefined)),
@@ -44,7 +44,7 @@ describe('a change with a precondition', () => {
     assert.equal(network.settings.description, 'one');
   });
 
-  it('a change with a precondition succeeds on a node that has not seen the expected state yet', async () => {
+  it('a conditional network update succeeds on a node that has yet to catch up with the expected state', async () => {
     const { networks, store, commit, network } = await startService();
     store.isShared = true;
     store.atBarrier = () => store.deliver(CHANGE);

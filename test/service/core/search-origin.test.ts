@@ -32,7 +32,7 @@ function site() {
 }
 
 describe('SearchOrigin', () => {
-  it("a node's search origin is not stored: a snapshot has the cursor of the last allocation", () => {
+  it('a snapshot stores the position of the last allocation, not the place where one cluster node looks for free IPs', () => {
     const { pool, scatter, at } = site();
     const before = JSON.stringify([...snapshotOf(pool)]);
     scatter.moveAll();
@@ -40,21 +40,21 @@ describe('SearchOrigin', () => {
     assert.equal(JSON.stringify([...snapshotOf(pool)]), before);
   });
 
-  it("a node's search origin ends with the node's next allocation", () => {
+  it('after a cluster node has jumped elsewhere to look for free IPs, it continues from its next allocation', () => {
     const { pool, scatter, at } = site();
     scatter.moveAll();
     pool.apply(allocated('10.0.128.1'));
     assert.equal(at(), '10.0.128.1');
   });
 
-  it("a node applies other nodes' allocations without moving its own search for free IPs", () => {
+  it('a distant allocation by another cluster node does not change where this node looks for free IPs', () => {
     const { pool, scatter, at } = site();
     pool.apply(scatter.adopt(allocated('10.0.9.1')));
     assert.equal(pool.network('n').allocated, 2n);
     assert.equal(at(), '10.0.0.100');
   });
 
-  it("a node moves its search for free IPs before it meets another node's search", () => {
+  it('a cluster node looks for free IPs elsewhere when another node allocates just ahead of it', () => {
     for (const [ip, place] of [
       ['10.0.0.100', '10.0.128.0'],
       ['10.0.1.99', '10.0.128.0'],
@@ -67,14 +67,14 @@ describe('SearchOrigin', () => {
     }
   });
 
-  it("a node's search stays in place after a request for a specific address or an unknown network", () => {
+  it('a cluster node does not change where it looks for free IPs when another node allocates an explicitly requested address', () => {
     const { scatter, at } = site();
     scatter.adopt(allocated('10.0.0.101', { requested: true }));
     assert.equal(at(), '10.0.0.100');
     scatter.adopt(allocated('10.9.0.1', { network: 'unknown' }));
   });
 
-  it('a node moves its search for free IPs after losing a race to another node', () => {
+  it('a cluster node looks for free IPs elsewhere after another node has taken the IP that it chose', () => {
     const { scatter, at } = site();
     scatter.overtaken([allocated('10.0.0.101')]);
     assert.equal(at(), '10.0.128.0');

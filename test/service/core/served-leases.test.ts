@@ -17,7 +17,7 @@ async function start(t: TestContext) {
 }
 
 describe('the lease of a VM in a pool with a TTL', () => {
-  it('a served lease goes to no other VM while the agent is down, however long that takes', async (t) => {
+  it("an expired lease's address goes to no other VM until the host's agent confirms that the guest no longer uses it", async (t) => {
     const { app, admin, hv1, hv2, holds } = await start(t);
     app.pass(86_400_000);
     await app.networks.sweep(SCOPE);
@@ -29,7 +29,7 @@ describe('the lease of a VM in a pool with a TTL', () => {
     assert.equal((await admin.allocations.create(other)).ip, IP);
   });
 
-  it('a lease may be served past its end while the service is down, and returns to the running guest', async (t) => {
+  it('an agent may serve a lease past its end during a service outage, and the running guest then gets the same address back', async (t) => {
     const { hv1, hv2, started } = await start(t);
     assert.equal(started.dhcp[0]?.guarded, true);
     assert.equal((await hv2.declare(2)).dhcp[0]?.ip, '10.9.0.3');

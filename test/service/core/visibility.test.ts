@@ -81,7 +81,7 @@ describe('Visibility', () => {
     assert.equal(visibility.networkAt(only('n-3'), '10.1.0.9'), undefined);
   });
 
-  it("a limited caller's lookup reads only its own networks, so timing reveals nothing of others", () => {
+  it('listing networks for a tenant or a network-limited token does not scan the networks of others', () => {
     const { add, pool } = start();
     add('n-6', '10.6.0.0/24', { vrf: 'blue', meta: { site: 'a' } });
     const tenants = new TenantTable();

@@ -45,7 +45,7 @@ async function start(before: readonly PoolEvent[], ...events: PoolEvent[]) {
 }
 
 describe('the searches of the history', () => {
-  it('history searches let the store skip other host names, other MACs, and host reports', async (t) => {
+  it('history searches by host name or MAC, and the audit log, read only the matching events from the store', async (t) => {
     const store = new MemoryStore();
     const { history } = await createTestApp({ store });
     const mac = '52:54:00:00:00:01';
@@ -111,14 +111,14 @@ describe('history.tenures of allocations that are older than the history', () =>
     assert.deepEqual(await tenures({ vmId: 'c', at: NOW + 3500 }), [['c', '172.16.0.50', 3, 9]]);
   });
 
-  it('the history accepts a version 1 release, which has no start time, for the known period', async () => {
+  it('the history shows an allocation whose release was stored by version 1, without a start time', async () => {
     const { tenures, chronicle } = await start([], ended('a', '172.16.0.9', 5));
     assert.deepEqual(await tenures({ ip: '172.16.0.9', at: NOW }), [['a', '172.16.0.9', -NOW / 1000, 5]]);
     const { event } = await chronicle.endedById(SCOPE, allocationIdOf('172.16.0.9', NOW + 5000));
     assert.equal(event.vm_id, 'a');
   });
 
-  it('the history shows the host name of a version 1 allocation that has ended', async () => {
+  it('the history shows the host name of an ended allocation that was stored by version 1', async () => {
     const { chronicle } = await start(
       [],
       allocated('a', '172.16.0.9', 1, { hostname: 'web' }),

@@ -72,7 +72,7 @@ async function start(options: AppOptions = {}) {
 }
 
 describe('a lease that an agent serves', () => {
-  it('an expired lease that an agent serves is held after the sweep, until the agent confirms', async () => {
+  it('the address of an expired lease stays blocked until the agent that served it confirms that it is unused', async () => {
     const { give, pass, networks, holds, refusal, confirm } = await start();
     await give({ ...PLACED, ttl: 6 });
     await give({ vm_id: 'unserved', ttl: 6 });
@@ -84,14 +84,14 @@ describe('a lease that an agent serves', () => {
     assert.equal((await give({ vm_id: 'db' })).ip, IP);
   });
 
-  it("a lease that an agent serves is held when another VM's request finds it expired", async () => {
+  it('another VM cannot get the address of an agent-served lease that has expired but is not cleaned up yet', async () => {
     const { give, pass, refusal } = await start();
     await give({ ...PLACED, ttl: 6 });
     pass(7000);
     assert.equal(await refusal({ vm_id: 'db', ip: IP }), 'address_reserved');
   });
 
-  it('an expired lease that an agent serves goes back to its own VM', async () => {
+  it('a VM whose agent-served lease has expired gets the same address again', async () => {
     const { give, pass, holds } = await start({ strategy: 'round-robin' });
     await give({ ...PLACED, ttl: 6 });
     pass(7000);
@@ -99,7 +99,7 @@ describe('a lease that an agent serves', () => {
     assert.deepEqual(holds(), [[IP, 'web', 'hv1']]);
   });
 
-  it('in a cluster, an expired served lease goes back to its own VM, with an epoch that marks it', async (t) => {
+  it('in a cluster, a VM whose agent-served lease has expired gets the same address again, with the version number (epoch) 0', async (t) => {
     const pool = new AddressSpace();
     const reducers = reducersOf(pool);
     const store = logStore(t, new MemoryEngine(new Shelf()), { node: 'n1', reducers });
@@ -110,7 +110,7 @@ describe('a lease that an agent serves', () => {
     assert.equal(pool.ofVm('web')[0]?.allocation.attributes.epoch, 0);
   });
 
-  it('a shortened lease is held at once only if an older node could let it expire', async () => {
+  it('shortening an agent-served lease blocks its address for other VMs in advance only if the cluster has an older node', async () => {
     for (const [store, expected] of [
       [new MemoryStore(), []],
       [withEarlierNode(), [[IP, 'web', 'hv1']]],
@@ -124,7 +124,7 @@ describe('a lease that an agent serves', () => {
 });
 
 describe('an address that names no host', () => {
-  it("an address without a host is held for the hosts of its VM's other addresses", async () => {
+  it("a released address that names no host stays blocked for the hosts of its VM's other addresses", async () => {
     const { give, repeat, release, holds } = await start();
     await give(PLACED);
     await repeat({ ...PLACED, host: 'hv2', migrating: true });
@@ -132,7 +132,7 @@ describe('an address that names no host', () => {
     assert.deepEqual(holds(), [[SECOND, 'web', 'hv1', 'hv2']]);
   });
 
-  it('an address without a host is held once its VM loses another address, even after its release', async () => {
+  it("a released address that names no host stays blocked even if its VM's agent-served address was released first", async () => {
     const { give, release, holds } = await start();
     const [placed, hostless] = [await give(PLACED), await give(HOSTLESS)];
     await release(placed);
@@ -143,7 +143,7 @@ describe('an address that names no host', () => {
     ]);
   });
 
-  it('an address without a host is held once when the whole VM is deleted', async () => {
+  it("deleting a VM blocks its address that names no host once, for all hosts of the VM's other addresses", async () => {
     const { give, remove, holds } = await start();
     await give(PLACED);
     await give(HOSTLESS);
@@ -156,7 +156,7 @@ describe('an address that names no host', () => {
     ]);
   });
 
-  it("a served VM's address without a host is not given to another VM by force", async () => {
+  it('an address of an agent-served VM cannot be forced over to another VM, even if the address names no host', async () => {
     const { give, patch } = await start();
     await give(PLACED);
     const { id } = await give(HOSTLESS);
@@ -164,7 +164,7 @@ describe('an address that names no host', () => {
     assert.equal(body.code, 'address_taken');
   });
 
-  it("an address without a host is not held because of another tenant's VM with the same ID", async () => {
+  it("a released address that names no host is not blocked merely because an agent serves another tenant's VM with the same ID", async () => {
     const { add, give, tokens, release, holds } = await start();
     const { id } = await add('10.8.0.0/24');
     await tokens.setTenant(SCOPE, { name: 'other', vrfs: [], networks: [id] });
@@ -180,7 +180,7 @@ describe('an address that names no host', () => {
     ['while its VM gets a host', HOSTLESS, PLACED],
     ['when it is added while its VM loses the host', PLACED, HOSTLESS],
   ] as const) {
-    it(`an address without a host is held ${title}`, async () => {
+    it(`an address that names no host stays blocked for its VM's host ${title}`, async () => {
       const { ask, durable, reducers, allocations, network, store } = await startService(LAN.cidr, LAN);
       for (const report of REPORTS) reducers.apply(report);
       const allocate = ({ vm_id, nic, mac, host }: typeof HOSTLESS & { host?: string }) =>
@@ -199,7 +199,7 @@ describe('an address that names no host', () => {
 describe('an address inside the reservation of a user', () => {
   const RANGE = '10.9.0.2-10.9.0.5';
 
-  it("a held address inside a user's reservation stays held when the reservation ends", async () => {
+  it("a released address that a guest may still use stays blocked when a user's reservation around it ends", async () => {
     for (const ttl of [undefined, 6]) {
       const { give, reserve, release, remove, pass, networks, pool, refusal } = await start();
       const id = await reserve({ range: RANGE, vm_id: 'web', nic: 'eth0', ttl });
@@ -224,7 +224,7 @@ describe('an address inside the reservation of a user', () => {
     return { ...site, reservation };
   }
 
-  it('a held address goes to the owner of the surrounding reservation only after the hold ends', async () => {
+  it('a released address that a guest may still use is refused even to the owner of a reservation around it', async () => {
     const { give, refusal, confirm } = await startInsideOther();
     assert.equal(await refusal({ vm_id: 'db', ip: SECOND }), 'address_reserved');
     assert.equal(await refusal({ vm_id: 'db', ip: IP, count: 2 }), 'address_reserved');
@@ -232,12 +232,12 @@ describe('an address inside the reservation of a user', () => {
     assert.equal((await give({ vm_id: 'db', ip: SECOND })).ip, SECOND);
   });
 
-  it("a held address inside a user's reservation goes back to the VM for which it is held", async () => {
+  it('a VM gets its released, still blocked address back, even inside a reservation for another VM', async () => {
     const { give } = await startInsideOther();
     assert.equal((await give(PLACED)).ip, SECOND);
   });
 
-  it('a held address is listed as held, between the parts of the surrounding reservation', async () => {
+  it("the address list shows a released, still blocked address separately from the user's reservation around it", async () => {
     const { get } = await startInsideOther();
     type Run = { ip: string; reservation: { vm_id: string; range: string } | null };
     for (const query of ['', '?q=in']) {
@@ -254,7 +254,7 @@ describe('an address inside the reservation of a user', () => {
     }
   });
 
-  it("a held address inside a user's reservation is exported and imported with both intact", async () => {
+  it("an export and import keeps both a released, still blocked address and the user's reservation around it", async () => {
     const { get, holds, post } = await startInsideOther();
     const exported = (await get<{ reservations: object[] }>('/export')).body;
     assert.equal((await post('/import', exported)).status, 200);
@@ -267,7 +267,7 @@ describe('an address inside the reservation of a user', () => {
     }
   });
 
-  it('a held address can be reserved again for its own VM, but for no other VM', async () => {
+  it("a released address that a guest may still use can be reserved for that guest's VM, but for no other VM", async () => {
     const { give, release, reserve, post } = await start();
     await release(await give(PLACED));
     const other = { range: RANGE, vm_id: 'db', reason: 'mine' };
@@ -282,21 +282,21 @@ describe('a served address that is cut loose', () => {
     ['left without a MAC', { mac: null }],
     ['given another MAC', { mac: OTHER_MAC }],
   ] as const) {
-    it(`an address that an agent serves is held when it is ${title}`, async () => {
+    it(`an address that an agent serves stays blocked for its guest when it is ${title}`, async () => {
       const { give, change, holds } = await start();
       await change(await give(PLACED), body);
       assert.deepEqual(holds(), [[IP, 'web', 'hv1']]);
     });
   }
 
-  it('an address that an agent serves is not held for a change that its guest does not notice', async () => {
+  it('changing the description of an address that an agent serves does not block the address', async () => {
     const { give, change, holds } = await start();
     await change(await give(PLACED), { description: 'front end' });
     await change(await give(HOSTLESS), { description: 'back end' });
     assert.deepEqual(holds(), []);
   });
 
-  it('a served address that is made floating fails over only after its hold has ended', async () => {
+  it('an agent-served address that is made floating can move to another VM only after the agent has confirmed the change', async () => {
     const { give, repeat, refusal, confirm } = await start();
     await give(PLACED);
     await repeat({ ...PLACED, ip: IP, floating: true });
@@ -306,7 +306,7 @@ describe('a served address that is cut loose', () => {
     assert.equal(await refusal(takeover), undefined);
   });
 
-  it('a served address goes back to another NIC of its VM on request, even during its cool-down', async () => {
+  it('a released address that an agent served goes to another NIC of the same VM on request, even during its cool-down', async () => {
     const { give, release, refusal } = await start({ cooldown_seconds: 60 });
     await release(await give(PLACED));
     assert.equal(await refusal({ vm_id: 'db', ip: IP }), 'address_taken');
@@ -338,7 +338,7 @@ describe('AgentGuard.protects', () => {
     { title: 'an address on a host without an agent', request: { host: 'hv9' }, now: false, besideEarlierNode: false },
   ];
   for (const { title, request, now, besideEarlierNode } of CASES) {
-    it(`AgentGuard.protects says whether the release of ${title} is held`, async () => {
+    it(`AgentGuard.protects predicts whether ${title} stays blocked after its release`, async () => {
       const store = Object.assign(new MemoryStore(), { sharedFormat: 6 });
       const { give, reserve, protects, release, holds } = await start({ store });
       await give(PLACED);

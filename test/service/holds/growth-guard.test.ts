@@ -32,7 +32,7 @@ async function setUp(...options: Parameters<typeof startSite>) {
 }
 
 describe('a served network that grows', () => {
-  it('growing a served network reserves the new range for now, and keeps the old broadcast address', async (t) => {
+  it('enlarging a network reserves the added addresses until all agents serve them, and keeps the old broadcast address reserved', async (t) => {
     const { admin, register, resize, reserved, allocate } = await setUp(t);
     const [hv1, hv2] = [await register(1), await register(2)];
     const preview = await resize(LARGE, true);
@@ -58,7 +58,7 @@ describe('a served network that grows', () => {
     await allocate(END);
   });
 
-  it('a pool that covered a grown network continues to allocate until the added range opens', async (t) => {
+  it('a pool that covered a whole network still provides addresses after the network is enlarged, while the added range is reserved', async (t) => {
     const { admin, register, resize } = await setUp(t);
     await admin.networks.update('lan', { pools: [{ name: 'all', range: '10.9.0.2-10.9.0.6' }] });
     const hv1 = await register(1);
@@ -68,12 +68,12 @@ describe('a served network that grows', () => {
     assert.equal((await hv1.declare(2)).dhcp[0]?.ip, '10.9.0.8');
   });
 
-  it('growing a network reserves nothing if no agent serves it', async (t) => {
+  it('enlarging a network reserves no addresses if no agent serves the network', async (t) => {
     const { resize, reserved } = await setUp(t);
     assert.deepEqual([(await resize(LARGE)).growth, await reserved()], [undefined, []]);
   });
 
-  it("a grown network's new range waits for offline and new hosts, but not dead or departed ones", async (t) => {
+  it('the range added to an enlarged network stays reserved for offline and new hosts, but not for dead hosts or those that left', async (t) => {
     const { app, admin, register, reserved } = await setUp(t);
     const [hv1] = [await register(1), await register(2)];
     app.pass(600_000);
@@ -89,7 +89,7 @@ describe('a served network that grows', () => {
     assert.deepEqual(await reserved(), ['10.9.0.15', END]);
   });
 
-  it('a served network that has grown can grow again, and shrink back', async (t) => {
+  it('a network that an agent serves can be enlarged twice in a row, and shrunk back', async (t) => {
     const { register, resize, reserved } = await setUp(t);
     const hv1 = await register(1);
     await resize(LARGE);
@@ -108,7 +108,7 @@ describe('a served network that grows', () => {
     ['10.8.1.0/24', '10.8.0.0/22', ['10.8.0.1-10.8.0.255', '10.8.1.0', '10.8.1.255', '10.8.2.0-10.8.3.254']],
     ['fd09::100/120', 'fd09::/64', ['fd09::1-fd09::ff', 'fd09::100', 'fd09::200-fd09::ffff:ffff:ffff:ffff']],
   ] as const) {
-    it(`a served network that grows from ${cidr} to ${larger} is still found by its former CIDR`, async (t) => {
+    it(`an agent configured with ${cidr} still finds its network after the network is enlarged to ${larger}`, async (t) => {
       const { admin, register, reserved } = await setUp(t);
       await admin.networks.add({ name: 'other', cidr, unique_mac: true });
       const hv1 = await register(1, { networks: [cidr] });
@@ -123,14 +123,14 @@ describe('a served network that grows', () => {
     });
   }
 
-  it('a served network cannot move away from the CIDR by which an agent knows it', async (t) => {
+  it('a network cannot be moved to an unrelated CIDR while an agent is configured with the current CIDR', async (t) => {
     const { admin, register } = await setUp(t);
     await admin.networks.add({ name: 'v6', cidr: 'fd09::/64', gateway: 'none', unique_mac: true });
     await register(1, { networks: ['fd09::/64'] });
     await assert.rejects(admin.networks.resize('v6', { cidr: 'fd08::/64' }), IN_USE);
   });
 
-  it('growing a served network beyond a /64 warns that DHCP ends, and waits for no host', async (t) => {
+  it('enlarging an agent-served IPv6 network beyond a /64 warns that guests get no DHCP, and reserves nothing', async (t) => {
     const { admin, register, reserved, warningsOf } = await setUp(t);
     await admin.networks.add({ name: 'v6', cidr: 'fd09::/65', gateway: 'none', unique_mac: true });
     await register(1, { networks: ['v6'] });
@@ -145,7 +145,7 @@ describe('a served network that grows', () => {
     assert.match(ofMerge, /^fd09::\/62: Guests get no address by DHCP.*$/);
   });
 
-  it("growing a served network says to extend its ranges, and does not overlap a user's reservation", async (t) => {
+  it("enlarging an agent-served network advises extending its allocation ranges, and leaves a user's reservation intact", async (t) => {
     const { admin, register, resize, reserved } = await setUp(t);
     await register(1);
     await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.4'] });
@@ -155,7 +155,7 @@ describe('a served network that grows', () => {
     assert.deepEqual((await admin.networks.get('lan')).excluded, [END]);
   });
 
-  it('growing a routed network needs no new netmask on the bridges', async (t) => {
+  it("enlarging a point-to-point network needs no new netmask on the hosts' bridges", async (t) => {
     const { admin, register, resize, reserved } = await setUp(t);
     const hv1 = await register(1);
     await admin.networks.update('lan', { point_to_point: true });
@@ -164,7 +164,7 @@ describe('a served network that grows', () => {
     assert.deepEqual(await reserved(), [END]);
   });
 
-  it('growing a network still needs a new netmask on the bridges if only its gateway is on-link', async (t) => {
+  it("enlarging a network with gateway_on_link still needs a new netmask on the hosts' bridges", async (t) => {
     const { admin, register, reserved } = await setUp(t);
     const hv1 = await register(1);
     await admin.networks.update('lan', { gateway_on_link: true, cidr: LARGE });
@@ -172,7 +172,7 @@ describe('a served network that grows', () => {
     assert.deepEqual(await reserved(), [END, ADDED]);
   });
 
-  it('a network is found by a smaller CIDR only if it is known to have grown, or the agent recalls it', async (t) => {
+  it('an agent configured with a smaller CIDR finds a network only if the service or the agent knows that the network was enlarged', async (t) => {
     const { register, resize } = await setUp(t);
     await resize(LARGE);
     const [hv1, hv2] = [await register(1, { networks: [SMALL] }), await register(2, { networks: [SMALL] })];
@@ -182,7 +182,7 @@ describe('a served network that grows', () => {
     assert.equal((await hv2.report()).networks[0]?.cidr, LARGER);
   });
 
-  it("the wait for a grown network's new range is explained to updates, allocations, and agents", async (t) => {
+  it('warnings and errors explain that the range added to an enlarged network is reserved until every host serves it', async (t) => {
     const { admin, url, register, allocate } = await setUp(t);
     const hv1 = await register(1);
     const { secret } = await admin.tokens.create({ name: 'script', role: 'operator' });
@@ -201,7 +201,7 @@ describe('a served network that grows', () => {
     });
   });
 
-  it("the wait for a grown network's new range names no host to a limited token", async (t) => {
+  it('a token limited to one network is not told which hosts have yet to serve the range added to that network', async (t) => {
     const { admin, clientWith, register, resize } = await setUp(t);
     await register(1);
     await resize(LARGE);
@@ -211,7 +211,7 @@ describe('a served network that grows', () => {
     assert.doesNotMatch(JSON.stringify(growth), /hv1/);
   });
 
-  it('merging served networks excludes the former ends, and warns unless the same hosts serve all', async (t) => {
+  it('merging agent-served networks excludes the former network and broadcast IPs, and warns if a host serves only one part', async (t) => {
     const { admin, register, warningsOf } = await setUp(t);
     const settings = { gateway: 'none', strategy: 'lowest', sticky_seconds: 0, unique_mac: true } as const;
     await admin.networks.add({ name: 'beside', cidr: '10.9.0.8/29', ...settings });
@@ -230,7 +230,7 @@ describe('a served network that grows', () => {
     ['at once', {}],
     ['in parts', { atOnce: 3 }],
   ] as const) {
-    it(`growing a served network by an import ${how} gives a warning`, async (t) => {
+    it(`an import that enlarges an agent-served network ${how} gives a warning`, async (t) => {
       const [source, target] = [await setUp(t), await setUp(t, options)];
       await source.resize(LARGE);
       const exported = JSON.parse(await text(source.admin.export()));
@@ -241,7 +241,7 @@ describe('a served network that grows', () => {
     });
   }
 
-  it("a grown network's new range keeps waiting for its hosts after an export and import", async (t) => {
+  it('an export and import keeps the range added to an enlarged network reserved until the hosts serve it', async (t) => {
     const [source, target] = [await setUp(t), await setUp(t)];
     await source.register(1);
     await source.resize(LARGE);
@@ -253,7 +253,7 @@ describe('a served network that grows', () => {
     assert.deepEqual(await target.reserved(), [END]);
   });
 
-  it("a guest in a grown network's added range can register after a restore", async (t) => {
+  it('after a backup is restored, a running guest can register its IP in the still reserved range of an enlarged network', async (t) => {
     const { register, resize, restore } = await setUp(t);
     const [hv1] = [await register(1), await register(2)];
     await resize(LARGE);
@@ -263,7 +263,7 @@ describe('a served network that grows', () => {
     assert.equal(dhcp[0]?.ip, '10.9.0.9');
   });
 
-  it("a grown network's new range waits until the cluster has no node of an earlier release", async (t) => {
+  it('the range added to an enlarged network stays reserved until the cluster has no node of an earlier release', async (t) => {
     const store = Object.assign(new MemoryStore(), { sharedFormat: 8 });
     const { register, resize, reserved } = await setUp(t, { store });
     const hv1 = await register(1, { identity: machineOf(1), networks: [SMALL] });

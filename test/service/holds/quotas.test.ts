@@ -32,7 +32,7 @@ async function start(t: TestContext, limited: string) {
 
 for (const limited of ['token', 'tenant', 'network', 'pool']) {
   describe(`the quota of a ${limited}`, () => {
-    it('a quota limits the holds of replaced addresses until the host confirms, but allows an undo', async (t) => {
+    it('replaced addresses that a guest may still use count against a quota until the host confirms that they are unused', async (t) => {
       const { hv1, caller } = await start(t, limited);
       const replace = (last: number) => caller.vms.replaceAddresses('vm1', { ips: [`10.9.0.${last}`] });
       for (const last of [11, 12, 13]) await replace(last);
@@ -43,7 +43,7 @@ for (const limited of ['token', 'tenant', 'network', 'pool']) {
       await replace(14);
     });
 
-    it('a quota limits the holds of released addresses, and refuses only addresses that no guest has', async (t) => {
+    it('released addresses that a guest may still use count against a quota, which never refuses a running guest its own address', async (t) => {
       const { hv1, caller } = await start(t, limited);
       const create = (vm: number) =>
         caller.allocations.create({ network: 'lan', vm_id: `vm${vm}`, mac: macOf(vm), host: 'hv1' });

@@ -26,7 +26,7 @@ async function setUp(...options: Parameters<typeof startLan>) {
 }
 
 describe('a former gateway', () => {
-  it('a former gateway address is not chosen until the last VM that knew it is gone', async (t) => {
+  it('a former gateway address is not allocated automatically until every VM from before the gateway change is gone', async (t) => {
     const { admin, networks, allocate, fill, moveGateway } = await setUp(t);
     for (const vm of ['a', 'b']) await allocate(vm);
     await moveGateway();
@@ -56,7 +56,7 @@ describe('a former gateway', () => {
     assert.deepEqual(await fill(), [1, 2, 3, 4, 5]);
   });
 
-  it('a former gateway address stays retired after a snapshot, an import, a split, and a merge', async (t) => {
+  it('a former gateway address is still withheld from new VMs after a snapshot, an import, a split, and a merge', async (t) => {
     const [source, target] = [await setUp(t), await setUp(t)];
     await source.allocate('a');
     await source.moveGateway();
@@ -72,7 +72,7 @@ describe('a former gateway', () => {
     assert.deepEqual(await target.fill(), [5]);
   });
 
-  it('a gateway address is retired when a split replaces it', async (t) => {
+  it('a gateway address that is replaced when its network is split is withheld from new VMs', async (t) => {
     const { networks, allocate, fill } = await setUp(t);
     await networks.add({ name: 'wide', cidr: '10.8.0.0/28', gateway: '10.8.0.9', strategy: 'lowest' });
     await allocate('a', { network: 'wide', ip: '10.8.0.10' });
@@ -80,7 +80,7 @@ describe('a former gateway', () => {
     assert.deepEqual(await fill('10.8.0.8/29'), [11, 12, 13]);
   });
 
-  it('a former gateway does not keep VMs from a pool that has all other addresses', async (t) => {
+  it("removing a network's gateway does not keep VMs from allocating in a pool that covers all other addresses", async (t) => {
     const { networks, allocate } = await setUp(t);
     await networks.update('lan', { pools: [{ name: 'all', range: '10.9.0.2-10.9.0.6' }] });
     await allocate('a');
@@ -88,7 +88,7 @@ describe('a former gateway', () => {
     assert.equal(await allocate('b'), '10.9.0.3');
   });
 
-  it('a former gateway is not recorded as retired while a cluster has an older node', async (t) => {
+  it('a former gateway is not recorded as withheld from new VMs while the cluster has an older node', async (t) => {
     const { app, allocate, moveGateway } = await setUp(t, {
       store: Object.assign(new MemoryStore(), { sharedFormat: 9 }),
     });
@@ -99,7 +99,7 @@ describe('a former gateway', () => {
 });
 
 describe('other addresses that older VMs know', () => {
-  it('both former ends of a network are retired when it grows without an agent', async (t) => {
+  it('the former network and broadcast IPs of an enlarged network without an agent are allocated only on explicit request', async (t) => {
     const { networks, allocate, fill } = await setUp(t);
     await networks.add({ name: 'small', cidr: '10.8.0.4/30', gateway: 'first', strategy: 'lowest' });
     await allocate('a', { network: 'small' });
@@ -108,7 +108,7 @@ describe('other addresses that older VMs know', () => {
     assert.equal(await allocate('b', { network: 'small', ip: '10.8.0.7' }), '10.8.0.7');
   });
 
-  it('the IPs of former DNS servers and next hops are retired while older VMs know them', async (t) => {
+  it('the IPs of former DNS servers and next hops are withheld from new VMs while older VMs may still use them', async (t) => {
     const { networks, allocate, fill } = await setUp(t);
     await networks.update('lan', { dns_servers: ['10.9.0.3'], routes: [{ to: '10.7.0.0/16', via: '10.9.0.4' }] });
     await allocate('a');

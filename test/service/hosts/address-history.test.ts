@@ -13,7 +13,7 @@ async function start(t: TestContext) {
 }
 
 describe('whether a VM has kept all its addresses', () => {
-  it('kept_all_addresses is true until a hold on an address ends, and stays false after a restart', async (t) => {
+  it("the field kept_all_addresses turns false once a VM's replaced address is freed for other VMs, even if the VM restarts", async (t) => {
     const { admin, hv1, hasKeptAll } = await start(t);
     await hv1.declare(1);
     assert.equal((await hv1.get(1)).kept_all_addresses, undefined);
@@ -24,7 +24,7 @@ describe('whether a VM has kept all its addresses', () => {
     assert.equal(await hasKeptAll(), false);
   });
 
-  it('kept_all_addresses is false for a user-entered VM until its domain has started', async (t) => {
+  it('the field kept_all_addresses is false for a user-entered VM until its libvirt domain has started', async (t) => {
     const { admin, hosts, hasKeptAll } = await start(t);
     await admin.vms.set('vm1', { host: 'hv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     assert.equal(await hasKeptAll(), false);
@@ -32,13 +32,13 @@ describe('whether a VM has kept all its addresses', () => {
     assert.equal(await hasKeptAll(UUID), true);
   });
 
-  it('kept_all_addresses is false for the VM of another host', async (t) => {
+  it("the field kept_all_addresses is false when a host asks about another host's VM", async (t) => {
     const { register, hasKeptAll } = await start(t);
     await (await register(2)).declare(1);
     assert.equal(await hasKeptAll(), false);
   });
 
-  it('kept_all_addresses is false if the history does not reach back to the allocation', async (t) => {
+  it("the field kept_all_addresses is false if the history does not reach back to the VM's allocation", async (t) => {
     const [earlier, { app, hv1, hasKeptAll }] = [await start(t), await start(t)];
     await earlier.hv1.declare(1);
     for (const event of earlier.app.reducers.snapshot().events)

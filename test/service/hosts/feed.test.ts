@@ -68,14 +68,14 @@ async function resume({ hv1 }, known) {
 const namesIn = (messages) => messages.flatMap(({ names }) => names.map(({ ip, name }) => `${ip} ${name}`));
 
 describe('an agent that connects again', () => {
-  it('a reconnecting agent gets only its own VMs if it has missed nothing', async (t) => {
+  it('a reconnecting agent that has missed no change is sent its own VMs, but no DNS names', async (t) => {
     const site = await start(t);
     const { sent, digests } = await resume(site, []);
     assert.deepEqual(sent, { names: ['own', 'a', 'b', 'c'], vms: ['own'], stale: [] });
     assert.deepEqual((await resume(site, digests)).sent, { names: [], vms: ['own'], stale: [] });
   });
 
-  it('a reconnecting agent gets the blocks that have changed, and learns which to discard', async (t) => {
+  it('a reconnecting agent is sent only the groups of DNS names that have changed, and learns which groups to discard', async (t) => {
     const site = await start(t);
     const { digests } = await resume(site, []);
     await site.declare('b', 71, { hostname: 'renamed', host: 'hv1' });
@@ -88,7 +88,7 @@ describe('an agent that connects again', () => {
     });
   });
 
-  it('a reconnecting agent gets the differences if the service has another history of equal length', async (t) => {
+  it('a reconnecting agent is sent the changed DNS names even if a restored service has stored equally many changes', async (t) => {
     const [before, restored] = [await start(t), await start(t)];
     await before.declare('lost', 200);
     await restored.declare('new', 200);
@@ -97,7 +97,7 @@ describe('an agent that connects again', () => {
     assert.deepEqual((await resume(restored, digests)).sent, { names: ['new'], vms: ['own'], stale: [digests[3]] });
   });
 
-  it('an agent is refused the feed of another host, or a feed with a malformed digest', async (t) => {
+  it('an agent is refused the update stream of another host, or a stream that it resumes with a malformed checksum', async (t) => {
     const site = await start(t);
     await assert.rejects(resume(site, ['xyz']), { code: 'invalid_request' });
     await assert.rejects(site.hv1.client.hosts.resumeFeed('hv2', []).next(), { code: 'forbidden' });
@@ -105,7 +105,7 @@ describe('an agent that connects again', () => {
 });
 
 describe('the feeds of hosts', () => {
-  it('host feeds share the messages with DNS names, but send a VM only to its own host', async (t) => {
+  it('the update streams to agents share the messages with DNS names, but describe a VM only to its own host', async (t) => {
     const { follow, declare } = await start(t);
     const [one, two] = [await follow('hv1'), await follow('hv2')];
     assert.equal(one.first.filter((message) => message.names.length > 0 && two.first.includes(message)).length, 3);
@@ -120,7 +120,7 @@ describe('the feeds of hosts', () => {
     });
   });
 
-  it("host feeds continue after a network's description, tags, or labels change, and end on other edits", async (t) => {
+  it("an agent's update stream survives a change of a network's description, tags, or labels, but ends on other network edits", async (t) => {
     const { admin, follow, declare } = await start(t);
     const feed = await follow('hv2');
     await admin.networks.update('big', { description: 'new', tags: ['x'], labels: { a: 'b' } });
@@ -134,7 +134,7 @@ describe('the feeds of hosts', () => {
     }
   });
 
-  it("host feeds name a renumbered VM's new address once the old one is gone, and end at an abort", async (t) => {
+  it("during a renumbering, agents get the DNS name for a VM's new address once the old address is released", async (t) => {
     const { app, admin, hv1, follow } = await start(t);
     await admin.vms.delete('c');
     const old = await admin.allocations.create({ network: 'big', ip: '10.20.0.140', vm_id: 'c', hostname: 'c' });
@@ -155,7 +155,7 @@ describe('the feeds of hosts', () => {
     await until(() => feed.hasEnded, EVERY_TURN);
   });
 
-  it('a lagging agent is sent nothing until it reads again, and does not keep other feeds waiting', async (t) => {
+  it('a slow agent is sent no updates until it reads again, and does not keep other agents waiting', async (t) => {
     const { follow, declare } = await start(t);
     const [slow, quick] = [await follow('hv1'), await follow('hv2')];
     let read;
@@ -170,7 +170,7 @@ describe('the feeds of hosts', () => {
     assert.deepEqual(slow.messages, quick.messages);
   });
 
-  it('host feeds send no DNS names while a large commit is partly applied', async (t) => {
+  it('agents are sent no DNS names while a large commit is partly applied', async (t) => {
     const { follow, declare } = await start(t);
     const feed = await follow('hv2');
     t.mock.timers.enable({ apis: ['setTimeout'] });
@@ -191,7 +191,7 @@ describe('the feeds of hosts', () => {
     assert.deepEqual(namesIn(feed.messages.slice(-1)), ['10.20.0.3 d', '10.20.0.4 e']);
   });
 
-  it('host feeds lose no change that is made while they load', async (t) => {
+  it('an agent misses no change that is made while its update stream is sending the initial state', async (t) => {
     const { admin, open, declare } = await start(t);
     const feed = await open('hv1');
     let read;
@@ -209,7 +209,7 @@ describe('the feeds of hosts', () => {
     );
   });
 
-  it('host feeds end one after another when they are outdated, and work until then', async (t) => {
+  it("after a network edit, the agents' update streams end one after another, and deliver changes until then", async (t) => {
     const { admin, follow, declare } = await start(t);
     const feeds = [await follow('hv1'), await follow('hv2')];
     t.mock.timers.enable({ apis: ['setTimeout'] });
@@ -228,13 +228,13 @@ describe('the feeds of hosts', () => {
     }
   });
 
-  it('host feeds end at once during a shutdown', async (t) => {
+  it("an agent's update stream ends at once while the service is shutting down", async (t) => {
     const site = await start(t);
     site.app.health.phase = 'draining';
     assert.deepEqual((await resume(site, [])).sent.vms, []);
   });
 
-  it("a host's feed ends when too much data is waiting for its agent", async (t) => {
+  it("an agent's update stream ends when too much data is waiting for the agent", async (t) => {
     const { follow, declare } = await start(t);
     const noted = t.mock.method(Reader.prototype, 'noteNames');
     const slow = await follow('hv2');
@@ -249,7 +249,7 @@ describe('the feeds of hosts', () => {
     assert.deepEqual([slow.hasEnded, slow.messages.length], [true, 1]);
   });
 
-  it('host feeds send few messages per event loop turn, and changes overtake feeds that are loading', async (t) => {
+  it('sending the initial state to thousands of agents neither blocks the event loop nor delays updates to a connected agent', async (t) => {
     const { open, follow, declare, addHosts } = await start(t);
     const live = await follow('hv1');
     const feeds = await Promise.all(addHosts(3000).map(open));
@@ -264,7 +264,7 @@ describe('the feeds of hosts', () => {
     await declared;
   });
 
-  it('host feeds batch 1.5 s of name changes into one message if there are many hosts', async (t) => {
+  it('with many hosts, the DNS name changes of 1.5 s are sent to each agent in one message', async (t) => {
     const { follow, declare, addHosts } = await start(t);
     const feeds = await Promise.all(addHosts(600).map(follow));
     t.mock.timers.enable({ apis: ['setTimeout'] });
@@ -278,7 +278,7 @@ describe('the feeds of hosts', () => {
     assert.deepEqual(namesIn(feeds.at(-1).messages.slice(-1)), ['10.20.0.3 d', '10.20.0.4 e']);
   });
 
-  it('host feeds send an empty message after 15 s of silence', async (t) => {
+  it("an agent's update stream sends an empty heartbeat message after 15 s of silence", async (t) => {
     const { follow } = await start(t);
     t.mock.timers.enable({ apis: ['setInterval'] });
     const feed = await follow('hv1');
@@ -287,7 +287,7 @@ describe('the feeds of hosts', () => {
     assert.deepEqual(feed.messages, [{ names: [], vms: [], isComplete: true }]);
   });
 
-  it('the number of host feeds is limited for each host and for the node', async (t) => {
+  it('the number of open update streams to agents is limited for each host and for the node', async (t) => {
     const { open, addHosts } = await start(t);
     const own = await Promise.all(
       Array(MAX_FEEDS_PER_HOST + 1)

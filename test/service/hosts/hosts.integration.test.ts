@@ -32,7 +32,7 @@ async function start(t: TestContext) {
 }
 
 describe('hosts', () => {
-  it('a host starts a VM at the address of its fixed MAC, and leaves its NIC primary', async (t) => {
+  it('a VM that a host starts gets the address that the network assigns to its MAC, and its NIC stays the primary NIC', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.networks.update('lan', { fixed_macs: { '10.9.0.3': macOf(3) } });
     assert.deepEqual([await hv1.declare(2), await hv1.declare(3)], ['10.9.0.4', '10.9.0.3']);
@@ -58,7 +58,7 @@ describe('hosts', () => {
     assert.deepEqual(await admin.networks.reservations('lan'), []);
   });
 
-  it('a user cannot remove a hold, unless its host has stopped serving the network', async (t) => {
+  it('a user cannot unblock a released address that a guest may still use, unless the host has stopped serving the network', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.vms.delete('vm1');
     const [id = ''] = await hv1.held('vm1');
@@ -69,7 +69,7 @@ describe('hosts', () => {
     await admin.networks.unreserve('lan', id);
   });
 
-  it("a user's reservation cannot pose as a hold", async (t) => {
+  it("a user's reservation cannot pose as the block on a released address that a guest may still use", async (t) => {
     const { admin } = await start(t);
     await admin.vms.delete('vm1');
     const [hold] = await admin.networks.reservations('lan');
@@ -80,7 +80,7 @@ describe('hosts', () => {
     await assert.rejects(admin.networks.reserve('lan', withField), { details: { field: 'held_for' } });
   });
 
-  it('a hold stores its hosts in a field, beside the reason by which earlier releases recognize it', async (t) => {
+  it('the block on a released address stores its hosts both in a field and in the reason text that earlier releases read', async (t) => {
     const { app, admin, hv2 } = await start(t);
     await hv2.declare(1, { reason: 'migrate' });
     await admin.vms.delete('vm1');
@@ -91,7 +91,7 @@ describe('hosts', () => {
     assert.deepEqual([shown?.held_for, shown?.reason], [undefined, reason]);
   });
 
-  it('hosts get their holds back from an export that is imported into a new service', async (t) => {
+  it('released addresses that guests may still use stay blocked when an export is imported into a new service', async (t) => {
     const { admin } = await start(t);
     await admin.vms.delete('vm1');
     const exported = JSON.parse(await text(admin.export()));
@@ -105,7 +105,7 @@ describe('hosts', () => {
     await assert.rejects(next.admin.networks.unreserve('lan', held?.id ?? ''), { code: 'address_reserved' });
   });
 
-  it('refuses an import that would forge or replace a hold', async (t) => {
+  it('an import is refused if it would forge or replace the block on a released address that a guest may still use', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.vms.delete('vm1');
     const before = await admin.networks.reservations('lan');
@@ -121,7 +121,7 @@ describe('hosts', () => {
     assert.equal((await hv1.held('vm1')).length, 1);
   });
 
-  it("a host's dry run is refused whenever the real request would be", async (t) => {
+  it('a dry run is refused like the real request if an agent serves the address, or if hosts must first report after a restore', async (t) => {
     const { app, admin } = await start(t);
     const id = (await admin.vms.get('vm1')).nics[0]?.addresses[0]?.allocation_id ?? '';
     const handOver = { vm_id: 'other', mac: macOf(7), force: true };
@@ -137,7 +137,7 @@ describe('hosts', () => {
     await assert.rejects(admin.import(exported, { dryRun: true }), { code: 'agents_pending' });
   });
 
-  it('only the host that holds a VM can release it, and never during a migration (rule 2)', async (t) => {
+  it("only a VM's current host can release its addresses, and a migration's target cannot do so yet (rule 2)", async (t) => {
     const { admin, hv1, hv2, placeOf } = await start(t);
     await hv2.hosts.releaseVm('hv2', 'vm1');
     await hv2.declare(1, { reason: 'migrate' });
@@ -151,7 +151,7 @@ describe('hosts', () => {
     assert.equal(await hv1.declare(2), '10.9.0.2', 'a host that has stopped serving an address needs no hold');
   });
 
-  it("a host's declaration adds NICs by their MACs, and releases none that it omits (rule 4)", async (t) => {
+  it("a host's report of a VM adds NICs by their MACs, and releases no NIC that the report omits (rule 4)", async (t) => {
     const { admin, hv1 } = await start(t);
     const nics = (number: number) => [{ mac: macOf(number), networks: ['lan'] }];
     await hv1.declare(1, { reason: 'attach', nics: nics(2) });
@@ -172,7 +172,7 @@ describe('hosts', () => {
     assert.match(problems.join(), /--unique-mac/);
   });
 
-  it("a token acts only for its host, and takes over only agents' VMs whose MAC it knows (rule 9)", async (t) => {
+  it("a host's token acts only for that host, and can take over only an agent-managed VM whose MAC it knows (rule 9)", async (t) => {
     const { admin, hv2, placeOf } = await start(t);
     await assert.rejects(hv2.hosts.releaseVm('hv1', 'vm1'), { code: 'forbidden' });
     await assert.rejects(hv2.hosts.declareDead('hv2', { force: true }), { code: 'forbidden' });
@@ -186,7 +186,7 @@ describe('hosts', () => {
     assert.equal((await admin.hosts.get('hv1')).held_addresses, 1);
   });
 
-  it("a host's feed has its own VMs, and only the names of other VMs (rule 9)", async (t) => {
+  it("an agent's update stream has the details of its own VMs, but only the DNS names and IPs of other VMs (rule 9)", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv2.declare(2);
     const seen: string[] = [];

@@ -14,7 +14,7 @@ async function start(t: TestContext) {
 }
 
 describe('the identity of a host', () => {
-  it("a host's identity keeps a clone from starting, changing, releasing, or confirming anything", async (t) => {
+  it("a cloned machine that uses a host's name and token cannot start VMs or change, release, or unblock addresses", async (t) => {
     const { admin, hv1, clone, holds } = await start(t);
     await hv1.declare(2);
     await admin.vms.delete('vm2');
@@ -27,7 +27,7 @@ describe('the identity of a host', () => {
     assert.deepEqual([await hv1.get(1), await holds()], [before, ['10.9.0.3 hv1']]);
   });
 
-  it("a host's clone is reported until it falls silent, and does not count as a sign of life", async (t) => {
+  it("a cloned machine that uses a host's name is reported as a problem, and does not make the real host count as online", async (t) => {
     const { app, admin, hv1, clone } = await start(t);
     const { last_seen } = await admin.hosts.get('hv1');
     app.pass(100_000);
@@ -40,7 +40,7 @@ describe('the identity of a host', () => {
     assert.equal((await hv1.report()).in_step, true);
   });
 
-  it("the requests of a host's clone are stored at most once a minute", async (t) => {
+  it("the rejected requests of a cloned machine that uses a host's name are recorded at most once a minute", async (t) => {
     const { app, clone } = await start(t);
     const storedAt = async (ms: number) => {
       app.pass(ms);
@@ -61,7 +61,7 @@ describe('the identity of a host', () => {
     await assert.rejects(clone.report(), CONFLICT);
   });
 
-  it("a host's identity passes to the refused machine when an operator replaces the host", async (t) => {
+  it("replacing a host lets the previously refused machine use the host's name, and refuses the former machine", async (t) => {
     const { app, admin, hv1, clone } = await start(t);
     await assert.rejects(admin.hosts.replace('hv1'), { code: 'invalid_request', message: /start the agent/ });
     await assert.rejects(clone.report(), CONFLICT);
@@ -75,14 +75,14 @@ describe('the identity of a host', () => {
     await hv1.report();
   });
 
-  it("a host's identity passes to any machine after the host was declared dead", async (t) => {
+  it("another machine can use a host's name after the host was declared dead", async (t) => {
     const { admin, hv1, clone } = await start(t);
     await admin.hosts.declareDead('hv1', { force: true });
     assert.equal((await clone.report()).in_step, true);
     await assert.rejects(hv1.report(), CONFLICT);
   });
 
-  it('a dead host is not revived by a delayed report, only by one that its agent repeats', async (t) => {
+  it('a host that was declared dead is not revived by a delayed report, only by a report that its agent sends again', async (t) => {
     const { admin, url, hv1 } = await start(t);
     await admin.hosts.declareDead('hv1', { force: true });
     const late = await fetch(`${url}/api/v1/hosts/hv1`, {
@@ -95,7 +95,7 @@ describe('the identity of a host', () => {
     assert.equal((await hv1.report()).status, 'online');
   });
 
-  it("a host's request is answered if it was stored just before the host was replaced", async (t) => {
+  it("an agent's request succeeds if it was stored just before another machine replaced the host", async (t) => {
     const { app, hv1 } = await start(t);
     const report = [...app.reducers.snapshot().events].find(({ type }) => type === 'host_reported');
     const apply = app.reducers.apply.bind(app.reducers);

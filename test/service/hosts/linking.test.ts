@@ -18,7 +18,7 @@ describe('a VM that a user has entered', () => {
     ['migrate', {}],
     ['link', { host: 'hv1' }],
   ] as const) {
-    it(`a user-entered VM is linked to its domain at "${reason}", and keeps address, NIC, name, and labels`, async (t) => {
+    it(`a user-entered VM is linked to the libvirt domain with its MAC on "${reason}", and keeps its address, NIC, name, and labels`, async (t) => {
       const { admin, hv1, list, holds } = await start(t, [{ ...ROW, ...more }]);
       const [before] = await list();
       const { vm, dhcp } = await hv1.start({ reason }, UUID.toUpperCase());
@@ -30,7 +30,7 @@ describe('a VM that a user has entered', () => {
     });
   }
 
-  it('a linked VM is found by its UUID in lists, searches, and hook calls, also among many networks', async (t) => {
+  it('a user-entered VM is found by the UUID of its libvirt domain in lists, searches, and allocation requests', async (t) => {
     const { admin, hv1, list } = await start(t);
     await hv1.start();
     await admin.import({ networks: Array.from({ length: 9 }, (_, index) => ({ cidr: `10.7.${index}.0/24` })) });
@@ -41,7 +41,7 @@ describe('a VM that a user has entered', () => {
     assert.equal((await admin.allocations.create({ network: 'lan', vm_id: UUID })).ip, IP);
   });
 
-  it('a linked VM keeps its link and host when its rows are imported again after a migration', async (t) => {
+  it('a user-entered VM keeps its libvirt domain and host when its rows are imported again after a migration', async (t) => {
     const rows = [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }].map((row) => ({ ...row, host: 'hv1' }));
     const { hv1, hv2, enter, list } = await start(t, rows);
     const nics = [nicOf(1), nicOf(2, 'dmz')];
@@ -57,7 +57,7 @@ describe('a VM that a user has entered', () => {
     assert.deepEqual(ipsOf(await hv2.get()), ['10.8.0.9', IP, '10.9.0.6']);
   });
 
-  it('a linked VM keeps its link when it is declared again under either ID, even in another network', async (t) => {
+  it('a user-entered VM keeps its libvirt domain when it is declared again by VM ID or by UUID, even in another network', async (t) => {
     const { admin, hv1 } = await start(t, []);
     const declare = (id: string, network: string, ip: string) =>
       admin.vms.set(id, { nics: [{ name: 'net0', ...nicOf(1, network), ips: [ip] }] });
@@ -73,7 +73,7 @@ describe('a VM that a user has entered', () => {
     }
   });
 
-  it('a linked VM passes its link to a new address, but a floating address leaves the link behind', async (t) => {
+  it("a floating address belongs to a VM's libvirt domain only until the address moves to another VM", async (t) => {
     const { admin, hv1, list } = await start(t);
     await hv1.start();
     const floating = { network: 'dmz', ip: '10.8.0.9', nic: 'vip', floating: true };
@@ -83,7 +83,7 @@ describe('a VM that a user has entered', () => {
     assert.equal((await list({ vm_id: UUID })).length, 1);
   });
 
-  it('a VM keeps its link to a domain through an export and an import', async (t) => {
+  it('a user-entered VM keeps the link to its libvirt domain through an export and an import', async (t) => {
     const { admin, hv1 } = await start(t, [{ ...ROW, ip: '10.8.0.9' }]);
     await hv1.start({ nics: [nicOf(1, 'dmz')] });
     const exported = await new Response(await admin.export({ network: 'dmz' })).text();
@@ -94,7 +94,7 @@ describe('a VM that a user has entered', () => {
     assert.equal((await other.vms.get(UUID)).vm_id, 'web1');
   });
 
-  it('a VM is linked to its domain again after an older backup is restored, whichever host it names', async (t) => {
+  it('after an older backup is restored, a user-entered VM is linked to its libvirt domain again, even on another host', async (t) => {
     const { admin, hv2, restore } = await start(t, [{ ...ROW, host: 'hv1' }]);
     restore();
     await hv2.start({ reason: 'recover', nics: [{ ...nicOf(1), ips: [IP] }] });
@@ -102,14 +102,14 @@ describe('a VM that a user has entered', () => {
     assert.deepEqual([linked_uuid, host], [UUID, 'hv2']);
   });
 
-  it("a linked VM counts as live for reconcile if the list has its domain's UUID", async (t) => {
+  it("the cleanup of vanished VMs (reconcile) treats a user-entered VM as live if the list has its libvirt domain's UUID", async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.start();
     const missing = async (id: string) => (await admin.reconcile({ live: [id], force: true })).missing.length;
     assert.deepEqual([await missing(UUID), await missing('web1'), await missing(OTHER)], [0, 0, 1]);
   });
 
-  it("a linked VM's address is held for its domain when a user deletes the VM", async (t) => {
+  it('when a user deletes a VM that is linked to a libvirt domain, its address stays blocked for that domain', async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.start();
     await admin.vms.delete('web1');
@@ -119,7 +119,7 @@ describe('a VM that a user has entered', () => {
     });
   });
 
-  it("a host's token cannot release a linked VM, or report it under the user's VM ID", async (t) => {
+  it("a host's token cannot release a user-entered VM that is linked to a libvirt domain, or report it under the user's VM ID", async (t) => {
     const { hv1 } = await start(t);
     await hv1.start();
     await assert.rejects(hv1.client.vms.delete(UUID), { code: 'forbidden' });
@@ -128,7 +128,7 @@ describe('a VM that a user has entered', () => {
     assert.deepEqual(ipsOf(await hv1.get()), [IP]);
   });
 
-  it('a host that knows its MAC cannot take a user-entered VM by its ID, before or after a link', async (t) => {
+  it("a host cannot take over or release a user-entered VM by its VM ID, even if the host knows the VM's MAC", async (t) => {
     const { hv1, hv2, enter, list } = await start(t);
     const tryToFree = async () => {
       for (const reason of ['start', 'attach', 'migrate', 'recover'] as const)
@@ -147,7 +147,7 @@ describe('a VM that a user has entered', () => {
     assert.deepEqual(ipsOf(await hv2.start()), [IP]);
   });
 
-  it("a linked VM does not share its link with another tenant's VM of the same ID", async (t) => {
+  it("linking a VM to a libvirt domain does not link another tenant's VM with the same ID", async (t) => {
     const { admin, hv1, list } = await start(t, [ROW, { vm_id: 'web1', ip: '10.8.0.9', mac: macOf(2) }]);
     await admin.tokens.setTenant({ name: 'a', networks: ['lan'] });
     await admin.tokens.setTenant({ name: 'b', networks: ['dmz'] });
@@ -165,7 +165,7 @@ describe('a VM that a user has entered', () => {
 });
 
 describe("a VM that a host's token has declared under a name", () => {
-  it("a VM that a host's token declared under a name can migrate although it has no epoch", async (t) => {
+  it("a VM that a host's token declared through the general API can migrate although it has no version number (epoch)", async (t) => {
     const { hv1, hv2 } = await start(t, []);
     await hv1.client.vms.set('web1', { nics: [{ name: 'eth0', ...nicOf(1), ips: [IP] }] });
     assert.deepEqual(ipsOf(await hv2.start({ reason: 'migrate' }, 'web1')), [IP]);
@@ -173,7 +173,7 @@ describe("a VM that a host's token has declared under a name", () => {
 });
 
 describe('an address that has lost its host', () => {
-  it('an address that has lost its host is not given to a second guest while held for the first', async (t) => {
+  it('an address whose host was deleted is not given to a second guest while its VM runs on another host', async (t) => {
     const { admin, hv1, hv2, register, list } = await start(t, []);
     const hv3 = await register(3, {});
     const nics = [nicOf(1), nicOf(2)];
@@ -187,7 +187,7 @@ describe('an address that has lost its host', () => {
 });
 
 describe('deleting a linked domain', () => {
-  it('deleting a linked domain releases only what the agent added, and marks the rest as a possible leak', async (t) => {
+  it("deleting the libvirt domain of a user-entered VM releases only the agent's allocations, and flags the rest as possible leaks", async (t) => {
     const { admin, hv1, list } = await start(t);
     assert.equal((await hv1.start({ nics: [nicOf(1), nicOf(2)] })).dhcp.length, 2);
     assert.equal((await admin.vms.get('web1')).nics.length, 2);
@@ -199,7 +199,7 @@ describe('deleting a linked domain', () => {
     assert.equal((await list({ missing: true })).length, 1);
   });
 
-  it('deleting a linked domain keeps an address that a user has imported, unless from an export', async (t) => {
+  it("deleting a libvirt domain keeps an agent's address that a user has since imported by hand, but not one imported from an export", async (t) => {
     const { hv1, enter, list } = await start(t);
     await hv1.start({ nics: [nicOf(1), nicOf(2), nicOf(3)] });
     const all = await list();
@@ -213,14 +213,14 @@ describe('deleting a linked domain', () => {
     );
   });
 
-  it('deleting a linked domain releases nothing that a user entered, even through a deletion hook', async (t) => {
+  it("a deletion hook that names a libvirt domain's UUID releases nothing that a user entered for that VM", async (t) => {
     const { admin, hv1, list } = await start(t);
     await hv1.start();
     await assert.rejects(admin.ip.release(UUID, { network: '*' }), GONE);
     assert.equal((await list()).length, 1);
   });
 
-  it('after a linked domain is deleted, a new domain can have the VM once the old host confirms', async (t) => {
+  it('after a libvirt domain is deleted, a new domain can take over its user-entered VM once the old host confirms the deletion', async (t) => {
     const { admin, hv1, hv2, list } = await start(t);
     await admin.networks.add({ name: 'unserved', cidr: '10.7.0.0/24' });
     await admin.allocations.create({ network: 'unserved', vm_id: 'web1' });
@@ -232,7 +232,7 @@ describe('deleting a linked domain', () => {
     assert.deepEqual(await list({ missing: true }), []);
   });
 
-  it('deleting a linked domain or its NIC keeps the address until that NIC returns', async (t) => {
+  it("removing a NIC from a libvirt domain keeps the NIC's user-entered address until a NIC with that MAC returns", async (t) => {
     const { hv1 } = await start(t, [ROW, { ...ROW, nic: 'eth0', ip: '10.9.0.6', mac: macOf(2) }]);
     await hv1.start({ nics: [nicOf(1), nicOf(2)] });
     assert.deepEqual(ipsOf(await hv1.remove(macOf(2))), [IP]);
@@ -240,14 +240,14 @@ describe('deleting a linked domain', () => {
     assert.deepEqual(ipsOf(await hv1.start({ reason: 'attach', nics: [nicOf(2)] })), ['10.9.0.2', IP, '10.9.0.6']);
   });
 
-  it('a deleted NIC of a linked domain does not pass its address to another NIC of the same name', async (t) => {
+  it('the user-entered address of a NIC removed from a libvirt domain does not go to another NIC of the same name', async (t) => {
     const { hv1 } = await start(t, [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }]);
     await hv1.start({ nics: [nicOf(1), nicOf(2, 'dmz')] });
     await hv1.remove(macOf(2));
     await assert.rejects(hv1.start({ reason: 'attach', nics: [nicOf(1, 'dmz')] }), { code: 'address_mismatch' });
   });
 
-  it("deleting a domain releases a VM that was entered under the domain's UUID", async (t) => {
+  it("deleting a libvirt domain releases a VM that a user entered under the domain's UUID", async (t) => {
     const { admin, hv1 } = await start(t, [{ ...ROW, vm_id: UUID }]);
     await hv1.start();
     await hv1.remove();
@@ -262,7 +262,7 @@ describe('a domain is not linked', () => {
     ['by a floating address', [{ ...ROW, nic: 'vip', floating: true }], /mac/i],
     ['to a VM that is on a host under a UUID', [{ ...ROW, vm_id: OTHER, host: 'hv1' }], /www .* on host hv1/],
   ] as const) {
-    it(`a domain is not linked ${when}, even by force`, async (t) => {
+    it(`a libvirt domain is not linked to a user-entered VM ${when}, even by force`, async (t) => {
       const { hv1, list } = await start(t, [...rows]);
       const before = await list();
       await assert.rejects(hv1.start({ nics: [nicOf(1), nicOf(2)], force: true }), { ...REFUSED, message });
@@ -270,7 +270,7 @@ describe('a domain is not linked', () => {
     });
   }
 
-  it("a domain is not linked by name, outside its host's networks, or while stopped to a hostless VM", async (t) => {
+  it("a libvirt domain is not linked to a user-entered VM by name alone, outside its host's networks, or before its first start", async (t) => {
     const { admin, hv1, register } = await start(t);
     const { client } = await register(3, { networks: ['dmz'] });
     await assert.rejects(client.hosts.declareVm('hv3', UUID, { reason: 'start', nics: [nicOf(1)] }), REFUSED);
@@ -279,7 +279,7 @@ describe('a domain is not linked', () => {
     assert.equal((await admin.vms.get('web1')).linked_uuid, undefined);
   });
 
-  it('a domain is not linked to a VM that is migrating to its host from a dead one', async (t) => {
+  it('a new libvirt domain cannot take over a VM with the same MAC that is migrating in from a dead host', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await hv2.start({ reason: 'migrate' });
@@ -287,14 +287,14 @@ describe('a domain is not linked', () => {
     await assert.rejects(hv2.start({}, OTHER), REFUSED);
   });
 
-  it('a domain is not linked to a VM under another UUID that was moved from a host without an agent', async (t) => {
+  it('a libvirt domain cannot take over a VM that was entered under another UUID, even after the VM is moved to its host', async (t) => {
     const { admin, hv2 } = await start(t, [{ ...ROW, vm_id: UUID, host: 'HV2' }]);
     await admin.vms.move(UUID, { host: 'hv2', force: true });
     await assert.rejects(hv2.start({}, OTHER), REFUSED);
     assert.deepEqual(ipsOf(await hv2.start()), [IP]);
   });
 
-  it('a domain is not linked to a running VM that came from a dead host, by a NIC which that VM has lost', async (t) => {
+  it('a new libvirt domain cannot take over a running VM from a dead host by using the MAC of a NIC that the VM has lost', async (t) => {
     const { admin, hv1, hv2 } = await start(t, [ROW, { ...ROW, nic: 'eth1', ip: '10.9.0.6', mac: macOf(2) }]);
     const nics = [nicOf(1), nicOf(2)];
     await hv1.start({ nics });
@@ -305,7 +305,7 @@ describe('a domain is not linked', () => {
     await assert.rejects(hv2.start({ nics }, OTHER), REFUSED);
   });
 
-  it('a domain is not linked if another domain is linked at the same time', async (t) => {
+  it('if two libvirt domains with one MAC start at once, only one is linked to the user-entered VM', async (t) => {
     const { hv1 } = await start(t);
     const outcomes = [UUID, OTHER].map((id) =>
       hv1.start({}, id).then(
@@ -317,7 +317,7 @@ describe('a domain is not linked', () => {
   });
 
   for (const former of ['web1', UUID]) {
-    it(`a domain that has had the ID ${former} is not linked to a new VM that has got its MAC`, async (t) => {
+    it(`a libvirt domain that once had the VM ID ${former} cannot take over a new VM that has been given its former MAC`, async (t) => {
       const { admin, hv1, hv2 } = await start(t, []);
       const declare = async (id: string) =>
         (await admin.vms.set(id, { nics: [{ name: 'eth0', networks: ['lan'], mac: 'auto' }] })).nics[0].mac;
@@ -331,13 +331,13 @@ describe('a domain is not linked', () => {
     });
   }
 
-  it('a domain is not linked to a VM that was entered under another UUID, unless the start is forced', async (t) => {
+  it('a libvirt domain is linked to a VM that was entered under another UUID only if the start is forced', async (t) => {
     const { hv1 } = await start(t, [{ ...ROW, vm_id: OTHER }]);
     await assert.rejects(hv1.start(), REFUSED);
     assert.deepEqual(ipsOf(await hv1.start({ force: true })), [IP]);
   });
 
-  it('a domain is not linked if its MAC was last seen on another host, unless the start is forced', async (t) => {
+  it('a libvirt domain is linked to a user-entered VM whose MAC was last seen on another live host only if the start is forced', async (t) => {
     const { pool } = (await start(t)).app;
     const resolved = pool.ofVm('web1').map(({ network }) => network);
     const realms = new Realms(new TenantTable());
@@ -357,7 +357,7 @@ describe('a domain is not linked', () => {
     assert.deepEqual([link('hv2', true), link('hv1'), link('dead'), link(undefined)], [1, 1, 1, 1]);
   });
 
-  it('a domain is not linked while a cluster has a node that would drop the link', async (t) => {
+  it('a libvirt domain is not linked to a user-entered VM while the cluster has an older node that would lose the link', async (t) => {
     const store = Object.assign(new MemoryStore(), { sharedFormat: 7 });
     const { hv1 } = await start(t, [ROW], { store });
     await assert.rejects(hv1.start(), { code: 'store_unavailable' });
@@ -365,7 +365,7 @@ describe('a domain is not linked', () => {
     assert.deepEqual(ipsOf(await hv1.start()), [IP]);
   });
 
-  it("a domain is not linked to a running VM, and the refusal hides that VM's UUID from the host", async (t) => {
+  it("a libvirt domain with the MAC of another host's running VM is refused, without revealing that VM's UUID", async (t) => {
     const { hv1, hv2 } = await start(t, []);
     await hv1.start();
     const { code, message, details } = await hv2.start({}, OTHER).catch((error) => error);

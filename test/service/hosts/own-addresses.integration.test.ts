@@ -52,7 +52,7 @@ describe("a host's own address", () => {
     await assert.rejects(hv2.report({ addresses: ['br0'] }), { code: 'invalid_request', message: /addresses\[0\]/ });
   });
 
-  it('a VM keeps an address that a host claims, which is reported, but no other VM gets it later', async (t) => {
+  it('a VM keeps an address that a host also reports as its own, but the conflict is shown and no VM gets the address later', async (t) => {
     const { admin, hv1, register, allocate } = await setUp(t);
     const hv2 = await register(2);
     await hv2.declare(1);
@@ -144,7 +144,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.2']);
   });
 
-  it("a host's own address is reserved by the same network change that would expose it", async (t) => {
+  it("a host's own address is reserved as soon as a network edit would make it available to VMs", async (t) => {
     const { admin, hv1, allocate, reserved } = await setUp(t);
     await admin.networks.update('lan', { excluded: ['10.9.0.2'] });
     await hv1.report({ addresses: ['10.9.0.1', '10.9.0.2'] });
@@ -175,7 +175,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await other.reserved(), ['10.9.0.2-10.9.0.3', '10.9.0.5']);
   });
 
-  it("a host's lost address stays reserved for a while, and for as long as the host has no other", async (t) => {
+  it('an address that a host stops reporting as its own stays reserved for a while, or indefinitely if the host reports no other', async (t) => {
     const { hv1, reserved } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2', '10.9.0.3'] });
     await hv1.report();
@@ -253,7 +253,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.3']);
   });
 
-  it("during a restore, an edit reserves a host's own address only if the edit exposes it", async (t) => {
+  it('after a backup is restored, a network edit reserves only those addresses of a host that the edit makes available to VMs', async (t) => {
     const { admin, hv1, restore, reserved } = await setUp(t);
     await admin.networks.update('lan', { excluded: ['10.9.0.4'] });
     restore();
@@ -263,7 +263,7 @@ describe("a host's own address", () => {
     await hv1.declare(3, { reason: 'recover', nics: [{ ...nicOf(3), ips: ['10.9.0.3'] }] });
   });
 
-  it("the addresses that a host's clone reports are not reserved", async (t) => {
+  it("the addresses reported by a cloned machine that uses a host's name are not reserved", async (t) => {
     const { agentOf, reserved } = await setUp(t);
     const clone = await agentOf('hv1', { identity: machineOf(2) });
     await assert.rejects(clone.report({ addresses: ['10.9.0.2'] }), { code: 'host_conflict' });

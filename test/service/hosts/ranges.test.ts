@@ -65,7 +65,7 @@ async function start(t: TestContext, shape: object = SHAPES.ranges) {
 }
 
 describe('an address outside the ranges', () => {
-  it('an address outside the ranges can be declared, replaced, restored, imported, and recovered', async (t) => {
+  it("an existing address outside a network's allocation ranges can be recorded by a user, an import, or an agent", async (t) => {
     const { admin, hv1, set } = await start(t);
     await set('web', 37);
     await admin.vms.replaceAddresses('web', { ips: [ip(38)] });
@@ -79,7 +79,7 @@ describe('an address outside the ranges', () => {
     assert.deepEqual(all, [38, 40, 50, 60].map(ip));
   });
 
-  it('an address outside the ranges is refused to ordinary allocation requests', async (t) => {
+  it("an address outside a network's allocation ranges is refused to ordinary allocation requests", async (t) => {
     const { admin, hv1, allocate } = await start(t);
     await assert.rejects(allocate('web', { ip: ip(37) }), RESERVED);
     await assert.rejects(hv1.declare(1, { nics: [{ ...nicOf(1, 'office'), ips: [ip(37)] }] }), RESERVED);
@@ -88,7 +88,7 @@ describe('an address outside the ranges', () => {
     await assert.rejects(allocate('db', { outside_ranges: true }), { code: 'invalid_request' });
   });
 
-  it("an address outside the ranges is rejected if excluded, reserved, a hypervisor's, or a gateway", async (t) => {
+  it("an address outside a network's allocation ranges cannot be recorded if it is excluded, reserved, a hypervisor's, or a gateway", async (t) => {
     const { admin, hv1, set } = await start(t, { ranges: [RANGE], excluded: [ip(20)] });
     await admin.networks.reserve('office', { range: ip(21), reason: 'printer' });
     await hv1.report({ addresses: [ip(22)] });
@@ -114,7 +114,7 @@ describe('an address outside the ranges', () => {
     await assert.rejects(admin.import({ allocations: [{ ip: ip(22), vm_id: 'web' }] }));
   });
 
-  it('an address outside the ranges is never recorded in a network of scattered addresses', async (t) => {
+  it('a point-to-point network never records an address outside its allocation ranges', async (t) => {
     const { admin, set } = await start(t, { ranges: [RANGE], point_to_point: true });
     await assert.rejects(set('web', 37), RESERVED);
     await set('web', 100);
@@ -122,7 +122,7 @@ describe('an address outside the ranges', () => {
     await assert.rejects(narrowed, { code: 'network_in_use' });
   });
 
-  it('narrowing the ranges leaves allocated addresses outside them only on request', async (t) => {
+  it("a network's allocation ranges can be narrowed past allocated addresses only with keep_allocations", async (t) => {
     const { admin, allocate } = await start(t, {});
     await allocate('old');
     const ranges = [RANGE];
@@ -141,7 +141,7 @@ describe('an address outside the ranges', () => {
 
 for (const [name, shape] of Object.entries(SHAPES)) {
   describe(`outside the range of a network with ${name}`, () => {
-    it("outside a network's ranges, nothing counts as free, and an unknown device is not drift", async (t) => {
+    it("outside a network's allocation ranges, no IP counts as free, and an unknown device at an unallocated IP is not drift", async (t) => {
       const { admin, hv1, adopt, allocate, drift } = await start(t, shape);
       await adopt();
       assert.deepEqual([await allocate('a'), await allocate('b')], [ip(100), ip(101)]);
@@ -185,7 +185,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
       assert.equal((await admin.networks.stats('office')).allocated_outside_ranges, undefined);
     });
 
-    it('outside the ranges, the packet filter guards only recorded addresses, and learns which are idle', async (t) => {
+    it("outside a network's allocation ranges, the hosts' packet filters guard only recorded addresses, and learn which are idle", async (t) => {
       const { admin, hv1, hv2, adopt } = await start(t, shape);
       const seenBy = async () => {
         const { ranges, guarded, idle } = await hv2.served();
@@ -202,7 +202,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
       assert.deepEqual(await seenBy(), empty);
     });
 
-    it('an address outside the ranges returns to its VM on any host, and goes to no other VM', async (t) => {
+    it("an address outside a network's allocation ranges returns to its former VM on any host, and goes to no other VM", async (t) => {
       const { admin, hv1, hv2, adopt, allocate } = await start(t, shape);
       await adopt();
       await hv1.undefine(1);
@@ -215,7 +215,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
       assert.equal(await hv2.boot(1), ip(37), 'it is held for the guest');
     });
 
-    it('an address outside the ranges does not return to its VM once another device was seen there', async (t) => {
+    it("an address outside a network's allocation ranges does not return to its former VM once another device was seen there", async (t) => {
       const { app, hv1, adopt } = await start(t, shape);
       await adopt();
       await hv1.undefine(1);
@@ -225,7 +225,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
       assert.equal(await hv1.boot(1), ip(100));
     });
 
-    it('an address outside the ranges survives an export and an import, also while it is sticky', async (t) => {
+    it('an export and import keeps addresses outside the allocation ranges, including released ones that are kept for their VMs', async (t) => {
       const { admin, hv1, adopt, set } = await start(t, shape);
       await adopt();
       await hv1.undefine(1);
@@ -240,7 +240,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
 }
 
 describe('a network with pools existing-N', () => {
-  it('a network with existing-N pools accepts requests for those pools and their addresses', async (t) => {
+  it('a network with pools named existing-N for pre-existing VMs still allocates from those pools by pool name or address', async (t) => {
     const { admin, hv1, allocate } = await start(t, SHAPES['pools existing-N']);
     await hv1.report({ addresses: [ip(3)] });
     await admin.networks.reserve('office', { range: ip(60), vm_id: 'planned', reason: 'planned' });
@@ -253,7 +253,7 @@ describe('a network with pools existing-N', () => {
     assert.deepEqual([await allocate('named', { ip: ip(50) }), await allocate('planned')], [ip(50), ip(60)]);
   });
 
-  it('a network with existing-N pools can be converted to ranges', async (t) => {
+  it('a network with pools named existing-N for pre-existing VMs can be converted to allocation ranges', async (t) => {
     const { admin, adopt, allocate } = await start(t, SHAPES['pools existing-N']);
     await adopt();
     await admin.networks.update('office', { ranges: [RANGE] });
@@ -265,7 +265,7 @@ describe('a network with pools existing-N', () => {
 describe('beside a router that serves DHCP', () => {
   const settings = [{ binding: 0, filter: 'enforce', keep_dhcp: true }];
 
-  it("beside a router's DHCP, another device at the address of a stopped guest is not drift", async (t) => {
+  it("on a LAN with a router's DHCP, another device at a stopped guest's address is not reported as drift", async (t) => {
     const { hv1, adopt, drift } = await start(t);
     await hv1.served({ settings });
     await adopt();
@@ -276,7 +276,7 @@ describe('beside a router that serves DHCP', () => {
     assert.deepEqual(await drift(), [`mac_mismatch ${ip(37)}`]);
   });
 
-  it("beside a router's DHCP, a filter's feed ends when a stopped guest starts on another host", async (t) => {
+  it("on a LAN with a router's DHCP, a host that filters packets must reload its state when a stopped guest starts on another host", async (t) => {
     const { hv1, hv2, adopt } = await start(t);
     await adopt();
     await hv2.served({ settings });
@@ -290,7 +290,7 @@ describe('beside a router that serves DHCP', () => {
 });
 
 describe('a VM that comes back', () => {
-  it('a returning VM does not get an address outside the ranges that another VM has had since', async (t) => {
+  it('a recreated VM does not get its former address outside the allocation ranges if another VM has had the address since', async (t) => {
     const { admin, hv1, adopt, set } = await start(t);
     await adopt();
     await hv1.undefine(1);
@@ -299,7 +299,7 @@ describe('a VM that comes back', () => {
     assert.equal(await hv1.boot(1), ip(100));
   });
 
-  it('a returning VM does not get an address that a user has taken out of the ranges since', async (t) => {
+  it('a recreated VM does not get its former address if a user has since removed that address from the allocation ranges', async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.boot(1);
     await hv1.undefine(1);

@@ -46,7 +46,7 @@ for (const networks of [['lan'], ['lan', 'theirs']]) {
       assert.deepEqual(await b.vms.get('vm1'), theirs);
     });
 
-    it("the start of another tenant's VM with the same ID affects neither the epoch nor the holds", async (t) => {
+    it("starting another tenant's VM with the same ID changes neither a VM's version number (epoch) nor when its address is freed", async (t) => {
       const { app, a, register, hv1, holds } = await start(t, networks);
       const { epoch } = await hv1.declare(1);
       app.pass(1000);
@@ -69,7 +69,7 @@ describe('a host that serves two tenants', () => {
     await assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' });
   });
 
-  it('a host of two tenants serves a VM that was declared by API, or started before epochs existed', async (t) => {
+  it('a host that serves two tenants also serves a VM that was declared through the API and has no version number (epoch)', async (t) => {
     const { a, hv1 } = await start(t, ['lan', 'theirs']);
     await a.vms.set('vm1', { host: 'hv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     assert.equal((await hv1.get(1)).dhcp[0]?.ip, '10.9.0.2');
@@ -86,7 +86,7 @@ describe("an address that a host's token has added to another VM", () => {
     return { ...site, hv2 };
   }
 
-  it("adding an address to another host's VM does not let a host see or release its other addresses", async (t) => {
+  it("a host that adds an address to another host's VM can neither see nor release the VM's other addresses", async (t) => {
     const { admin, hv2 } = await attached(t);
     assert.doesNotMatch(JSON.stringify(await hv2.get(1)), /10\.9\.0\.2/);
     await hv2.release(1);
@@ -96,7 +96,7 @@ describe("an address that a host's token has added to another VM", () => {
     );
   });
 
-  it("adding an address to another host's VM does not let a host take that VM over with its own MAC", async (t) => {
+  it("a host that adds an address to another host's VM cannot use the added MAC to take the VM over", async (t) => {
     const { admin, register, hv2 } = await attached(t);
     await assert.rejects(hv2.declare(1, { nics: [nicOf(9)] }), { code: 'host_mismatch' });
     await (await register(1)).declare(2);

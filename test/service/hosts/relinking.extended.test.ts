@@ -11,7 +11,7 @@ describe('a domain that has had another VM ID', () => {
   for (const mac of [macOf(1), DERIVED]) {
     const nics = [{ mac, networks: ['lan'] }];
 
-    it(`a domain that has run under its UUID is linked to its restored VM, with the MAC ${mac}`, async (t) => {
+    it(`a restored VM is linked to its libvirt domain again although the domain has meanwhile run under its UUID, with the MAC ${mac}`, async (t) => {
       const { admin, hv1 } = await start(t, [{ ...ROW, mac }]);
       for (const id of ['web1', UUID]) {
         await hv1.start({ nics });
@@ -33,12 +33,12 @@ describe('a domain that has had another VM ID', () => {
     return boot;
   }
 
-  it('a domain that has had a wrong VM ID is linked to the corrected ID', async (t) => {
+  it('a libvirt domain that was linked to a misspelled VM ID is linked to the corrected ID at its next start', async (t) => {
     const boot = await startCorrected(t, macOf(1));
     assert.deepEqual(ipsOf(await boot()), [IP]);
   });
 
-  it('relinking a domain to another VM ID needs force once if its MAC is derived from the address', async (t) => {
+  it('linking a libvirt domain to a corrected VM ID needs one forced start if the MAC is derived from the address', async (t) => {
     const boot = await startCorrected(t, DERIVED);
     await assert.rejects(boot(), { ...REFUSED, message: /has had the VM ID wbe2/ });
     assert.deepEqual([ipsOf(await boot(true)), ipsOf(await boot())], [[IP], [IP]]);
@@ -48,7 +48,7 @@ describe('a domain that has had another VM ID', () => {
 describe('a new domain with the MAC of a VM', () => {
   for (const id of ['web1', UUID]) {
     for (const then of ['stays', 'is moved', 'loses that host'] as const) {
-      it(`a new domain with the same MAC replaces that of ${id} on a dead host if the VM ${then}`, async (t) => {
+      it(`after its host dies, the VM ${id} goes to a new libvirt domain with the same MAC if the VM ${then}`, async (t) => {
         const { admin, hv1, hv2, holds } = await start(t, [{ ...ROW, vm_id: id }]);
         await hv1.start();
         await admin.hosts.declareDead('hv1', { force: true });
@@ -65,7 +65,7 @@ describe('a new domain with the MAC of a VM', () => {
     }
   }
 
-  it("the original domain takes its VM back by force once the replacement's host is dead", async (t) => {
+  it('a replaced libvirt domain gets its IPs back by a forced start once the host of the replacing domain is dead', async (t) => {
     const { admin, hv1, hv2, list } = await start(t, []);
     const ips = ipsOf(await hv1.start());
     await admin.hosts.declareDead('hv1', { force: true });
@@ -84,7 +84,7 @@ describe('a new domain with the MAC of a VM', () => {
     await assert.rejects(hv2.start({}, OTHER), REFUSED);
   });
 
-  it("a new domain with a VM's MAC is refused if the VM was moved from a living host", async (t) => {
+  it("a new libvirt domain with a VM's MAC is refused without force if the VM was moved from a host that is still alive", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await admin.vms.move('web1', { host: 'hv2', force: true });
@@ -96,7 +96,7 @@ describe('a new domain with the MAC of a VM', () => {
     assert.deepEqual(ipsOf(await hv2.start({ force: true }, OTHER)), [IP]);
   });
 
-  it("a new domain with a VM's MAC is refused if the old domain migrated before its host died", async (t) => {
+  it("a new libvirt domain with a VM's MAC is refused if the VM's own domain migrated away before its former host died", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await hv2.start({ reason: 'migrate' });
@@ -105,7 +105,7 @@ describe('a new domain with the MAC of a VM', () => {
     await assert.rejects(hv2.start({}, OTHER), REFUSED);
   });
 
-  it("a new domain with a VM's MAC is refused if its host reports that it has the former domain", async (t) => {
+  it("a new libvirt domain with a VM's MAC is refused if the host reports that the VM's own domain is running there", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await admin.hosts.declareDead('hv1', { force: true });
@@ -116,7 +116,7 @@ describe('a new domain with the MAC of a VM', () => {
 });
 
 describe('a VM that was entered for a misspelled host', () => {
-  it('a VM entered for a misspelled host is linked by force, and the refusal names the fix', async (t) => {
+  it('a VM entered with a misspelled host name is refused a start without force, and the error names the command that fixes the name', async (t) => {
     const { hv2 } = await start(t, [{ ...ROW, host: 'HV2' }]);
     await assert.rejects(hv2.start(), { ...REFUSED, message: /ippool vm move web1 --to hv2 --force/ });
     assert.deepEqual(ipsOf(await hv2.start({ force: true })), [IP]);
@@ -124,7 +124,7 @@ describe('a VM that was entered for a misspelled host', () => {
 });
 
 describe('an entered VM whose network is renumbered', () => {
-  it('a user-entered VM whose network is renumbered is linked in the new network', async (t) => {
+  it("after a renumbering, the libvirt domain of a user-entered VM gets the VM's IP in the new network", async (t) => {
     const { app, admin, hv1, hv2, list } = await start(t);
     await admin.networks.add({ name: 'next', cidr: '10.10.0.0/24', unique_mac: true });
     await admin.renumberings.start('lan', { to: 'next' });
@@ -168,7 +168,7 @@ describe('the deletion of a dead host', () => {
     });
   }
 
-  it('deleting a dead host leaves a VM that was migrating away to its target host', async (t) => {
+  it("when a dead host is deleted, a VM that was migrating away from it belongs to the migration's target", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await hv2.start({ reason: 'migrate' });

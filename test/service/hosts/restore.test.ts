@@ -13,7 +13,7 @@ async function start(t: TestContext) {
 }
 
 describe('after a restore', () => {
-  it('after a restore, no VM starts without force until all hosts of its network have registered', async (t) => {
+  it('after a backup is restored, no VM starts without force until all hosts of its network have reported their running guests', async (t) => {
     const { admin, register, hv1, hv2, done } = await start(t);
     await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
     const hv3 = await register(3, { identity: machineOf(3), networks: ['other'] });
@@ -27,7 +27,7 @@ describe('after a restore', () => {
     assert.equal((await hv1.declare(1)).awaited, undefined);
   });
 
-  it("after a restore, a host's feed ends whenever the set of awaited hosts changes", async (t) => {
+  it("after a backup is restored, an agent's update stream ends whenever a host finishes reporting its running guests", async (t) => {
     const { hv1, hv2, done } = await start(t);
     const seen = [];
     for (const agent of [hv1, hv2]) {
@@ -40,7 +40,7 @@ describe('after a restore', () => {
     assert.deepEqual(seen, ['this_host', 'other_hosts']);
   });
 
-  it('after a restore, the host with the higher epoch gets a VM, even if another has registered it', async (t) => {
+  it('after a backup is restored, a VM that two hosts report goes to the host with the higher version number (epoch)', async (t) => {
     const { admin, hv1, hv2, epoch, done } = await start(t);
     await admin.vms.delete('vm1');
     await hv1.declare(1, RECOVERY, epoch);
@@ -52,14 +52,14 @@ describe('after a restore', () => {
     await assert.rejects(hv1.declare(1, RECOVERY, epoch), { code: 'stale_request' });
   });
 
-  it('after a restore, a host overrules the backup with an equal epoch, but not with a lower one', async (t) => {
+  it("after a backup is restored, a host can take over a VM with the backup's version number (epoch), but not with a lower one", async (t) => {
     const { hv2, epoch } = await start(t);
     const details = { field: 'host', vm_id: 'vm1', host: 'hv1' };
     await assert.rejects(hv2.declare(1, RECOVERY, epoch - 1), { code: 'host_mismatch', details });
     assert.equal((await hv2.declare(1, RECOVERY, epoch)).vm.host, 'hv2');
   });
 
-  it('after a restore, an awaited host gets back the holds that the backup lacks', async (t) => {
+  it('after a backup is restored, a host that is still reporting its guests can block released addresses that they may still use', async (t) => {
     const { hv1, hv2, holds, done } = await start(t);
     const hold = [{ vrf: 'default', ip: '10.9.0.3' }];
     const { held } = await hv1.update(2, { hold: [...hold, ...hold] }, 0);
@@ -73,14 +73,14 @@ describe('after a restore', () => {
     await assert.rejects(hv1.update(4, { hold: [{ vrf: 'default', ip: '10.9.0.5' }] }), { code: 'stale_request' });
   });
 
-  it('after a restore, an awaited host gets back a hold inside the reservation of a user', async (t) => {
+  it("after a backup is restored, a host can block an address that its guest may still use, even inside a user's reservation", async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.networks.reserve('lan', { range: '10.9.0.3-10.9.0.4', reason: 'mail', vm_id: 'vm2' });
     const { held } = await hv1.update(2, { hold: [{ vrf: 'default', ip: '10.9.0.4' }] });
     assert.equal(held[0]?.ip, '10.9.0.4');
   });
 
-  it("after a restore, a host's holds are all refused if one is for another VM's or a foreign address", async (t) => {
+  it("after a backup is restored, a host's request to block addresses is refused as a whole if one is taken, unknown, or invalid", async (t) => {
     const { hv1, holds } = await start(t);
     const hold = (vm: number, ...ips: string[]) => hv1.update(vm, { hold: ips.map((ip) => ({ vrf: 'default', ip })) });
     await hold(2, '10.9.0.3');
@@ -104,7 +104,7 @@ describe('a report with a disputed address', () => {
     return { ...site, disputed };
   }
 
-  it('an address dispute after a restore blocks only the two VMs, which can start by force', async (t) => {
+  it('if two VMs claim one address after a backup is restored, only those two VMs need force to start', async (t) => {
     const { admin, hv1, hv2 } = await disputing(t);
     await hv2.report();
     assert.equal((await admin.hosts.get('hv2')).restored_at, null);
@@ -125,7 +125,7 @@ describe('a report with a disputed address', () => {
     ['an address inside its range', { end_ip: OTHER_IP }, { ip: OTHER_IP }],
     ['its UUID in upper case', {}, { ip: OTHER_IP, vm_id: UUID.toUpperCase() }],
   ] as const)
-    it(`an address dispute after a restore involves a VM through ${how}`, async (t) => {
+    it(`after a backup is restored, a VM must wait for other hosts if an address conflict involves it through ${how}`, async (t) => {
       const { app, admin, hv1, hv2, done } = await start(t);
       const { id: network } = await admin.networks.get('lan');
       const origin = { at: app.clock.now, actor: '', request_id: '' };
@@ -137,7 +137,7 @@ describe('a report with a disputed address', () => {
       assert.equal((await hv1.get(1)).awaited, undefined);
     });
 
-  it('a disputed address is withheld after its release, until the reporting host is declared dead', async (t) => {
+  it('an address that two VMs claim after a restore stays blocked after its release, until the objecting host is declared dead', async (t) => {
     const { admin, hv1 } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -149,7 +149,7 @@ describe('a report with a disputed address', () => {
     await ask();
   });
 
-  it('a dispute that a host stops reporting leaves a hold, because the agent may have lost its cache', async (t) => {
+  it('an address that a host stops claiming for its guest after a restore stays blocked, as the agent may have lost its cache', async (t) => {
     const { hv1, hv2, holds, done } = await start(t);
     const allocated = { vm_id: 'vm1', vrf: 'default', ip: '10.9.0.2' };
     const free = { vm_id: 'vm3', vrf: 'default', ip: '10.9.0.3' };
@@ -166,7 +166,7 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('a dispute leaves no hold if the report that ends it arrives after the host was declared dead', async (t) => {
+  it('an address that a host claimed after a restore is not blocked if the host drops the claim after being declared dead', async (t) => {
     const { admin, hv1, hv2, holds, done } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -176,13 +176,13 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('a dispute leaves no hold if the address stays with the other VM', async (t) => {
+  it("when a host drops its guest's claim to an address after a restore, nothing is blocked if another VM keeps the address", async (t) => {
     const { hv2, holds, done } = await disputing(t);
     await hv2.report(done);
     assert.deepEqual(await holds(), []);
   });
 
-  it('a dispute leaves no hold if the host has registered the address', async (t) => {
+  it('an address that two VMs claimed after a restore is not blocked once the objecting host has registered it for its guest', async (t) => {
     const { admin, hv1, hv2, holds, done } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -191,7 +191,7 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('an address dispute from one restore does not count for a later restore', async (t) => {
+  it("a host's report of an address conflict after one backup restore does not count as its report for a later restore", async (t) => {
     const { app, hv2, disputed } = await disputing(t);
     for (const event of app.reducers.afterRestore(app.clock.now + 1)) app.reducers.apply(event);
     await hv2.report({ disputed });
@@ -200,7 +200,7 @@ describe('a report with a disputed address', () => {
 });
 
 describe('a guest that was linked after the backup', () => {
-  it('a guest linked after the backup is linked again, even if it first registers an unknown address', async (t) => {
+  it('after a restore, a running guest is linked to its user-entered VM again, even if it first reports an address that the backup lacks', async (t) => {
     const { admin, register, restore } = await startSite(t);
     const { hosts } = (await register(1)).client;
     const uuid = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';
@@ -214,7 +214,7 @@ describe('a guest that was linked after the backup', () => {
 });
 
 describe('a disputed address that is held for a running guest of another host', () => {
-  it("a disputed address held for another host's guest can be registered after the advised restart", async (t) => {
+  it("if a guest's address is blocked for another host's VM after a restore, ippool advises restarting that VM, which frees the address", async (t) => {
     const { admin, register, restore } = await startSite(t);
     const [hv1, hv2] = [await register(1), await register(2)];
     const problems = async () => (await admin.hosts.get('hv1')).problems.join();

@@ -14,7 +14,7 @@ async function startRunning(t: TestContext) {
 }
 
 describe('a VM that was deleted while it may be running', () => {
-  it('a deleted VM that gets its address back starts on no other host until its host has confirmed', async (t) => {
+  it('a deleted VM that is recreated with its old address cannot start on another host until the old host confirms that it stopped', async (t) => {
     const { admin, hv1, hv2, declare } = await startRunning(t);
     await admin.vms.delete('vm1');
     await declare({ host: 'hv2' });
@@ -26,7 +26,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.declare(1)).dhcp.length, 1);
   });
 
-  it('a deleted VM that may be running starts elsewhere as soon as its own host has answered', async (t) => {
+  it('the error for starting a deleted VM on another host names the old host as awaited only until that host has reported', async (t) => {
     const { admin, hv1, hv2 } = await startRunning(t);
     const awaited = () => hv2.declare(1).catch(({ details }: ApiError) => details.awaited);
     await admin.vms.delete('vm1');
@@ -44,7 +44,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.client.allocations.create(request)).host, 'hv2');
   });
 
-  it('a deleted VM starts on another host once its own host has reported the domain as missing', async (t) => {
+  it('a deleted VM can start on another host once its old host has reported that the libvirt domain is missing', async (t) => {
     const { admin, hv1, hv2 } = await startRunning(t);
     await admin.vms.delete('vm1');
     const kept = (await hv1.held(1)).map((id) => ({ id, by: 'unchecked' as const }));
@@ -54,7 +54,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.declare(1)).vm.host, 'hv2');
   });
 
-  it('a redeclared VM moves to its new host, in the feed too, when the old one has only a saved guest', async (t) => {
+  it("a VM recreated on another host moves there once the old host reports only a saved guest, and the new host's agent is told", async (t) => {
     const { admin, hv1, hv2, declare } = await startRunning(t);
     await admin.vms.delete('vm1');
     await declare({ host: 'hv2' });
@@ -67,7 +67,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.deepEqual(hosts, ['hv1', 'hv2']);
   });
 
-  it('a redeclared VM moves to its new host, in the feed too, when the old host simply confirms', async (t) => {
+  it("a VM recreated on another host moves there once the old host confirms that the guest is gone, and the new host's agent is told", async (t) => {
     const { admin, hv1, hv2, declare } = await startRunning(t);
     await admin.vms.delete('vm1');
     await declare({ host: 'hv2' });
@@ -98,7 +98,7 @@ describe('a VM that a user has moved by force', () => {
 });
 
 describe('a VM whose migration has not been reported', () => {
-  it("a VM migrates neither to a third host nor back until its last migration's target has reported", async (t) => {
+  it('a VM cannot migrate again until the target host of its last migration has reported the arrival', async (t) => {
     const { hv1, hv2, hv3, epoch: started } = await startRunning(t);
     const { epoch } = await hv2.declare(1, { reason: 'migrate' }, started);
     for (const agent of [hv3, hv1])
@@ -110,7 +110,7 @@ describe('a VM whose migration has not been reported', () => {
     assert.deepEqual([vm.host, vm.migrating_to], ['hv2', 'hv3']);
   });
 
-  it('a VM with an unreported migration can still migrate to a host with an older agent', async (t) => {
+  it('a VM whose last migration is not yet reported as complete can still migrate to a host with an older agent', async (t) => {
     const { hv2, epoch, register } = await startRunning(t);
     await hv2.declare(1, { reason: 'migrate' }, epoch);
     const older = await register(4, {});
@@ -119,7 +119,7 @@ describe('a VM whose migration has not been reported', () => {
 });
 
 describe('a VM that was started by force while its former host is off', () => {
-  it('a force-started VM needs no force after an address replacement; its former address stays held', async (t) => {
+  it('a VM that was forced onto a new host restarts there without force after its address is replaced, and the old address stays blocked', async (t) => {
     const { admin, hv2, hv3, holds } = await startRunning(t);
     await hv2.declare(1, { force: true });
     await admin.vms.replaceAddresses('vm1', { ips: ['10.9.0.5'] });
@@ -140,26 +140,26 @@ describe('a VM that was forced away from a silent host, and then deleted', () =>
     return site;
   }
 
-  it('a VM forced off a silent host and then deleted starts without force only where it ran last', async (t) => {
+  it('a VM that was forced off an unresponsive host and then deleted starts without force only on the host where it ran last', async (t) => {
     const { hv2, hv3 } = await start(t);
     await assert.rejects(hv3.declare(1), { code: 'host_mismatch' });
     assert.equal((await hv2.declare(1)).vm.host, 'hv2');
   });
 
-  it('a VM forced off a silent host and then deleted is not registered by that host after a restore', async (t) => {
+  it('after a backup is restored, an unresponsive host cannot reclaim a deleted VM that had been forced onto another host', async (t) => {
     const { hv1, hv2, epoch, restore } = await start(t);
     await hv2.report(restore());
     const nics = [{ mac: macOf(1), networks: ['lan'], ips: ['10.9.0.2'] }];
     await assert.rejects(hv1.declare(1, { reason: 'recover', nics }, epoch), /has started on host hv2 since/);
   });
 
-  it('a VM forced off a host and then deleted is refused a start if that host says it still runs', async (t) => {
+  it('a deleted VM that had been forced onto a new host is refused a start there if the old host reports that it still runs', async (t) => {
     const { hv1, hv2 } = await start(t);
     await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'running' })) });
     await assert.rejects(hv2.declare(1), { code: 'host_mismatch' });
   });
 
-  it('a VM forced off a host and then deleted is refused a start if it was reassigned to that host', async (t) => {
+  it('a deleted VM is refused a start on the host it was forced onto if a user had assigned it back to its former host', async (t) => {
     const { admin, hv2, declare } = await start(t);
     await declare({ host: 'hv1' });
     await admin.vms.delete('vm1');

@@ -50,7 +50,7 @@ describe('the static address of a guest', () => {
     assert.deepEqual((await admin.hosts.get('pve1')).problems, []);
   });
 
-  it('a static address is examined once for all its claimants, and only until the problem list is full', async (t) => {
+  it('many guests with the same static address cost no more lookups than two, and at most 20 such conflicts are reported', async (t) => {
     const { admin, report } = await start(t);
     await admin.networks.add({ name: 'large', unique_mac: true, cidr: '10.7.0.0/24' });
     const { mock } = t.mock.method(HostInventory.prototype, 'within');
@@ -78,7 +78,7 @@ describe('the static address of a guest', () => {
     assert.match(JSON.stringify(await admin.check({})), /10\.7\.0\.0\/24 has 9 of 9 addresses allocated/);
   });
 
-  it("a guest's static address is allocated outside the ranges, unless excluded, reserved, or a host's", async (t) => {
+  it("a guest's static address may lie outside the allocation ranges, unless it is excluded, reserved, or a host's own", async (t) => {
     const { admin, report, boot } = await start(t);
     await admin.networks.reserve('lan', { range: '10.9.0.5', reason: 'printer' });
     await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.2'], excluded: ['10.9.0.4'] });
@@ -128,7 +128,7 @@ describe('the static address of a guest', () => {
 });
 
 describe('the inventory of a host', () => {
-  it("a host's inventory is stored only when it changes, and stays in snapshots until the host is dead", async (t) => {
+  it("a host's list of guests is stored only when it changes, and protects their static IPs until the host is declared dead", async (t) => {
     const { admin, app, store, report, allocate } = await start(t);
     const commit = t.mock.method(store, 'commit');
     const inventory = [container(1, '10.9.0.2')];
@@ -159,7 +159,7 @@ describe('the inventory of a host', () => {
     assert.equal(await allocate('other'), '10.9.0.2');
   });
 
-  it("a host's inventory causes a warning while the cluster cannot store static addresses", async (t) => {
+  it('a host that reports guests with static addresses gets a warning until all cluster nodes are upgraded', async (t) => {
     const { store, report } = await start(t);
     Object.assign(store, { sharedFormat: 9 });
     assert.deepEqual((await report([container(1)])).problems, []);

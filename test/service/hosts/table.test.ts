@@ -62,7 +62,7 @@ const reportOf = (table: HostTable, name: string) => table.all.get(name)?.report
 const valueOf = (ip: string) => parseAddress(ip)?.value ?? assert.fail(ip);
 
 describe('the table of hosts', () => {
-  it("the host table sorts a network's hosts, and knows whether one keeps another DHCP server", () =>
+  it("the host table lists a network's hosts in order, and knows whether any of them keeps an existing DHCP server", () =>
     always((table, network) => {
       const names = table.namesServing(network);
       const keeps = (name: string) => reportOf(table, name).settings?.some((each) => each.network === network);
@@ -98,7 +98,7 @@ describe('the table of hosts', () => {
       );
     }));
 
-  it('the host table finds the hosts that dispute a VM, a MAC, or an address', () =>
+  it('the host table finds the hosts that report a conflict over a VM, a MAC, or an address after a restore', () =>
     always((table, network) => {
       const disputing = (field: 'vm_id' | 'mac' | 'ip', value: string) =>
         NAMES.filter(
@@ -111,7 +111,7 @@ describe('the table of hosts', () => {
         assert.deepEqual(table.namesDisputing(network, { addresses: [valueOf(ip)] }), disputing('ip', ip));
     }));
 
-  it('the recovery revision changes whenever the awaited hosts or the disputes change', () => {
+  it("the host table's recoveryRevision changes whenever the hosts that must report after a restore, or their conflicts, change", () => {
     const seen = new WeakMap<HostTable, Map<string, string>>();
     always((table, network) => {
       const disputes = table.namesDisputing(network).map((name) => [name, reportOf(table, name).disputed]);

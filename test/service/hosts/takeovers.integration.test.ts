@@ -52,17 +52,25 @@ async function startDuringStall(t: TestContext, stallMs: number, answerMs: numbe
 describe('a living host in a fenced group', () => {
   const skip = missingEtcd();
 
-  it('a living fenced host keeps its VM if the store stalls during a takeover', { skip }, async (t) => {
-    const { refusal, host } = await startDuringStall(t, SCALE * TIME_LIMITS.takeoverMs + 300, 500);
-    assert.deepEqual([refusal, host], ['store_unavailable', 'hv1']);
-  });
+  it(
+    'a live host in a high-availability group keeps its VM if the store stalls while another host tries to start the VM',
+    { skip },
+    async (t) => {
+      const { refusal, host } = await startDuringStall(t, SCALE * TIME_LIMITS.takeoverMs + 300, 500);
+      assert.deepEqual([refusal, host], ['store_unavailable', 'hv1']);
+    },
+  );
 
-  it('a fenced host has more time to answer if the limits are raised for a slow store', { skip }, async (t) => {
-    const { refusal, host } = await startDuringStall(t, 1000, TIME_LIMITS.takeoverMs + 500);
-    assert.deepEqual([refusal, host], ['host_mismatch', 'hv1']);
-  });
+  it(
+    'with time limits raised for a slow store, a host has longer to object before another host takes over its VM',
+    { skip },
+    async (t) => {
+      const { refusal, host } = await startDuringStall(t, 1000, TIME_LIMITS.takeoverMs + 500);
+      assert.deepEqual([refusal, host], ['host_mismatch', 'hv1']);
+    },
+  );
 
-  it('a living fenced host keeps its VM if the deciding node sees its answer only by catching up', async (t) => {
+  it('a live host in a high-availability group keeps its VM even if its objection to a takeover reaches the node late', async (t) => {
     const store = new MemoryStore();
     const { app, admin, register } = await startSite(t, { store });
     const [hv1, hv2] = [await register(1), await register(2)];

@@ -8,7 +8,7 @@ const SECOND = { hostname: 'www-admin', ip: '10.9.0.6', mac: macOf(2) };
 
 describe('an address that was entered with a MAC, but without a VM', () => {
   for (const reason of ['start', 'attach', 'migrate'] as const) {
-    it(`an address entered with only a MAC goes to that MAC's domain at "${reason}", and can be reimported`, async (t) => {
+    it(`an address entered with only a MAC goes to the libvirt domain with that MAC on "${reason}", and can be imported again`, async (t) => {
       const { hv1, hv2, enter, list } = await start(t, [ROW]);
       const [before] = await list();
       assert.deepEqual(ipsOf(await hv1.start({ reason })), [IP]);
@@ -18,14 +18,14 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     });
   }
 
-  it('an address entered with only a MAC outlives the domain that used it', async (t) => {
+  it('an address entered with only a MAC stays allocated after the libvirt domain that used it is deleted', async (t) => {
     const { hv1, list } = await start(t, [ROW]);
     await hv1.start();
     await hv1.remove();
     assert.equal((await list({ missing: true }))[0]?.ip, IP);
   });
 
-  it('an address entered with only a MAC joins the other addresses of its domain', async (t) => {
+  it('an address entered with only a MAC is added to the existing VM that gains a NIC with that MAC', async (t) => {
     for (const first of [[], [ROW], [{ ...ROW, vm_id: 'web1' }]]) {
       const { admin, hv1, list } = await start(t, [...first, SECOND]);
       const ips = [...ipsOf(await hv1.start()), SECOND.ip];
@@ -43,7 +43,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
   });
 
   for (const hostname of [undefined, 'my server', 'db', OTHER]) {
-    it(`an address entered with only a MAC gets a VM ID from the MAC if its host name is ${hostname}`, async (t) => {
+    it(`an address entered with only a MAC gets a VM ID derived from the MAC if its host name is ${hostname}`, async (t) => {
       const { admin, hv1 } = await start(t, [
         { ...ROW, hostname },
         { vm_id: 'db', ip: '10.9.0.6' },
@@ -53,7 +53,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     });
   }
 
-  it('a MAC-only address does not join a same-named VM in a network that the host cannot see', async (t) => {
+  it('an address entered with a MAC but no VM ID is not added to a VM of the same name in a network hidden from the host', async (t) => {
     const { admin, clientWith } = await start(t, [ROW, { vm_id: 'www', ip: '10.8.0.9' }]);
     const { secret } = await admin.tokens.create({ name: 'hv3', role: 'allocator', own: true, networks: ['lan'] });
     const { hosts } = clientWith(secret);
@@ -62,7 +62,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.equal((await admin.vms.get(UUID)).vm_id, 'vm-525400000001');
   });
 
-  it('a MAC-only address does not join a domain that takes the same name at the same time', async (t) => {
+  it('two addresses entered with the same host name but no VM ID go to separate VMs when their guests start at once', async (t) => {
     const { app, register, list } = await start(t, [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }]);
     await register(3, { networks: ['lan', 'dmz'] });
     // Without HTTP, both requests are decided before either is stored.
@@ -76,7 +76,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.equal(new Set((await list()).map(({ vm_id }) => vm_id)).size, 2);
   });
 
-  it('a MAC-only address returns with its NIC to a domain whose other address was not entered', async (t) => {
+  it('an address entered with only a MAC returns to its VM when the NIC is plugged in again, and is refused to other VMs', async (t) => {
     const { hv1 } = await start(t, [SECOND]);
     const nics = [nicOf(1), nicOf(2)];
     await hv1.start();
@@ -88,7 +88,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.deepEqual(ipsOf(await hv1.start({ nics })), ips);
   });
 
-  it("after a host's death, a new domain gets both a MAC-only address and the agent's address", async (t) => {
+  it('a libvirt domain that replaces one on a dead host gets both the address entered for its MAC and the one an agent allocated', async (t) => {
     const { admin, hv1, hv2 } = await start(t, [SECOND]);
     const nics = [nicOf(1), nicOf(2)];
     await hv1.start();
@@ -98,21 +98,21 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.deepEqual(ipsOf(await hv2.start({ nics }, OTHER)), ips);
   });
 
-  it('a MAC-only address goes to a domain on another host if its own host is dead', async (t) => {
+  it('an address entered with a MAC and a host goes to a guest on another host if the entered host is dead', async (t) => {
     const { admin, hv2 } = await start(t, [{ ...ROW, host: 'hv1' }]);
     await admin.hosts.declareDead('hv1', { force: true });
     assert.deepEqual(ipsOf(await hv2.start()), [IP]);
   });
 
   for (const host of ['hv1', 'HV2']) {
-    it(`a MAC-only address goes to a domain on hv2 only by force if it was entered for ${host}`, async (t) => {
+    it(`an address entered with a MAC for the host ${host} goes to a guest on hv2 only by a forced start`, async (t) => {
       const { hv2 } = await start(t, [{ ...ROW, host }]);
       await assert.rejects(hv2.start(), { ...REFUSED, message: /not on hv2: if it is this guest, force the start/ });
       assert.deepEqual(ipsOf(await hv2.start({ force: true })), [IP]);
     });
   }
 
-  it("a MAC-only address goes to a deleted VM's domain only by force if the MAC is derived from it", async (t) => {
+  it("a deleted VM's guest needs a forced start to get an address that was entered again with a MAC derived from that address", async (t) => {
     const mac = '02:69:0a:09:00:05';
     const { admin, hv1 } = await start(t, [{ ...ROW, mac }]);
     const nics = [{ mac, networks: ['lan'] }];
@@ -124,13 +124,13 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.deepEqual(ipsOf(await hv1.start({ nics, force: true })), [IP]);
   });
 
-  it('a MAC-only address is claimed again after an older backup is restored', async (t) => {
+  it('after a backup is restored, a running guest gets the address that was entered with only its MAC', async (t) => {
     const { hv1, restore } = await start(t, [ROW]);
     restore();
     assert.deepEqual(ipsOf(await hv1.start({ reason: 'recover', nics: [{ ...nicOf(1), ips: [IP] }] })), [IP]);
   });
 
-  it("a MAC-only address is unchanged, and nothing is allocated, if the VM's start is refused", async (t) => {
+  it('a refused VM start leaves an address entered with only a MAC unchanged, and allocates nothing', async (t) => {
     const { hv1, list } = await start(t, [ROW]);
     const before = await list();
     const nics = [1, 2, 3, 4, 5, 6].map((number) => nicOf(number));
@@ -138,7 +138,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.deepEqual(await list(), before);
   });
 
-  it('a MAC-only address does not keep DHCP from a VM that has its own address for that MAC', async (t) => {
+  it("an address entered with only a MAC does not keep DHCP from serving a VM's own address for the same MAC", async (t) => {
     const { app, hv1, enter } = await start(t, [ROW]);
     app.pass(1000);
     await enter({ vm_id: UUID, ip: '10.9.0.6', mac: macOf(1) });

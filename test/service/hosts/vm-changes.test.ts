@@ -22,7 +22,7 @@ async function start(t: TestContext) {
 }
 
 describe('replacing an address that an agent serves', () => {
-  it('replacing a served address holds the old one until the agent confirms, and keeps the epoch', async (t) => {
+  it("when a VM's address is replaced, the old address stays blocked until the agent confirms that it is unused", async (t) => {
     const { vms, hv1, holds, epoch } = await start(t);
     const { released } = await vms.replaceAddresses('vm1', { ips: [NEW] });
     assert.deepEqual([released[0].reservation, await holds()], [undefined, [`${OLD} hv1`]]);
@@ -32,7 +32,7 @@ describe('replacing an address that an agent serves', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('replacing a served address also reserves the old one if no hook has reported the guest', async (t) => {
+  it("replacing a VM's address also reserves the old address if no hook has ever reported the guest", async (t) => {
     const { admin, vms, hv1 } = await start(t);
     const { released } = await vms.replaceAddresses('web', { ips: [NEW] });
     const { held } = await hv1.client.hosts.as(machineOf(1)).getVm('hv1', 'web');
@@ -43,7 +43,7 @@ describe('replacing an address that an agent serves', () => {
     );
   });
 
-  it("replacing a linked VM's address keeps the link, can be undone, and is denied to its host's token", async (t) => {
+  it("replacing the address of a user-entered VM keeps its libvirt domain, can be undone, and is denied to the host's token", async (t) => {
     const { vms, hv1, startDomain } = await start(t);
     await startDomain(1);
     const declaration = { nics: [{ ...nicsOf(2)[0], ips: [NEW] }], replace: true };
@@ -56,7 +56,7 @@ describe('replacing an address that an agent serves', () => {
 });
 
 describe('a VM of a dead host', () => {
-  it("a dead host's VM can be declared, linked, and started on another host without force", async (t) => {
+  it("a dead host's VM can be assigned to another host and started there without force", async (t) => {
     const { vms, startDomain, kill } = await start(t);
     const declare = () => vms.set('vm1', { nics: nicsOf(1), host: 'hv2' });
     await assert.rejects(declare(), MISMATCH);
@@ -84,7 +84,7 @@ describe('a VM of a dead host', () => {
     assert.deepEqual([host, migrating_to], ['hv2', null]);
   });
 
-  it("a dead host's VM moves with the same allocations, but not to a misspelled or dead host", async (t) => {
+  it("a dead host's VMs move to another host with the same allocations, but not to an unknown or dead host", async (t) => {
     const { vms, kill, holds } = await start(t);
     const before = await vms.get('vm1');
     await kill();
@@ -111,7 +111,7 @@ describe('a VM of a living host', () => {
     assert.equal(warnings.filter((text) => text.includes('hv22')).length, 2);
   });
 
-  it("a living host's VM moves only by force, and its address is then held for that host", async (t) => {
+  it('a VM moves away from a live host only by force, and its address then stays blocked until that host confirms', async (t) => {
     const { vms, hv1, hv2, holds } = await start(t);
     await assert.rejects(vms.move('vm1', { host: 'hv2' }), MISMATCH);
     await assert.rejects(hv2.client.vms.move('vm1', { host: 'hv2', force: true }), { code: 'forbidden' });
@@ -123,7 +123,7 @@ describe('a VM of a living host', () => {
 });
 
 describe('restoring a VM that an agent has served', () => {
-  it('restoring a VM gives its running guest the held address and the link back, by either ID', async (t) => {
+  it('restoring a deleted VM by its ID or UUID gives the still running guest its address back', async (t) => {
     const { vms, startDomain } = await start(t);
     await startDomain(1);
     for (const id of ['web', UUID]) {
@@ -134,7 +134,7 @@ describe('restoring a VM that an agent has served', () => {
     await assert.rejects(startDomain(2), MISMATCH);
   });
 
-  it('restoring a VM after its hold has ended leaves the linking to the next start', async (t) => {
+  it('a deleted VM that is restored after its address was unblocked is linked to its libvirt domain at the next start', async (t) => {
     const { vms, startDomain, kill } = await start(t);
     await startDomain(1);
     await vms.delete('web');
@@ -144,7 +144,7 @@ describe('restoring a VM that an agent has served', () => {
     assert.equal((await vms.get(UUID)).vm_id, 'web');
   });
 
-  it('restoring a VM is refused if its domain has started again under its UUID', async (t) => {
+  it('restoring a deleted VM is refused if its libvirt domain has meanwhile started as a new VM under its UUID', async (t) => {
     const { vms, startDomain } = await start(t);
     await startDomain(1);
     await vms.delete('web');

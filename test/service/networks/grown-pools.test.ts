@@ -6,7 +6,7 @@ import { createTestApp } from '../../support/app.ts';
 import { ipOf, rejects, requestOf, SCOPE } from '../../support/service.ts';
 
 // The addresses that a network gains below its first one have negative offsets.
-it('a request for a pool gets no address outside it after the network has grown downward', async () => {
+it('a request for a named pool gets no address outside that pool after the network is enlarged toward lower addresses', async () => {
   const { networks, allocations } = await createTestApp();
   const pools = [{ name: 'vip', range: '10.0.0.200-10.0.0.209' }];
   await networks.add(SCOPE, newNetworkOf({ cidr: '10.0.0.128/25', cooldown_seconds: 600, pools }), 'lab');

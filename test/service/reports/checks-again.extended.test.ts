@@ -56,7 +56,7 @@ function scan(networks: readonly Network[]): string[] {
 const changes = fc.array(anyChange, { maxLength: 6 });
 
 describe('a check after another one', () => {
-  it('an incremental check finds the same as a full scan, for any change and any caller', async () => {
+  it('a repeated health check finds the same problems as a full scan, after any change and for any caller', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.tuple(changes, fc.nat(7)), { minLength: 6, maxLength: 6 }), async (rounds) => {
         const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
@@ -88,7 +88,7 @@ describe('a check after another one', () => {
     'an address below those that the network had': [{ kind: 'grow' }, { contents: { vm_id: '' } }],
   };
   for (const [name, steps] of Object.entries(RARE)) {
-    it(`an incremental check notices ${name}`, async () => {
+    it(`a repeated health check notices ${name}`, async () => {
       const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
       const site = new ChangingSite(pool);
       for (const step of steps) {
@@ -99,7 +99,7 @@ describe('a check after another one', () => {
     });
   }
 
-  it('an incremental check reads only what changed, and misses no change that arrives in a pause', async (t) => {
+  it('a repeated health check reads only the allocations that changed, and misses no change made while it runs', async (t) => {
     const { checks, pool } = await createTestApp({ cidr: '10.0.0.0/16' });
     const place = (n: number) => ({ ...ELSEWHERE, ip: `10.0.${(n >> 8) + 1}.${n & 255}`, vm_id: `vm-${n}` });
     const rename = (n: number, hostname: string) => pool.apply({ type: 'ip_updated', ...place(n), hostname, at: NOW });
@@ -126,7 +126,7 @@ describe('a check after another one', () => {
 });
 
 describe('surveys.partsOf', () => {
-  it('a survey covers a network in sizable parts, even when callers alternate, stop, or meet changes', async () => {
+  it("the health check's cached counts cover a whole network correctly, even if runs interleave, stop early, or meet changes", async () => {
     const round = fc.tuple(changes, fc.constantFrom('stop', 'finish'));
     await fc.assert(
       fc.asyncProperty(fc.array(round, { minLength: 8, maxLength: 8 }), async (rounds) => {

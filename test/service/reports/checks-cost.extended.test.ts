@@ -20,7 +20,7 @@ function addNetworks(pool: AddressSpace, networks: number, allocations: number):
 }
 
 describe('what a check costs', () => {
-  it('the check keeps no cached duplicate search for a site of small networks', async (t) => {
+  it('the health check keeps no cache for finding duplicate names if all networks are small', async (t) => {
     const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
     addNetworks(pool, 300, 1);
     const { mock } = t.mock.method(RepeatedHashes.prototype, 'find');
@@ -29,7 +29,7 @@ describe('what a check costs', () => {
     assert.equal(new Set(mock.calls.map((call) => call.this)).size, 2);
   });
 
-  it('the check keeps its cached duplicate search for a large site, and drops it when that shrinks', async (t) => {
+  it('the health check keeps its cache for finding duplicate names on a large site, and drops the cache when the site shrinks', async (t) => {
     const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
     addNetworks(pool, 256, 64);
     const { mock } = t.mock.method(RepeatedHashes.prototype, 'find');
@@ -45,7 +45,7 @@ describe('what a check costs', () => {
     assert.deepEqual([searches[1] === searches[0], searches[3] === searches[0]], [true, false]);
   });
 
-  it('the check pauses after a few hundred allocations that are far apart', async () => {
+  it('the health check lets other requests run after every few hundred widely scattered allocations', async () => {
     const { checks, pool } = await createTestApp({ cidr: '10.0.0.0/8' });
     for (let n = 0; n < 2000; n++)
       pool.apply({ type: 'ip_allocated', ...ELSEWHERE, ip: `10.${n >> 6}.${4 * (n & 63)}.5`, vm_id: `vm-${n}` });

@@ -64,7 +64,7 @@ const change = fc.record({
 });
 
 describe('checks.run', () => {
-  it('the check finds the same duplicate names and MACs as a comparison of all allocations', async () => {
+  it('the health check finds the same duplicate names and MACs as a comparison of all allocations', async () => {
     await fc.assert(
       fc.asyncProperty(fc.uniqueArray(change, { minLength: 20, selector: ({ n }) => n }), async (changes) => {
         const { pool, add, release, found } = await startSite();
@@ -81,14 +81,14 @@ describe('checks.run', () => {
     );
   });
 
-  it('the check finds a second VM with a duplicate after many addresses of the first VM', async () => {
+  it('the health check finds two VMs with the same host name, even if the first VM has many addresses', async () => {
     const { add, found } = await startSite();
     for (let n = 1; n < 30; n += 2) add(1, n, { vm_id: 'a', nic: `eth${n}`, hostname: 'db' });
     add(1, 31, { vm_id: 'b', hostname: 'db' });
     assert.deepEqual(await found('duplicate_name'), ['duplicate_name:default:db']);
   });
 
-  it('the check reads hardly any allocation that is not part of a finding', async (t) => {
+  it('the health check reads hardly any allocations other than those that it reports', async (t) => {
     const { add, found } = await startSite();
     add(0, 1, { hostname: 'host-0-1398' });
     const read = t.mock.method(AllocationRecords.prototype, 'read');

@@ -77,7 +77,7 @@ describe('the containers of an export or a snapshot', () => {
 });
 
 describe('the search for repeated hashes', () => {
-  it('the search for repeated hashes looks at only a few lists in its first step', () => {
+  it('the search for duplicate names reads only a few of its lists of hashes before it first pauses', () => {
     let reads = 0;
     const lists = Array.from({ length: MANY }, (_, n) => Int32Array.of(n, n));
     const counted = new Proxy(lists, { get: (target, name) => (reads++, Reflect.get(target, name)) });

@@ -26,7 +26,7 @@ async function startWideSite(t: TestContext) {
 }
 
 describe('doubt', () => {
-  it('many unknown devices do not discredit a reported conflict, nor the reverse', async (t) => {
+  it("a host's reports of a MAC conflict and of unknown devices are both trusted when they arrive together", async (t) => {
     const { hv1, drift, fill } = await startObservedSite(t);
     await hv1.declare(1);
     await hv1.see(seen(2, 9), seen(3, 8), seen(4, 7));
@@ -34,7 +34,7 @@ describe('doubt', () => {
     assert.deepEqual(await fill(), [5, 6]);
   });
 
-  it('a MAC that answers for many addresses is distrusted as a router in all pools of the network', async (t) => {
+  it('a MAC that answers for many addresses in a network is treated as a router, and no longer blocks addresses in any pool', async (t) => {
     const { claim, take } = await startWideSite(t);
     await take('small', 3);
     await claim(203, 3, 99);
@@ -43,21 +43,21 @@ describe('doubt', () => {
     assert.equal(await take('small'), '10.8.0.203');
   });
 
-  it('distrusts the sightings of a host that claims all remaining IPs of a pool', async (t) => {
+  it('a host that reports unknown devices at all remaining IPs of a pool is not believed, so allocation continues', async (t) => {
     const { claim, take } = await startWideSite(t);
     await take('large', 60);
     await claim(70, 40);
     assert.equal(await take('large'), '10.8.0.70');
   });
 
-  it('still trusts sightings of 16 unknown devices at the last free addresses', async (t) => {
+  it("16 unknown devices that a host sees at a pool's last free addresses still block those addresses", async (t) => {
     const { claim, take } = await startWideSite(t);
     await take('large', 84);
     await claim(94, 16);
     await assert.rejects(take('large'), { code: 'pool_exhausted' });
   });
 
-  it('still trusts sightings of unknown devices that were there before the pool filled up', async (t) => {
+  it('unknown devices that a host saw before a pool filled up still block their IPs when the pool runs out', async (t) => {
     const { claim, take } = await startWideSite(t);
     await claim(70, 39);
     await take('large', 60);

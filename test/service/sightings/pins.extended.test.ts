@@ -22,7 +22,7 @@ async function start(t: TestContext) {
 type Site = Awaited<ReturnType<typeof start>>;
 
 describe('a pinned address', () => {
-  it('an address pinned to a MAC goes to a new NIC with that MAC by any route, and to no other VM', async (t) => {
+  it("an address in a host's static DHCP entry goes to a new NIC with the entry's MAC, and not to other VMs", async (t) => {
     const { hv1, hv2, admin, allocate, started, fill, drift } = await start(t);
     await hv1.report(pinning([2, 1], [3, 2], [4, 3], [5]));
     assert.deepEqual(await fill(), [6]);
@@ -34,7 +34,7 @@ describe('a pinned address', () => {
     assert.deepEqual([await admin.networks.reservations('lan'), await drift()], [[], []]);
   });
 
-  it('a pinned address can be requested explicitly, but overrides a preferred address', async (t) => {
+  it("an address in a host's static DHCP entry can be requested explicitly, but the entry overrides a mere preference", async (t) => {
     const { hv1, allocate, shortCall } = await start(t);
     await hv1.report(pinning([2, 1], [4, 2]));
     const other = await shortCall({ vm_id: 'other', ip: ip(2) });
@@ -44,7 +44,7 @@ describe('a pinned address', () => {
     assert.equal((await allocate({ ip: ip(2) })).ip, ip(2));
   });
 
-  it('a pinned address does not reveal its MAC, with which another host could take over the VM', async (t) => {
+  it("the warning about an address in a host's static DHCP entry hides the MAC, with which another host could take over the VM", async (t) => {
     const { hv1, hv2 } = await start(t);
     await hv1.report(pinning([2, 1]));
     const warnings = String((await hv2.client.ip.allocate({ vm_id: 'other', ip: ip(2) })).warnings);
@@ -52,7 +52,7 @@ describe('a pinned address', () => {
     assert.ok(!warnings.includes(macOf(1)), warnings);
   });
 
-  it('a pinned address no longer returns to its previous owner', async (t) => {
+  it('a released address does not return to its previous owner once a host has a static DHCP entry for it with another MAC', async (t) => {
     const { hv1, released, allocate } = await start(t);
     await released(4, { sticky_seconds: 600 });
     await hv1.report(pinning([4, 1]));
@@ -63,7 +63,7 @@ describe('a pinned address', () => {
     'sticky for another VM': (site: Site) => site.released(4, { sticky_seconds: 600 }),
     'outside the ranges': (site: Site) => site.admin.networks.update('lan', { ranges: [`${ip(2)}-${ip(3)}`] }),
   })) {
-    it(`a pinned address goes to its MAC although it is ${state}`, async (t) => {
+    it(`an address in a host's static DHCP entry goes to the entry's MAC although the address is ${state}`, async (t) => {
       const site = await start(t);
       await prepare(site);
       await site.hv1.report(pinning([4, 1]));
@@ -78,7 +78,7 @@ describe('a pinned address', () => {
     reserved: (site: Site) => site.admin.networks.reserve('lan', { range: ip(2), reason: 'printer' }),
     'used by another device': (site: Site) => site.hv1.see(seen(2, 9)),
   })) {
-    it(`a pinned address is not taken while it is ${state}, and only a forced start gets another`, async (t) => {
+    it(`a VM starts only by force, with another address, if the address in its static DHCP entry is ${state}`, async (t) => {
       const site = await start(t);
       await prepare(site);
       await site.hv1.report(pinning([2, 1]));
@@ -88,14 +88,14 @@ describe('a pinned address', () => {
     });
   }
 
-  it('pinning an address does not renumber a NIC that already has another address', async (t) => {
+  it("a host's new static DHCP entry does not change the address that a NIC already has", async (t) => {
     const { hv1, started } = await start(t);
     await started(1);
     await hv1.report(pinning([4, 1]));
     assert.equal(await started(1), ip(2));
   });
 
-  it('an address stays pinned until its host removes the pin, or is declared dead', async (t) => {
+  it("an address in a host's static DHCP entry is withheld until the host removes the entry or is declared dead", async (t) => {
     const { hv1, hv2, admin, fill } = await start(t);
     await hv1.report(pinning([2, 1], [3, 2]));
     await hv2.report(pinning([3, 2]));
@@ -107,7 +107,7 @@ describe('a pinned address', () => {
     assert.deepEqual(await fill(), [3]);
   });
 
-  it('a pin also lapses outside the ranges, so that a sticky address returns to its owner', async (t) => {
+  it('once a static DHCP entry outside the allocation ranges is no longer reported, its address returns to the previous owner', async (t) => {
     const { app, admin, hv1, allocate } = await start(t);
     await admin.networks.update('lan', { ranges: [`${ip(2)}-${ip(3)}`], sticky_seconds: 7 * 86_400 });
     await admin.allocations.release((await allocate({ vm_id: 'former', ip: ip(4), outside_ranges: true })).id);
@@ -117,7 +117,7 @@ describe('a pinned address', () => {
     assert.equal((await allocate({ vm_id: 'former' })).ip, ip(4));
   });
 
-  it('a pin on an address lapses after a day without a report', async (t) => {
+  it("a host's static DHCP entry stops blocking its address after a day without a report", async (t) => {
     const { app, hv1, hv2, fill } = await start(t);
     await hv2.report(pinning([3, 2]));
     for (let reports = 0; reports < 3; reports++) {

@@ -4,7 +4,7 @@ import { macOf, nicOf } from '../hosts/site.ts';
 import { device, HOUR_MS, seen, startObservedSite } from './site.ts';
 
 describe('the sightings of agents', () => {
-  it('sightings are stored on change and hourly, and expected ones trigger no drift comparison', async (t) => {
+  it('a MAC that hosts see at its expected IP is stored at most hourly, and triggers no search for drift', async (t) => {
     const { app, hv1, hv2 } = await startObservedSite(t);
     await hv1.declare(1);
     await hv1.see(seen(2, 1));
@@ -17,7 +17,7 @@ describe('the sightings of agents', () => {
     assert.equal(app.observed.version, version);
   });
 
-  it('a sighting of another MAC is a conflict, with events for its beginning and its end', async (t) => {
+  it("a host that sees a foreign MAC at a VM's IP causes a conflict, with events for its beginning and its end", async (t) => {
     const { app, hv1, drift } = await startObservedSite(t);
     const announced = async () => {
       for (let round = 0; round < 2; round++) await app.announcer.run(() => true);
@@ -32,7 +32,7 @@ describe('the sightings of agents', () => {
     assert.deepEqual(await announced(), ['drift_resolved']);
   });
 
-  it('sightings raise no alarm for a migration, floating address, second NIC, hold, or gateway', async (t) => {
+  it('MACs that hosts see raise no false alarm for a migration, a floating or just released address, a second NIC, or a gateway', async (t) => {
     const { admin, hv1, hv2, allocate, drift } = await startObservedSite(t);
     const nics = [nicOf(1), nicOf(2)];
     await hv1.declare(1, { nics });
@@ -48,7 +48,7 @@ describe('the sightings of agents', () => {
     assert.deepEqual(await drift(), []);
   });
 
-  it("sightings count only if they are newer than the address's last change of owner", async (t) => {
+  it('a MAC seen at an address counts as drift only if it was seen after the address last changed its owner', async (t) => {
     const { app, admin, hv1, allocate, drift } = await startObservedSite(t);
     const [released, changed] = [await allocate({ mac: macOf(1) }), await allocate({ mac: macOf(2) })];
     app.pass(60_000);
@@ -64,7 +64,7 @@ describe('the sightings of agents', () => {
     assert.deepEqual(await drift(), ['critical in_use_but_free 10.9.0.2', 'critical mac_mismatch 10.9.0.3']);
   });
 
-  it('sightings show on which host a MAC is a guest, and not merely a neighbor', async (t) => {
+  it("a host's reports locate a guest by its MAC for a day, but not a MAC that the host sees only as a neighbor", async (t) => {
     const { app, hv1, hv2 } = await startObservedSite(t);
     const hosts = () => [1, 2, 3].map((vm) => app.sightings.lastHostOf(app.pool.labelled('lan')[0]!, macOf(vm)));
     await hv1.tell({ guests: [{ vrf: 'default', mac: macOf(1) }] });
@@ -74,7 +74,7 @@ describe('the sightings of agents', () => {
     assert.deepEqual(hosts(), [undefined, undefined, undefined]);
   });
 
-  it('sightings neither add nor remove a guest in a network that their host does not serve', async (t) => {
+  it("a host's report of guest MACs has no effect on networks that the host does not serve", async (t) => {
     const { app, admin, hv1, hv2 } = await startObservedSite(t);
     await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
     await hv2.report({ bindings: [{ networks: ['other'] }] });
@@ -88,7 +88,7 @@ describe('the sightings of agents', () => {
     assert.deepEqual(hostsIn('other'), [undefined, 'hv2']);
   });
 
-  it("sightings are refused or ignored if they are invalid, or outside their host's networks", async (t) => {
+  it("a host's reports of devices seen on the LAN are refused if invalid, and ignored outside the host's networks", async (t) => {
     const { app, admin, hv1 } = await startObservedSite(t);
     await admin.networks.add({ cidr: '10.8.0.0/24' });
     await hv1.tell({
@@ -106,14 +106,14 @@ describe('the sightings of agents', () => {
     assert.equal(app.observed.sources.size, 0);
   });
 
-  it('the number of stored sightings for one address is limited', async (t) => {
+  it('only a limited number of unexpected MACs is stored for one address', async (t) => {
     const { app, hv1 } = await startObservedSite(t);
     await hv1.see(...[1, 2, 3, 4, 5].map((mac) => seen(2, mac)));
     await hv1.see(seen(2, 6));
     assert.equal(app.observed.unexpected.size, 4);
   });
 
-  it('sightings of one MAC are limited in number, and all are forgotten with their provider', async (t) => {
+  it('only 256 unexpected IPs are stored for one MAC, and removing the provider ippool-agents forgets them all', async (t) => {
     const { app, admin, hv1 } = await startObservedSite(t);
     await admin.networks.add({ name: 'six', cidr: 'fd00::/64', unique_mac: true });
     await hv1.report({ bindings: [{ networks: ['six'] }] });

@@ -88,7 +88,7 @@ describe('the address of a stranger', () => {
   });
 
   for (const settings of [{ sticky_seconds: 600 }, { cooldown_seconds: 600, cooldown_policy: 'oldest' }] as const) {
-    it(`with ${Object.keys(settings)[0]}, an address in use returns to its previous owner only if the MAC matches`, async (t) => {
+    it(`with ${Object.keys(settings)[0]}, a released address at which a device is seen returns to its previous owner only if the MAC matches`, async (t) => {
       const { admin, hv1, allocate, fill } = await startObservedSite(t);
       await admin.networks.update('lan', settings);
       const get = (vm: number) => allocate({ vm_id: `vm${vm}`, mac: macOf(vm) });
@@ -104,7 +104,7 @@ describe('the address of a stranger', () => {
     ['a router', [8, 8, 8, 8]],
     ['a faulty host', [5, 6, 7, 8]],
   ] as const) {
-    it(`sighted addresses are given out last, not withheld, if ${who} claims most of the network`, async (t) => {
+    it(`addresses at which devices were seen are given out last, not withheld, if ${who} claims most of the network`, async (t) => {
       const { hv1, hv2, fill, drift } = await startObservedSite(t);
       await hv1.see(...macs.map((mac, at) => seen(2 + at, mac)));
       await (who === 'a router' ? hv1 : hv2).see(seen(3, 9));
@@ -116,7 +116,7 @@ describe('the address of a stranger', () => {
     });
   }
 
-  it('an address is given out last after the release that ends its conflict', async (t) => {
+  it('a released address at which a foreign MAC was seen is given out last', async (t) => {
     const { admin, hv1, allocate, fill } = await startObservedSite(t);
     const { id } = await allocate({ mac: macOf(1) });
     await hv1.see(seen(2, 9));
@@ -146,7 +146,7 @@ describe('the address of a stranger', () => {
     assert.deepEqual(await fill(), [3]);
   });
 
-  it('an address is given out last if a provider has seen a router or the previous owner there', async (t) => {
+  it("an address is given out last if discovery has seen a router or the address's previous owner there", async (t) => {
     const { app, admin, allocate, fill } = await startObservedSite(t);
     const { id } = await allocate();
     await admin.discovery.push(pushed('lease', [2]));

@@ -34,7 +34,7 @@ describe('changes of one VM on one node', () => {
     assert.deepEqual(pool.ofVm('a'), []);
   });
 
-  it("removing a VM's old instance keeps the address of a new instance that is being committed", async () => {
+  it("a late deletion of a VM's old instance keeps the address of the new instance that is being stored", async () => {
     const { vmChanges, durable, pool } = await startService();
     const declare = (instance: string) => vmChanges.declare(SCOPE, declarationOf('eth0', 'default', { instance }));
     await durable(declare('old'));
@@ -44,7 +44,7 @@ describe('changes of one VM on one node', () => {
     assert.equal(pool.ofVm('a').length, 1);
   });
 
-  it('a guest can be detached while its attachment is still being committed', async () => {
+  it("a CNI detach releases a guest's IP even if the attach is still being stored", async () => {
     const { attachments, durable, pool } = await startService();
     const reference = { vmId: 'container', key: 'host.key', description: 'eth0' };
     const guest = { ...reference, vmId: 'guest', host: 'hv1', guest: 'web' };
@@ -90,7 +90,7 @@ async function startTwoNodes(t: TestContext) {
 }
 
 describe('a replacement on one node, and the removal of the old instance on another', () => {
-  it('a new instance keeps its address when another node removes the old one, in either order', async (t) => {
+  it("a VM's new instance keeps its address when another node deletes the old instance, in either order", async (t) => {
     const [first, second] = await startTwoNodes(t);
     const declare = (instance: string) => first.vmChanges.declare(SCOPE, declarationOf('eth0', 'lan', { instance }));
     const remove = () => second.vmChanges.remove(SCOPE, { vmId: 'a', instance: 'old' });

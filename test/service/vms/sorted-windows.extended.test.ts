@@ -59,7 +59,7 @@ describe('the pages of a sorted list of VMs', () => {
     assert.ok(mock.callCount() < 300, `${mock.callCount()} VMs were read`);
   });
 
-  it('pages of a sorted VM list continue past a cached window that has grown or become empty', async () => {
+  it('paging through a sorted VM list stays correct after the cached part of the list has grown or become empty', async () => {
     const { fill, page, allPages, firstIds, allocations } = await start();
     fill('web', WINDOW_SIZE + 10);
     await page(1);

@@ -179,7 +179,7 @@ describe('the chain of a VM', () => {
 });
 
 describe('a report about guests', () => {
-  it("a guest report is stored only if it has news about the host's addresses, and until their release", async (t) => {
+  it("a host's report on its guests is stored only if it has news about that host's addresses, and is dropped on their release", async (t) => {
     const { app, hv1, register, tell, stored } = await startVm(t);
     const hv2 = await register(2);
     await tell({ addresses: [LEASED] });
@@ -207,7 +207,7 @@ describe('a report about guests', () => {
     assert.equal((await admin.hosts.get('hv1')).status, 'dead');
   });
 
-  it('a newly refused VM start displaces the oldest of the 100 that are stored', async (t) => {
+  it("only a host's 100 most recent refusals to start a VM are stored", async (t) => {
     const { tell, stored } = await startVm(t);
     for (let tens = 0; tens < 11; tens++)
       await tell({

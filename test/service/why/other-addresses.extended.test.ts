@@ -126,7 +126,7 @@ describe('an address outside the range', () => {
     }
   });
 
-  it('if a laptop takes a stopped VM\'s out-of-range address, "ippool why" helps record the new one', async (t) => {
+  it('if a laptop takes a stopped VM\'s address outside the allocation ranges, "ippool why" advises recording the VM\'s new address', async (t) => {
     const { admin, run, tell, see, follow } = await startOutside(t);
     await tell({ ...OUTSIDE, guest: 'stopped', lease: undefined });
     await see(OUTSIDE.ip, macOf(9));
@@ -139,7 +139,7 @@ describe('an address outside the range', () => {
 
 describe('the use of a wrong address', () => {
   for (const witness of ['the filter', 'a sighting'])
-    it(`"ippool why" leads a guest back to the free address that it had before, if ${witness} shows it`, async (t) => {
+    it(`"ippool why" advises giving a VM its former address back if ${witness} shows that the guest still uses it`, async (t) => {
       const { admin, hv1, run, tell, catchAt, see, follow } = await start(t);
       await hv1.client.hosts.releaseVm('hv1', UUID);
       await admin.vms.set(UUID, {
@@ -175,7 +175,7 @@ describe('the use of a wrong address', () => {
     assert.equal((await admin.vms.get(UUID)).nics[0].addresses.length, 2);
   });
 
-  it("a guest's use of a wrong address is shown as past when the packets have stopped", async (t) => {
+  it('"ippool why" shows a guest\'s use of a wrong address as past once the packets have stopped', async (t) => {
     const { run, catchAt } = await start(t);
     await catchAt('10.1.0.150');
     assert.match(await run('why web1'), /exit 1$/);
@@ -197,7 +197,7 @@ describe('the use of a wrong address', () => {
 });
 
 describe('a conflict that an agent has seen', () => {
-  it('an address conflict is current while the other device answers, and past two minutes later', async (t) => {
+  it('"ippool why" shows an address conflict as current while the other device answers, and as past two minutes later', async (t) => {
     const { app, run, see, report } = await start(t);
     for (let round = 0; round < 6; round++) await see(GUEST.ip, macOf(9));
     await report();
@@ -241,7 +241,7 @@ describe('a conflict that an agent has seen', () => {
     assert.match(await whyAfter(420_000), /Past \(7 min ago\)/);
   });
 
-  it('an address conflict is past for both VMs as soon as the wrong guest stops', async (t) => {
+  it('"ippool why" shows an address conflict between two VMs as past as soon as the offending guest stops', async (t) => {
     const { hv1, run, see, tell } = await start(t);
     await hv1.declare(2, { nics: [nicOf(2, 'office')] });
     await see(GUEST.ip, macOf(2));

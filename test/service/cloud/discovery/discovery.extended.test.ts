@@ -13,7 +13,7 @@ async function start() {
   return { ...lab, push, pushTags };
 }
 
-it('forgets a neighbor that was not seen for 30 days, but nothing else of a partial listing', async () => {
+it('an incomplete discovery report removes only the neighbor-table entries that have not been seen for 30 days', async () => {
   const { push, pass, ids } = await start();
   const sample = (...found: readonly (readonly [id: string, source: string])[]) => {
     const resources = found.map(([id, source]) => ({ kind: 'address', id, ip: '10.0.0.1', source }));
@@ -86,7 +86,7 @@ describe('a hostile push', () => {
     assert.ok(!typesSince(commits).includes('resources_observed'));
   });
 
-  it('pushes of observations cannot add unlimited listings and accounts', async () => {
+  it('a client that pushes discovery results cannot create more than 5,000 resource listings for one provider', async () => {
     const { push, observed } = await start();
     const emptyIn = (batch: number) =>
       Array.from({ length: 1000 }, (_, at) => ({

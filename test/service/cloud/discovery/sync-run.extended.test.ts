@@ -21,7 +21,7 @@ describe('a sync', () => {
     assert.equal(ids(), 'n s1 (s2) s3 s4 s5 s6');
   });
 
-  it('a sync of 1,000 unchanged locations writes almost nothing, but marks them as seen', async () => {
+  it('a cloud sync of 1,000 unchanged account regions writes almost nothing, but updates when their resources were last seen', async () => {
     const fake = new FakeSite(
       () => NOW,
       () => [subnet(1)],
@@ -90,7 +90,7 @@ describe('a sync', () => {
     });
   }
 
-  it('a sync of partial samples succeeds, and drops no resource that they lack', async () => {
+  it('a cloud sync succeeds and forgets no resource if the provider returns only a sample of its resources', async () => {
     const { sync, ids, fake } = await startLab();
     await sync();
     fake.remove(AMS, 'subnet', 's3');
@@ -129,7 +129,7 @@ describe('a sync', () => {
     assert.doesNotMatch(JSON.stringify(ended), /password/);
   });
 
-  it('a sync catches up with an eventually consistent cloud, and waits for a half-created subnet', async () => {
+  it('a cloud sync omits a subnet that the cloud still shows as half created, and the next sync finds the subnet', async () => {
     const { sync, ids, fake } = await startLab();
     fake.put(AMS, subnet(6, { cidrs: [] }));
     fake.faults.lag = 1;
@@ -197,7 +197,7 @@ describe('a sync whose process is killed', () => {
     assert.equal(requests.length, 1, 'at the end, only the accounts are read again');
   });
 
-  it('a resumed sync restarts a listing whose checkpoint has expired', async () => {
+  it('an interrupted cloud sync lists the resources from the beginning if its saved page token has expired', async () => {
     const { store, fake, ids } = await slowSync();
     const cut = store.commits.findIndex((events) => events.some(({ type }) => type === 'listing_advanced'));
     fake.faults = { skewMs: 2 * 3_600_000 };
@@ -205,7 +205,7 @@ describe('a sync whose process is killed', () => {
     assert.deepEqual([(await next.settled()).status, next.ids()], ['succeeded', ids()]);
   });
 
-  it('a sync records its checkpoint if it is stopped in time', async () => {
+  it('a cloud sync that is shut down between two pages saves its progress', async () => {
     const fake = fakeSite();
     const { sync, syncs, observed } = await startLab({ fake });
     fake.faults.intercept = ({ after }) => void (after && syncs.close());

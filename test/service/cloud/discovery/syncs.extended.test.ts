@@ -36,7 +36,7 @@ describe('the syncs of a node', () => {
     assert.equal((await settled()).status, 'succeeded');
   });
 
-  it('a change notice syncs only its account, without postponing the next full sync', async (t) => {
+  it("a cloud's change notification triggers a sync of only that account, without postponing the next full sync", async (t) => {
     const lab = await startLab({ capabilities: ['subnets', 'events'], request: { interval_seconds: 60 } });
     t.after(() => lab.syncs.close());
     await lab.fake.changes(AbortSignal.abort());

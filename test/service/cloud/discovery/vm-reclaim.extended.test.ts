@@ -32,7 +32,7 @@ async function start(request: object = { reclaim: { hosts: ['hv-1'] } }, store =
 const ALL = 'a b c gone other unknown';
 
 describe('reclaim by the VMs of a provider', () => {
-  it("reclaim releases VMs that a provider's hosts have lost, after two syncs and the grace period", async () => {
+  it("a VM's addresses are reclaimed once the provider's VM list has lacked the VM for two syncs and the grace period", async () => {
     const { sync, pass, owners } = await start();
     pass(GRACE_MS);
     await sync();
@@ -43,13 +43,13 @@ describe('reclaim by the VMs of a provider', () => {
     assert.deepEqual([(await sync()).counts.reclaimed, owners()], [1, 'a b c other unknown']);
   });
 
-  it('reclaim leaves the addresses that vm-run.sh has allocated on the same host', async () => {
+  it('reclaiming the addresses of VMs that a provider no longer lists spares the addresses that vm-run.sh has allocated', async () => {
     const { post, twice } = await start();
     for (const lifetime of ['run', 'kept']) await post('/ip/allocate', { vm_id: lifetime, host: 'hv-1', lifetime });
     assert.equal(await twice(), 'a b c other unknown run kept');
   });
 
-  it('reclaim waits for approval if a policy requires it, and says so', async () => {
+  it('the addresses of VMs that a provider no longer lists are reclaimed only after approval if a policy requires approval', async () => {
     const { twice, sync, owners, post, reviews } = await start();
     await post('/policies', { name: 'all', kind: 'release_addresses', approvals: 'one' });
     assert.equal(await twice(), ALL);
@@ -59,7 +59,7 @@ describe('reclaim by the VMs of a provider', () => {
     assert.equal(owners(), 'a b c other unknown');
   });
 
-  it('reclaim counts the grace period only up to the start of the sync, as the list may be that old', async () => {
+  it("the time that a slow provider sync takes does not count toward the grace period before a vanished VM's addresses are reclaimed", async () => {
     const { sync, pass, owners, fake } = await start();
     pass(GRACE_MS);
     await sync();
@@ -73,7 +73,7 @@ describe('reclaim by the VMs of a provider', () => {
     assert.equal(owners(), 'a b c other unknown');
   });
 
-  it('reclaim releases nothing when one VM list is applied again after a crash', async () => {
+  it('a sync that resumes after a storage failure does not count one VM list as two reports that a VM has vanished', async () => {
     const store = new RecordingStore();
     const { sync, pass, owners, settled, last } = await start(undefined, store);
     pass(GRACE_MS);
@@ -90,42 +90,42 @@ describe('reclaim by the VMs of a provider', () => {
     assert.deepEqual([last().sync, last().status, owners()], [1, 'succeeded', ALL]);
   });
 
-  it("reclaim by a provider's VM list is off by default", async () => {
+  it('by default, the addresses of VMs that a provider no longer lists are not reclaimed', async () => {
     assert.equal(await (await start({})).twice(), ALL);
   });
 
-  it('reclaim ignores a partial VM list, even after a complete one', async () => {
+  it("no addresses are reclaimed from a provider's incomplete VM list, even if an earlier list was complete", async () => {
     const { twice, fake, sync } = await start();
     await sync();
     fake.faults.unreadable = ['b'];
     assert.equal(await twice(), ALL);
   });
 
-  it('reclaim uses no VM list while the listing of another location fails', async () => {
+  it('no addresses of vanished VMs are reclaimed while the provider cannot list the VMs of one of its accounts', async () => {
     const { twice, fake } = await start();
     fake.faults.intercept = ({ account }) => (account === FRA.account ? 'denied' : undefined);
     assert.equal(await twice(), ALL);
   });
 
-  it('reclaim spares a VM that is migrating', async () => {
+  it('the addresses of a migrating VM are not reclaimed although the provider does not list the VM', async () => {
     const { twice, post } = await start();
     await post('/allocations', { network: 'default', vm_id: 'gone', host: 'hv-2', migrating: true });
     assert.equal(await twice(), ALL);
   });
 
-  it('reclaim spares a VM that another provider reports', async () => {
+  it('the addresses of a VM that one provider no longer lists are not reclaimed if another provider reports the VM', async () => {
     const { twice, push } = await start();
     await push('hv-2', false, ['gone']);
     assert.equal(await twice(), ALL);
   });
 
-  it('reclaim refuses a list that lacks most VMs, and says so', async () => {
+  it("a sync refuses to reclaim addresses if the provider's VM list lacks most VMs, and reports the problem", async () => {
     const { twice, fake, last } = await start();
     for (const id of ['a', 'b']) fake.remove(AMS, 'vm', id);
     assert.deepEqual([await twice(), last().status, last().problems?.[0]?.failure], [ALL, 'partial', 'reclaim']);
   });
 
-  it('reclaim uses a pushed VM list only if it covers all locations completely', async () => {
+  it('VM lists that a hypervisor pushes are used to reclaim addresses only if the lists of all locations are complete', async () => {
     const { twice, push, post } = await start({});
     await post('/providers', { name: 'hv-1', type: 'push', reclaim: { hosts: ['hv-1'] } });
     assert.equal(await twice(() => push('hv-1', false, ['a', 'b', 'c'])), ALL);

@@ -18,7 +18,7 @@ async function start() {
 }
 
 describe('the announcement of drift', () => {
-  it('drift is announced once when a sync has ended, and withdrawn once', async () => {
+  it('drift between ippool and a cloud causes one event after the sync that finds it, and one event when it is resolved', async () => {
     const site = await start();
     await site.see([subnet('a', '10.0.1.0/24'), subnet('note', '172.16.0.0/24')]);
     await site.poll();
@@ -38,7 +38,7 @@ describe('the announcement of drift', () => {
     );
   });
 
-  it('ignored drift is not announced, and a node that is not the leader only counts drift', async () => {
+  it('drift that a user has ignored causes no event, and a node that is not the leader counts drift without emitting events', async () => {
     const site = await start();
     await site.see([subnet('a', '10.0.1.0/24')]);
     assert.equal(await site.drifts.countLast(), undefined);
@@ -50,14 +50,14 @@ describe('the announcement of drift', () => {
     assert.deepEqual(await site.announced(), []);
   });
 
-  it('a node that becomes the leader after a sync announces the drift', async () => {
+  it('a node that becomes the leader after a cloud sync emits the events for the drift that the sync found', async () => {
     const site = await start();
     await site.see([subnet('a', '10.0.1.0/24')]);
     for (const isLeader of [false, false, true]) await site.poll(isLeader);
     assert.deepEqual(await site.announced(), ['drift_found 10.0.1.0/24']);
   });
 
-  it('the announcement of drift does not wait forever while syncs follow each other', async () => {
+  it('new drift causes an event within minutes, even if cloud syncs follow each other without a pause', async () => {
     const site = await start();
     for (let minutes = 0; minutes <= 5; minutes++) {
       await site.see([subnet('a', '10.0.1.0/24')], NORTH);

@@ -68,7 +68,7 @@ describe('the list of drift', () => {
     assert.equal(passes, 2 * once);
   });
 
-  it('ignored drift is left out of lists, counts, and remedies until the ignore expires', async () => {
+  it('drift that a user ignores until a date is left out of lists, counts, and automatic fixes until that date', async () => {
     const site = await start();
     const [{ id } = assert.fail()] = await site.list();
     const ignore = (until: string) => site.post<Drift>(`/drift/items/${id}/ignore`, { reason: 'a printer', until });
@@ -103,7 +103,7 @@ describe('the summary of the site', () => {
 });
 
 describe('mappings and rules', () => {
-  it('mappings and rules choose the VRF of a discovered network until it is linked', async () => {
+  it('a discovered VPC gets its VRF from a manual mapping or a rule, but the VRF is fixed once the VPC is imported', async () => {
     const site = await startDriftSite();
     await site.see([vpc('10.0.0.0/16')]);
     const map = (vrf: string | null) => site.post<Mapping>('/drift/vrfs', { observation: keyOf(vpc('')), vrf });

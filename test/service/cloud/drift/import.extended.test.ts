@@ -21,7 +21,7 @@ const SITE = [
 ];
 
 describe('the remedy import', () => {
-  it('the import remedy is a dry run by default, and says what a whole site would add', async () => {
+  it('importing discovered resources is a dry run by default, which reports the networks and addresses that would be added', async () => {
     const site = await startDriftSite();
     await site.see(SITE);
     const { position } = site.feed;
@@ -35,7 +35,7 @@ describe('the remedy import', () => {
     assert.equal(inRegions.further_addresses, 4);
   });
 
-  it('the import remedy adds containers, networks, and then addresses, and nothing the second time', async () => {
+  it('importing discovered resources adds containers, networks, and addresses, and a second import adds nothing', async () => {
     const site = await startDriftSite();
     await site.see(SITE);
     const { applied, failed } = await site.apply('import', '?provider=aws');
@@ -61,7 +61,7 @@ describe('the remedy import', () => {
     assert.equal(site.feed.position, position);
   });
 
-  it("the import remedy puts each region's default VPC into its own VRF", async () => {
+  it("importing discovered resources puts each region's default VPC into its own VRF", async () => {
     const site = await startDriftSite();
     const resources = [vpc('172.31.0.0/16', { is_default: true }), subnet('a', '172.31.0.0/20'), address('172.31.0.9')];
     for (const region of ['north', 'south']) await site.see(resources, { ...NORTH, region });
@@ -70,7 +70,7 @@ describe('the remedy import', () => {
     assert.equal(site.networkAt('172.31.0.9', 'aws-1-south-vpc').count, 1);
   });
 
-  it('the import remedy skips a default network whose parts overlap each other', async () => {
+  it('importing discovered resources adds nothing of a default VPC whose CIDRs overlap each other', async () => {
     const site = await startDriftSite();
     for (const cidrs of [
       ['172.31.0.0/20', '172.31.0.0/21'],
@@ -82,7 +82,7 @@ describe('the remedy import', () => {
     assert.deepEqual(site.pool.tree.vrfs, ['default']);
   });
 
-  it('the import remedy adds one network for two providers that see the same segment', async () => {
+  it('importing discovered resources adds one network for a subnet that two providers report', async () => {
     const site = await startDriftSite();
     for (const provider of ['a', 'b'])
       await site.see([subnet(provider, '10.0.1.0/24')], { provider, account: `onprem:${provider}`, region: '' });
@@ -91,7 +91,7 @@ describe('the remedy import', () => {
     assert.deepEqual(await site.lines(), []);
   });
 
-  it('the import remedy continues after a refusal, such as an exceeded quota', async () => {
+  it('importing discovered resources continues after one resource is refused, for example by a quota', async () => {
     const site = await startDriftSite();
     await site.add('10.0.1.0/24', { max_addresses: 1 });
     await site.see([
@@ -107,7 +107,7 @@ describe('the remedy import', () => {
     );
   });
 
-  it('the import remedy leaves items beyond its limit to the next request', async () => {
+  it("importing discovered resources stops at the request's limit, and the next request imports more", async () => {
     const site = await startDriftSite();
     await site.see(SITE);
     const reports: number[][] = [];
@@ -123,7 +123,7 @@ describe('the remedy import', () => {
     ]);
   });
 
-  it('the import remedy never gives an address to two owners, even beside allocations and imports', async () => {
+  it('importing discovered addresses never gives an address to two owners, even during other allocations and imports', async () => {
     const site = await startDriftSite({ cidr: '10.0.1.0/24' });
     await site.see(Array.from({ length: 120 }, (_, nth) => address(`10.0.1.${nth + 2}`, { vm: `i-${nth}` })));
     const imports = Promise.all([site.apply('import'), site.apply('import')]);

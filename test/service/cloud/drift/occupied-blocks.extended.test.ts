@@ -36,7 +36,7 @@ async function steps(site: Site): Promise<string[]> {
 }
 
 describe('a block that a provider reports in use', () => {
-  it('carving skips a block that a provider reports in use, unless it is requested by CIDR', async () => {
+  it('a new network in a container avoids a CIDR that a cloud already uses, unless the request names that CIDR', async () => {
     const site = await startImported();
     await site.see([FOREIGN, subnet('small', '10.0.2.64/28')]);
     assert.deepEqual(await carve(site, { prefix_length: 24, count: 2 }), ['10.0.1.0/24', '10.0.3.0/24']);
@@ -45,7 +45,7 @@ describe('a block that a provider reports in use', () => {
     assert.deepEqual(await carve(site, { prefix_length: 24 }), ['10.0.0.0/24']);
   });
 
-  it('the error names a block in use at a provider as the reason when nothing else is free', async () => {
+  it('if a container has no room because of a subnet discovered in a cloud, the error gives that reason', async () => {
     const site = await startImported();
     await site.see([FOREIGN]);
     const { body } = await site.post<{ code: string; error: string }>('/networks/main/children', { prefix_length: 16 });
@@ -53,7 +53,7 @@ describe('a block that a provider reports in use', () => {
     assert.match(body.error, /that a provider reports in use/);
   });
 
-  it('a block in use at a provider counts only in its VRF, and may be a whole VPC or one address', async () => {
+  it('new networks avoid a discovered VPC or single address only in the VRF in which it was discovered', async () => {
     const site = await startDriftSite();
     await site.see([vpc('10.0.0.0/16'), address('10.1.0.9', { network: 'bridge' })]);
     for (const vrf of ['default', 'red']) await site.add('10.0.0.0/8', { kind: 'container', name: `in-${vrf}`, vrf });
@@ -61,7 +61,7 @@ describe('a block that a provider reports in use', () => {
     assert.deepEqual(await carve(site, { prefix_length: 24 }, 'in-red'), ['10.0.0.0/24']);
   });
 
-  it('plans skip a block that a provider reports in use, also inside a new container', async () => {
+  it('a network plan avoids a CIDR that a cloud already uses, also inside a container that the plan creates', async () => {
     const site = await startDriftSite();
     await site.see([vpc('10.0.0.0/16'), FOREIGN]);
     const web = { name: 'web', prefix_length: 24 };
@@ -71,7 +71,7 @@ describe('a block that a provider reports in use', () => {
     assert.deepEqual(await plan(site, 'main', { name: 'same', cidr: '10.0.0.0/24' }), ['10.0.0.0/24']);
   });
 
-  it('a block in use at a provider outdates a saved plan that chose it, unless it was requested', async () => {
+  it('a saved network plan becomes outdated when a cloud starts to use a CIDR that the planner chose, but not one that the user named', async () => {
     const site = await startImported();
     const save = async (requirement: object) =>
       (await site.post<SavedPlan>('/plans?save=true', { container: 'main', requirements: [requirement] })).body.id;
@@ -84,7 +84,7 @@ describe('a block that a provider reports in use', () => {
     assert.equal((await site.post(`/plans/${requested}/apply`, {})).status, 200);
   });
 
-  it('a block that a provider reports in use is not listed as free', async () => {
+  it("a container's list of free blocks leaves out the CIDRs that a cloud already uses", async () => {
     const site = await startImported();
     await site.add('10.0.128.0/17');
     await site.see([subnet('a', '10.0.0.0/18'), subnet('b', '10.0.96.0/20')]);
@@ -98,7 +98,7 @@ describe('a block that a provider reports in use', () => {
     assert.equal(await blocks('prefix_length=18'), '0.0/18 used, 64.0/18 partial, 128.0/18 used, 192.0/18 used');
   });
 
-  it('a block that a provider reports in use is not recommended for a full network', async () => {
+  it('ippool does not recommend growing a full network into a CIDR that a cloud already uses', async () => {
     const site = await startImported();
     await site.give({ network: (await site.add('10.0.0.0/28')).id, count: 13 });
     await site.see([subnet('own', '10.0.0.0/28')]);
@@ -108,7 +108,7 @@ describe('a block that a provider reports in use', () => {
     assert.doesNotMatch((await site.get('/check')).text, /network resize/);
   });
 
-  it('defragmentation moves no network into a block that a provider reports in use', async () => {
+  it('ippool does not recommend defragmenting a container by moving a network to a CIDR that a cloud already uses', async () => {
     const site = await startImported();
     for (let third = 16; third < 256; third += 32) await site.add(`10.0.${third}.0/24`);
     const [before = ''] = await steps(site);
@@ -121,7 +121,7 @@ describe('a block that a provider reports in use', () => {
 });
 
 describe('a subnet that a provider keeps for itself', () => {
-  it("a provider's internal subnet gives out no addresses, whether it is imported or linked", async () => {
+  it('a subnet that the cloud reserves for its own use provides no addresses after it is imported or matched to a network', async () => {
     const site = await startImported();
     await site.add('10.0.2.0/24', { name: 'nat' });
     await site.see([
@@ -135,7 +135,7 @@ describe('a subnet that a provider keeps for itself', () => {
     }
   });
 
-  it("a provider's internal subnet is drift if its network was linked earlier, and still allocates", async () => {
+  it('drift is reported if the cloud reserves an already imported subnet for its own use', async () => {
     const site = await startImported();
     await site.see([subnet('proxy', '10.0.1.0/24')]);
     await site.apply('import');
@@ -147,7 +147,7 @@ describe('a subnet that a provider keeps for itself', () => {
 });
 
 describe('a second VPC with the CIDR of a linked one', () => {
-  it("a second VPC with a linked VPC's CIDR hides no new subnets, and is named in the remedy", async () => {
+  it("a second VPC with the CIDR of an imported VPC is reported as an overlap, and does not hide the first VPC's new subnets", async () => {
     const site = await startImported();
     const twin = vpc('10.0.0.0/16', { id: 'twin' });
     await site.see([twin, subnet('new', '10.0.1.0/24'), subnet('other', '10.0.2.0/24', { network: 'twin' })]);

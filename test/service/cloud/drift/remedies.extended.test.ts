@@ -15,7 +15,7 @@ async function imported(...more: Parameters<Awaited<ReturnType<typeof startDrift
 }
 
 describe('the remedies of networks', () => {
-  it('the link remedy excludes the addresses that the provider reserves, and keeps the rest', async () => {
+  it('linking a network to its discovered cloud subnet excludes the addresses that the cloud reserves, and keeps existing exclusions', async () => {
     const site = await startDriftSite();
     const { id } = await site.add('10.0.1.0/24', { name: 'web', gateway: '10.0.1.254', excluded: ['10.0.1.100'] });
     await site.see([subnet('web', '10.0.1.0/24', { gateway: '10.0.1.1', reserved: ['10.0.1.2'] })]);
@@ -25,7 +25,7 @@ describe('the remedies of networks', () => {
     assert.deepEqual(site.pool.network(id).settings.excluded, ['10.0.1.1-10.0.1.2', '10.0.1.100']);
   });
 
-  it('the link remedy excludes a gateway that has moved to a free address', async () => {
+  it('when a cloud subnet\'s gateway moves to a free address, the "link" fix for that drift excludes the address', async () => {
     const site = await imported();
     await site.see([{ ...WEB, gateway: '10.0.1.2' }, address('10.0.1.2')]);
     assert.deepEqual(await site.lines(), ['in_use_but_free 10.0.1.2']);
@@ -34,7 +34,7 @@ describe('the remedies of networks', () => {
     assert.deepEqual([await site.lines(), (await site.give({ network: 'web', vm_id: 'a' })).ip], [[], '10.0.1.3']);
   });
 
-  it('the correct remedy copies CIDR, name, and tags, and keeps labels that only ippool has', async () => {
+  it("correcting drift copies a cloud subnet's CIDR, name, and tags to its network, and keeps labels that only ippool has", async () => {
     const site = await imported();
     await site.patch('/networks/web', { labels: { env: 'prod', old: '1', own: 'x' } });
     await site.see([
@@ -60,7 +60,7 @@ describe('the remedies of networks', () => {
     );
   });
 
-  it("a remedy's dry run fails like the real run when an agent depends on the network", async () => {
+  it('correcting drift cannot move a network that an agent serves to another CIDR, not even in a dry run', async () => {
     const site = await imported();
     await site.patch('/networks/web', { unique_mac: true });
     const reported = await site.api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: ['10.0.1.0/24'] }] });
@@ -75,7 +75,7 @@ describe('the remedies of networks', () => {
     }
   });
 
-  it('the correct remedy reserves the range that it adds to a network served by an agent', async () => {
+  it('when correcting drift enlarges a network that an agent serves, the added range is reserved at first', async () => {
     const site = await imported();
     await site.patch('/networks/web', { unique_mac: true });
     await site.api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: ['10.0.1.0/24'] }] });
@@ -85,7 +85,7 @@ describe('the remedies of networks', () => {
     assert.deepEqual(body.map(({ range }) => range).sort(), ['10.0.0.1-10.0.0.255', '10.0.1.0']);
   });
 
-  it('the correct remedy follows a subnet into another account', async () => {
+  it("correcting drift updates a network's account after its cloud subnet has moved to another account", async () => {
     const site = await imported();
     await site.miss(WEB);
     await site.miss(vpc(''));
@@ -100,7 +100,7 @@ describe('the remedies of networks', () => {
     );
   });
 
-  it('the correct remedy leaves no allocation without its network', async () => {
+  it('correcting drift neither shrinks nor deletes a network if an allocation would be left outside it', async () => {
     const site = await imported(address('10.0.1.200'));
     await site.see([{ ...WEB, cidrs: ['10.0.1.0/25'] }]);
     assert.equal((await site.apply('correct')).results[0]?.code, 'network_in_use');
@@ -117,7 +117,7 @@ describe('the remedies of networks', () => {
     assert.equal((await site.post(`/networks/${id}/restore`)).status, 200);
   });
 
-  it('the correct remedy deletes nothing that has reappeared since the comparison', async () => {
+  it('correcting drift does not delete a network whose missing cloud subnet has just reappeared', async () => {
     const site = await imported();
     await site.miss(WEB);
     const list = site.drifts.list.bind(site.drifts);
@@ -129,7 +129,7 @@ describe('the remedies of networks', () => {
     assert.deepEqual([applied, unchanged], [0, 1]);
   });
 
-  it('the unlink remedy keeps a network whose subnet has another CIDR', async () => {
+  it('unlinking a network from a cloud subnet with a different CIDR keeps the network, which can be linked again', async () => {
     const site = await imported();
     await site.see([{ ...WEB, cidrs: ['10.0.0.0/23'] }]);
     await site.apply('unlink');
@@ -140,7 +140,7 @@ describe('the remedies of networks', () => {
     assertError(await link('default'), 400, 'invalid_request', 'observation'); // its only CIDR has a link
   });
 
-  it('a remedy reports for each drift ID why nothing was done', async () => {
+  it('a request to fix drift by ID reports an outcome for each ID, also if the fix does not apply or the ID is unknown', async () => {
     const site = await startDriftSite();
     await site.see([WEB]);
     const [{ id } = assert.fail()] = await site.list();
@@ -155,7 +155,7 @@ describe('the remedies of networks', () => {
 describe('the remedies of addresses', () => {
   const OWN = address('10.0.1.9', { vm: 'i-1', mac: MAC });
 
-  it('the adopt remedy gives the address to the VM that uses it', async () => {
+  it('the "adopt" fix for drift reassigns an address to the VM that the cloud reports at that address', async () => {
     const site = await imported(OWN);
     await site.see([{ ...OWN, vm: 'i-2', mac: OTHER_MAC }]);
     assert.deepEqual(await site.lines(), ['mac_mismatch 10.0.1.9']);
@@ -164,7 +164,7 @@ describe('the remedies of addresses', () => {
     assert.equal(site.networkAt('10.0.1.9').byOffset(9n)?.vm_id, 'i-2');
   });
 
-  it('the adopt remedy keeps the name under which hooks know the VM', async () => {
+  it('the "adopt" fix for drift records the discovered MAC of an address, and keeps the VM ID that the hooks use', async () => {
     const site = await imported();
     await site.give({ network: 'web', vm_id: 'web-1', ip: '10.0.1.9', mac: MAC });
     site.pass(1000);
@@ -174,7 +174,7 @@ describe('the remedies of addresses', () => {
     assert.deepEqual([allocation?.vm_id, allocation?.attributes.mac], ['web-1', OTHER_MAC]);
   });
 
-  it('the decline remedy holds an address back, even after its release, until nothing uses it', async () => {
+  it('the "decline" fix for drift blocks an address that an unknown device uses, until the device is no longer seen', async () => {
     const site = await imported(OWN);
     const intruders = [address('10.0.1.9', { id: 'arp', mac: OTHER_MAC }), address('10.0.1.10')];
     await site.see(intruders);
@@ -190,7 +190,7 @@ describe('the remedies of addresses', () => {
     assert.deepEqual([(await take('10.0.1.9')).ok, (await take('10.0.1.10')).ok], [false, true]);
   });
 
-  it('the release remedy waits for approval of the same drifts if a policy requires it', async () => {
+  it('releasing addresses that discovery no longer sees waits for approval if a policy requires approval', async () => {
     const site = await imported();
     for (const ip of ['10.0.1.8', '10.0.1.9']) await site.give({ network: 'web', ip });
     site.pass(8 * DAY);
@@ -205,7 +205,7 @@ describe('the remedies of addresses', () => {
     assert.equal((await site.apply('release')).applied, 2);
   });
 
-  it('the release remedy spares an address that a VM has adopted since the comparison', async () => {
+  it('releasing addresses that discovery no longer sees spares an ownerless address that a VM has just taken over', async () => {
     const site = await imported();
     const { id } = await site.give({ network: 'web', ip: '10.0.1.9' });
     site.pass(8 * DAY);
@@ -220,7 +220,7 @@ describe('the remedies of addresses', () => {
     assert.deepEqual([applied, unchanged], [0, 1]);
   });
 
-  it('the release remedy spares an address that another VM has got since the comparison', async () => {
+  it('releasing addresses that discovery no longer sees spares an address that has just gone to another VM', async () => {
     const site = await imported();
     await site.give({ network: 'web', vm_id: 'old', ip: '10.0.1.9' });
     site.pass(8 * DAY);

@@ -5,7 +5,7 @@ import type { Scope } from '../../../../src/service/core/scope.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { address, keyOf, NORTH, startDriftSite, subnet } from './site.ts';
 
-it('a limited caller sees only the drift between its networks and their linked resources', async () => {
+it('a caller that is limited to some networks sees only the drift between those networks and their cloud subnets', async () => {
   let limit: Partial<Scope> = {};
   const site = await startDriftSite({ identify: () => ({ actor: 'anna', requestId: 'r', ...limit }) });
   const [own, foreign] = [subnet('own', '10.0.1.0/24'), subnet('foreign', '10.0.2.0/24')];
@@ -48,7 +48,7 @@ it('a limited caller sees only the drift between its networks and their linked r
   for (const path of ['/drift/vrfs', '/drift/rules']) assertError(await site.get(path), 403, 'forbidden');
 });
 
-it('a limited caller can release an address that it has declined', async () => {
+it('a caller that is limited to some networks can unblock an address that it has blocked because an unknown device used it', async () => {
   let limit: Partial<Scope> = {};
   const site = await startDriftSite({ identify: () => ({ actor: 'anna', requestId: 'r', ...limit }) });
   await site.see([subnet('own', '10.0.1.0/24')]);

@@ -8,7 +8,7 @@ import { gate, MINUTE, startLab } from './lab.ts';
 const SPEC = { provider: 'test', provider_type: 'test', settings: {} };
 
 describe('the executor', () => {
-  it('the proposal executor does nothing on a node that is not the leader', async () => {
+  it('a node that is not the leader does not carry out approved cloud changes', async () => {
     const { life, creation, propose, workFor, fake } = await startLab();
     life.isLeader = false;
     await propose(creation());
@@ -16,7 +16,7 @@ describe('the executor', () => {
     assert.equal(fake.requests, 0);
   });
 
-  it('a slow provider does not delay the proposals of other providers', async () => {
+  it('a slow cloud provider does not delay approved changes at other providers', async () => {
     const { fake, creation, propose, executor, life, status } = await startLab();
     const [slow, ended] = [gate(), gate()];
     fake.control.faults.fate = ({ cidr }) => (cidr === '10.0.1.0/24' ? slow.pass() : undefined);
@@ -29,7 +29,7 @@ describe('the executor', () => {
     await executor.idle();
   });
 
-  it('the executor applies changes to one subnet in order, and to other subnets concurrently', async () => {
+  it('approved cloud changes to one subnet run in order, while changes to other subnets run concurrently', async () => {
     const { doom, created, creation, propose, work, workFor, status, waiting, log } = await startLab();
     const target = await created();
     doom({ AddTags: ['lost_request', undefined] });
@@ -49,13 +49,13 @@ describe('the executor', () => {
     assert.equal(log(), 'CreateSubnet (AddTags) CreateSubnet AddTags AddRange');
   });
 
-  it('the executor withdraws a proposal whose network is gone, without calling the provider', async () => {
+  it('an approved subnet creation is withdrawn without a call to the cloud if its network has been deleted', async () => {
     const { creation, execute, log } = await startLab();
     const { status, reason } = await execute(creation(1, { block: 'net-gone' }));
     assert.deepEqual([status, reason, log()], ['withdrawn', 'The network net-gone is deleted', '']);
   });
 
-  it('a proposal whose calls were all throttled can expire', async () => {
+  it('an approved cloud change can still expire if the cloud has throttled all of its API calls', async () => {
     const { doom, world, creation, propose, work, status, log } = await startLab();
     doom({ CreateSubnet: ['throttled', undefined] });
     const id = await propose(creation());
@@ -65,7 +65,7 @@ describe('the executor', () => {
     assert.deepEqual([status(id), log()], ['expired', '(CreateSubnet)']);
   });
 
-  it('the executor ends the proposals of a provider that is removed or changed', async () => {
+  it('approved cloud changes end without further API calls when their provider is removed or reconfigured', async () => {
     const { doom, providers, creation, propose, work, workFor, get, log } = await startLab();
     doom({ CreateSubnet: ['lost_request', undefined] });
     const running = await propose(creation(1));
@@ -84,14 +84,14 @@ describe('the executor', () => {
     assert.equal(log(), '(CreateSubnet)');
   });
 
-  it('the executor sends no call if the provider is changed while it is being read', async () => {
+  it("an approved cloud change fails without a write call if the provider is reconfigured while ippool reads the cloud's state", async () => {
     const { fake, providers, creation, execute, log } = await startLab();
     fake.faults.intercept = () =>
       providers.set(SCOPE, { ...SPEC, settings: { url: 'elsewhere' } }).then(() => undefined);
     assert.deepEqual([(await execute(creation())).status, log()], ['failed', '']);
   });
 
-  it('the executor waits while a provider cannot be read, and says so', async () => {
+  it('an approved cloud change waits while the cloud cannot be read, and shows why it is waiting', async () => {
     const { fake, creation, propose, workFor, finish, waiting } = await startLab();
     fake.faults.intercept = () => 'transient';
     const id = await propose(creation());
@@ -101,7 +101,7 @@ describe('the executor', () => {
     assert.equal((await finish(id))?.status, 'done');
   });
 
-  it('a proposal fails if reads are denied, and is half done if only the read-back is denied', async () => {
+  it('an approved cloud change fails if the cloud denies reads beforehand, and is marked half done if it denies them only afterwards', async () => {
     const { fake, creation, execute } = await startLab();
     fake.faults.intercept = () => (fake.control.calls.length > 0 ? 'denied' : undefined);
     assert.deepEqual(
@@ -110,7 +110,7 @@ describe('the executor', () => {
     );
   });
 
-  it('the executor triggers a sync of the account after a change', async (t) => {
+  it('ippool syncs a cloud account after it has created a subnet there', async (t) => {
     const { providers, syncs, observed, world, created } = await startLab();
     t.after(() => syncs.close());
     const sync = async () => {
@@ -126,7 +126,7 @@ describe('the executor', () => {
     assert.deepEqual([accounts, counts?.created], [[LAB.account], 1]);
   });
 
-  it('on shutdown, the executor records the outcome of the running call and starts no other', async () => {
+  it('on shutdown, ippool records the outcome of the cloud API call in progress, and starts no further call', async () => {
     const { fake, creation, propose, executor, outcomes } = await startLab();
     const slow = gate();
     fake.control.faults.fate = slow.pass;

@@ -30,7 +30,7 @@ describe('a node that comes late', () => {
     'after call_ended',
     'before proposal_ended',
   ]) {
-    it(`a stale leader that was paused ${point} changes nothing that its successor has done`, async () => {
+    it(`a former leader that was paused ${point} neither repeats nor alters a cloud change that the new leader has finished`, async () => {
       const { id, start, resume, workFor, get, log, world } = await pausedAt(point);
       const end = await (await start()).finish(id);
       await resume();
@@ -42,7 +42,7 @@ describe('a node that comes late', () => {
     });
   }
 
-  it("a stale leader does not act on what it read before its successor's call", async () => {
+  it('a former leader that resumes after a pause does not create a cloud subnet that the new leader has already created', async () => {
     const { id, start, resume, log, fake, status } = await pausedAt('before call_begun');
     fake.control.faults.staleMs = () => MINUTE;
     await (await start()).work();
@@ -50,7 +50,7 @@ describe('a node that comes late', () => {
     assert.deepEqual([status(id), log()], ['running', 'CreateSubnet']);
   });
 
-  it('the executor reads the provider again after a long pause during a read', async () => {
+  it('a cloud change is not sent on the basis of a read that took too long, but only after a fresh read', async () => {
     const { fake, world, propose, creation, work, finish, log } = await startLab();
     const id = await propose(creation());
     fake.control.faults.staleMs = () => ((world.now += LAG_MS), 0);
@@ -60,14 +60,14 @@ describe('a node that comes late', () => {
     assert.equal((await finish(id))?.status, 'done');
   });
 
-  it('a stale leader still records the request ID of its provider call', async () => {
+  it('a former leader that resumes after a pause still records the outcome of the cloud API call that it had sent', async () => {
     const { id, start, resume, outcomes } = await pausedAt('after CreateSubnet');
     await (await start()).finish(id);
     await resume();
     assert.deepEqual(outcomes(id), ['ok']);
   });
 
-  it("a new leader waits for its predecessor's call, which may be sent late after a pause", async () => {
+  it('a new leader does not repeat a cloud API call that the paused former leader may still send', async () => {
     const { id, start, resume, log, fake } = await pausedAt('before CreateSubnet');
     const successor = await start();
     await successor.workFor(6 * MINUTE);
@@ -82,7 +82,7 @@ describe('a node that comes late', () => {
     'it has lost the leadership': ({ life }) => (life.isLeader = false),
   };
   for (const [reason, fence] of Object.entries(fences)) {
-    it(`the executor records a call as unsent if ${reason}, so that no other node has to wait`, async () => {
+    it(`a cloud API call is recorded as never sent if ${reason}, so that another node can send it at once`, async () => {
       const lab = await pausedAt('after call_begun');
       fence(lab);
       await lab.resume();
@@ -92,7 +92,7 @@ describe('a node that comes late', () => {
     });
   }
 
-  it('each provider call is sent once, even if two nodes both think that they lead', async () => {
+  it('each cloud API call is sent once, even if two nodes both believe that they are the leader', async () => {
     const { start, site, propose, workFor, log, subnets } = await startLab();
     for (const n of [1, 2, 3]) await propose({ ...creationIn({ ...site, place: LAB }, n), tags: { a: 'b' } });
     await Promise.all([workFor(MINUTE, 1000), (await start()).workFor(MINUTE, 1000)]);

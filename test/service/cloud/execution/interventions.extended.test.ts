@@ -7,7 +7,7 @@ import { gate, MINUTE, startLab } from './lab.ts';
 const TAGGED = { tags: { a: 'b' } };
 
 describe('a freeze', () => {
-  it('a freeze stops changes to one provider until it is lifted, also after a restart', async () => {
+  it("freezing a provider stops ippool's changes to that cloud until the freeze is lifted, also across a restart", async () => {
     const { interventions, creation, propose, start, workFor, status, waiting } = await startLab();
     await interventions.freeze(SCOPE, { provider: 'test', reason: 'incident' });
     const ids = [await propose(creation(1)), await propose(creation(2, { provider: 'other' }))];
@@ -20,7 +20,7 @@ describe('a freeze', () => {
     assert.deepEqual(ids.map(status), ['done', 'done']);
   });
 
-  it('a global freeze is lifted only globally, and adding a provider again does not evade a freeze', async () => {
+  it('a freeze on cloud changes survives re-adding the provider, and a freeze of all providers cannot be lifted for just one', async () => {
     const { interventions, providers, creation, propose, workFor, log } = await startLab();
     await interventions.freeze(SCOPE, { provider: 'test' });
     await providers.remove(SCOPE, 'test');
@@ -41,7 +41,7 @@ describe('a freeze', () => {
     ['after CreateSubnet', 'CreateSubnet'],
     ['after call_ended', 'CreateSubnet'],
   ]) {
-    it(`a freeze that another node acknowledges ${point} stops all further calls, however long it lasts`, async () => {
+    it(`freezing cloud changes on another node ${point} stops all further API calls until the freeze is lifted`, async () => {
       const { life, creation, propose, start, work, workFor, finish, log, outcomes } = await startLab();
       const pause = gate();
       life.at = (reached) => reached === point && pause.pass();
@@ -60,7 +60,7 @@ describe('a freeze', () => {
     });
   }
 
-  it('a freeze stops a call whose intent is already recorded, if the node learns of it in time', async () => {
+  it('freezing cloud changes stops an API call that is already recorded but not yet sent', async () => {
     const { life, creation, propose, start, work, catchUp, outcomes, log } = await startLab();
     life.at = async (point) => {
       if (point !== 'after call_begun') return;
@@ -74,7 +74,7 @@ describe('a freeze', () => {
 });
 
 describe('the limits of a provider', () => {
-  it("a provider's limit caps how many proposals begin in any hour, across all nodes", async () => {
+  it("a provider's hourly limit caps how many cloud changes begin, counting those of other nodes", async () => {
     const { interventions, creation, propose, start, workFor, subnets, waiting } = await startLab();
     await interventions.setLimits(SCOPE, 'test', { changes_per_hour: 2 });
     const ids = [];
@@ -99,7 +99,7 @@ describe('the limits of a provider', () => {
     assert.equal(subnets().length, 5);
   });
 
-  it("no proposal begins in a provider's quiet hours, but running ones may finish", async () => {
+  it("no cloud change begins during a provider's quiet hours, but running changes may finish", async () => {
     const { interventions, doom, creation, propose, work, workFor, status, waiting } = await startLab();
     doom({ AddTags: ['throttled', undefined] });
     const begun = await propose(creation(1, TAGGED));
@@ -117,7 +117,7 @@ describe('the limits of a provider', () => {
     assert.equal(status(later), 'done');
   });
 
-  it("a provider's limits are refused with an unknown time zone, and stored only if they change", async () => {
+  it("a provider's quiet hours are refused with an unknown time zone, and its change limits are stored only if they differ", async () => {
     const { interventions, world } = await startLab();
     const { length } = world.commits;
     await assert.rejects(
@@ -142,7 +142,7 @@ describe('a retry', () => {
     return { ...lab, id: (await lab.execute(lab.creation(1, TAGGED))).proposal };
   }
 
-  it('a retry continues with the leftover subnet, even before reads show it, and ends the alert', async () => {
+  it('retrying a half-done subnet creation reuses the subnet that the first attempt left, and clears the alert', async () => {
     const { interventions, proposalTable, fake, id, finish, log } = await halfDone();
     await interventions.retry(SCOPE, id, true);
     assert.deepEqual([proposalTable.all.size, countUnattended(proposalTable)], [1, 1]);
@@ -153,7 +153,7 @@ describe('a retry', () => {
     await assert.rejects(interventions.retry(SCOPE, made.proposal, false), { code: 'proposal_conflict' });
   });
 
-  it('retrying a proposal needs the approvals that the current policies require', async () => {
+  it('retrying a half-done cloud change needs the approvals that the current policies require', async () => {
     const { interventions, policies, id, workFor, status } = await halfDone();
     await policies.remove(SCOPE, 'all');
     const { made } = (await interventions.retry(SCOPE, id, false)).proposal;
@@ -161,7 +161,7 @@ describe('a retry', () => {
     assert.equal(status(made.proposal), 'pending');
   });
 
-  it('a comment on a half-done proposal ends its alert without a retry', async () => {
+  it('commenting on a half-done cloud change clears its alert without a retry', async () => {
     const { reviews, proposalTable, id } = await halfDone();
     await reviews.comment(SCOPE, id, 'deleted by hand');
     assert.equal(countUnattended(proposalTable), 0);

@@ -70,7 +70,7 @@ describe('a call of the executor', () => {
     assert.equal(log(), '(CreateSubnet)');
   });
 
-  it('a provider call counts as done if its retry is refused because the first attempt worked', async () => {
+  it('a subnet creation counts as done if the cloud refuses the retry because the first attempt had worked', async () => {
     const { fake, doom, creation, execute, log } = await startLab();
     doom({ CreateSubnet: ['lost_response', undefined] });
     fake.control.faults.staleMs = () => 15 * MINUTE;
@@ -88,7 +88,7 @@ describe('a call of the executor', () => {
     assert.equal(log(), 'CreateSubnet (AddTags)');
   });
 
-  it('a proposal is half done after three calls with an unknown outcome', async () => {
+  it('a cloud change is marked half done after three API calls with an unknown outcome', async () => {
     const { doom, creation, execute, log } = await startLab();
     doom({ CreateSubnet: ['lost_request'] });
     assert.equal((await execute(creation())).status, 'half_done');
@@ -124,7 +124,7 @@ describe('a call of the executor', () => {
     );
   });
 
-  it('a delete call is still sent when a stale read lacks the newly created subnet', async () => {
+  it("a newly created subnet is deleted on request even if the cloud's reads do not show the subnet yet", async () => {
     const { fake, created, execute, log } = await startLab();
     const target = await created();
     fake.control.faults.staleMs = () => 4 * MINUTE;

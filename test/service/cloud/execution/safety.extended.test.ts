@@ -51,17 +51,18 @@ describe('the safety of the executor', () => {
     'a tag for a subnet that is gone': [{ kind: 'tag_subnet', ...ON, subnet: 't', tags: { a: 'b' } }, OURS],
   };
   for (const [name, row] of Object.entries(refused)) {
-    it(`the executor sends no call for ${name}`, async () => assert.deepEqual(await attempt(...row), ['failed', '']));
+    it(`an approved cloud change fails without a write call for ${name}`, async () =>
+      assert.deepEqual(await attempt(...row), ['failed', '']));
   }
 
-  it('the executor deletes empty subnets that ippool created, and subnets that a policy names', async () => {
+  it('an approved deletion removes an empty cloud subnet that ippool created or that a policy allows it to delete', async () => {
     assert.deepEqual(await attempt(DELETE, OURS), ['done', 'DeleteSubnet']);
     assert.deepEqual(await attempt(REMOVE, OURS, '10.0.1.9'), ['done', 'RemoveRange']);
     assert.deepEqual(await attempt(DELETE, PLAIN, undefined, ['s']), ['done', 'DeleteSubnet']);
     assert.deepEqual(await attempt(DELETE, OURS, '10.0.1.9', ['s']), ['failed', '(DeleteSubnet)']);
   });
 
-  it('the executor does not adopt a subnet that gets a copy of its ownership tag during a creation', async () => {
+  it("a subnet creation does not take over a cloud subnet with another CIDR that carries a copy of ippool's ownership tag", async () => {
     const { fake, doom, propose, work, finish } = await startLab();
     doom({ CreateSubnet: ['lost_request'] });
     const id = await propose(CREATE);
@@ -71,7 +72,7 @@ describe('the safety of the executor', () => {
     assert.deepEqual([end?.status, end?.subnet], ['half_done', undefined]);
   });
 
-  it('a proposal can be withdrawn while none of its calls can have had an effect', async () => {
+  it('a proposed cloud change can be withdrawn only while none of its API calls can have had an effect', async () => {
     const { doom, propose, work, reviews, status, log } = await startLab();
     doom({ CreateSubnet: ['throttled', 'lost_request'] });
     const throttled = await propose(CREATE);
@@ -83,7 +84,7 @@ describe('the safety of the executor', () => {
     assert.deepEqual([status(throttled), log()], ['withdrawn', '(CreateSubnet) (CreateSubnet)']);
   });
 
-  it('the executor does not repeat a throttled call once a policy asks for more approvals', async () => {
+  it('a throttled cloud change is withdrawn instead of retried once a new policy requires more approvals', async () => {
     const { doom, propose, work, policies, finish, log } = await startLab();
     doom({ CreateSubnet: ['throttled', undefined] });
     const id = await propose(CREATE);
@@ -92,7 +93,7 @@ describe('the safety of the executor', () => {
     assert.deepEqual([(await finish(id))?.status, log()], ['withdrawn', '(CreateSubnet)']);
   });
 
-  it('the executor repeats its safety checks before each attempt', async () => {
+  it("a throttled subnet deletion is not retried if the subnet has lost ippool's ownership tag in the meantime", async () => {
     const { fake, doom, propose, work, finish, log } = await startLab();
     fake.put(LAB, OURS);
     doom({ DeleteSubnet: ['throttled', undefined] });
@@ -102,7 +103,7 @@ describe('the safety of the executor', () => {
     assert.deepEqual([(await finish(id))?.status, log()], ['failed', '(DeleteSubnet)']);
   });
 
-  it("a tagging proposal never sets ippool's ownership tag, even if it was recorded with it", async () => {
+  it("a change of a cloud subnet's tags fails without a write call if it would set ippool's ownership tag", async () => {
     const { fake, changes, proposals, finish, log } = await startLab();
     fake.put(LAB, PLAIN);
     const action = { kind: 'tag_subnet', ...UNMARKED, tags: { a: 'b' } } as const;
@@ -115,7 +116,7 @@ describe('the safety of the executor', () => {
 describe('an action that fails half way', () => {
   const tagged = { ...CREATE, tags: { a: 'b' } };
 
-  it('a subnet creation that fails halfway is undone, at whatever point its node is killed', async () => {
+  it('a cloud subnet is deleted again if its tagging is denied during creation, at whatever point the node is killed', async () => {
     for (let killAt = 0, isKilled = true; isKilled; killAt++) {
       const { doom, life, propose, finish, start, fake, subnets } = await startLab();
       doom({ AddTags: ['denied'] });
@@ -130,14 +131,14 @@ describe('an action that fails half way', () => {
     }
   });
 
-  it('a failed creation is half done, and names its subnet, if the subnet cannot be deleted', async () => {
+  it('a failed subnet creation that cannot be rolled back is marked half done, and names the leftover subnet', async () => {
     const { doom, execute, subnets } = await startLab();
     doom({ AddTags: ['denied'], DeleteSubnet: ['denied'] });
     const { status, subnet } = await execute(tagged);
     assert.deepEqual([status, subnet], ['half_done', subnets()[0]?.id ?? 'missing']);
   });
 
-  it('a failed creation is not undone if its subnet is in use by then, whatever a policy says', async () => {
+  it('a failed subnet creation is not rolled back if the subnet is already in use, even if a policy permits the deletion', async () => {
     const { fake, site, changes, execute, subnets, log } = await startLab();
     const may_delete = ['subnet-request-1'];
     await changes.run(SCOPE, (origin) => [{ type: 'policy_set', name: 'old', may_delete, ...origin }]);
@@ -148,7 +149,7 @@ describe('an action that fails half way', () => {
     assert.deepEqual([(await execute(tagged)).status, log()], ['half_done', 'CreateSubnet (AddTags)']);
   });
 
-  it('an action other than a creation is marked half done if it fails halfway', async () => {
+  it("a change of a cloud subnet's tags is marked half done, not rolled back, if it fails halfway", async () => {
     const { fake, doom, execute, log } = await startLab();
     fake.put(LAB, { ...PLAIN, tags: { old: '' } });
     doom({ RemoveTags: ['denied'] });

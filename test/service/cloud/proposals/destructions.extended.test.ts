@@ -88,7 +88,7 @@ describe('deleting a network with its allocations', () => {
     );
   });
 
-  it('an approval to delete a network works once, in time, and only for what was approved', async () => {
+  it("an approval to delete a network is valid once, until it expires, and only while the network's allocations stay the same", async () => {
     const { remove, approve, show, fill, post, pass } = await start({ kind: 'delete_network', expires_seconds: 60 });
     const approved = async () => (await approve(proposalOf(await remove(FORCE)))).made.proposal;
     const first = await approved();
@@ -117,7 +117,7 @@ describe('deleting a network with its allocations', () => {
     assert.equal((await show(proposalOf(await remove(FORCE)))).required, 2);
   });
 
-  it('an approved network deletion permits neither a purge nor a deletion by a limited caller', async () => {
+  it('an approval to delete a network permits neither a permanent purge nor a deletion by a caller limited to that network', async () => {
     const { remove, approve, caller, lab, count } = await start({ kind: 'delete_network' });
     await approve(proposalOf(await remove(FORCE)));
     proposalOf(await remove(`${FORCE}&purge=true`));
@@ -128,7 +128,7 @@ describe('deleting a network with its allocations', () => {
 });
 
 describe('a purge', () => {
-  it('purging a deleted network needs approval, whatever the size in the policy', async () => {
+  it("purging a deleted network needs approval, even if the network is below the approval policy's minimum size", async () => {
     const { remove, approve, post } = await start({ kind: 'purge_network', min_size: 100 });
     await remove(FORCE).expect(204);
     await approve(proposalOf(await remove('/networks/lab?purge=true')));
@@ -136,7 +136,7 @@ describe('a purge', () => {
     assert.equal((await post('/networks/lab/restore')).status, 404);
   });
 
-  it('policies match the purge of a deleted network by the account that it had', async () => {
+  it('an approval policy for a cloud account also covers purging a deleted network that belonged to that account', async () => {
     const { remove, patch, post } = await start({ kind: 'purge_network', account: 'aws:1' });
     assert.ok((await patch('/networks/lab', { account: 'aws:1' })).ok);
     await remove(FORCE).expect(204);
@@ -144,7 +144,7 @@ describe('a purge', () => {
     assert.ok((await post('/networks/lab/restore')).ok);
   });
 
-  it('an approved purge of a deleted network does not apply once the network is in use again', async () => {
+  it('an approval to purge a deleted network is no longer valid once the network is restored and in use', async () => {
     const policies = [{ kind: 'purge_network' }, { kind: 'delete_network', min_size: 4, approvals: 'two' }];
     const { remove, approve, post, fill, show } = await start(...policies);
     await remove(FORCE).expect(204);
@@ -154,7 +154,7 @@ describe('a purge', () => {
     assert.equal((await show(proposalOf(await remove(`${FORCE}&purge=true`)))).required, 2);
   });
 
-  it("importing another network under a deleted network's ID cannot bypass the purge approval", async () => {
+  it("importing another network under a deleted network's ID cannot bypass the approval needed to purge the deleted network", async () => {
     const { remove, get, post, lab, count } = await start({ kind: 'purge_network' });
     const exported = (await get<{ networks: { id: string }[] }>('/export')).body;
     const row = exported.networks.find(({ id }) => id === lab.id);
@@ -166,7 +166,7 @@ describe('a purge', () => {
     assert.equal(count(), 3);
   });
 
-  it('a purge that an import advises waits for approval, and then lets the import succeed', async () => {
+  it('an import that conflicts with a deleted network advises a purge, and succeeds once the purge is approved and run', async () => {
     const { remove, get, post, give, ips, approve, lab, url } = await start({ kind: 'purge_network' });
     const { ip } = await give({ network: 'default', vm_id: 'a' });
     const exported = (await get<{ networks: { id: string }[] }>('/export')).body;
@@ -181,7 +181,7 @@ describe('a purge', () => {
     assert.deepEqual([(await get('/networks/other')).status, await ips('')], [200, [ip]]);
   });
 
-  it('purging a container needs approval too', async () => {
+  it('a policy that requires approval to purge networks also applies to containers', async () => {
     const { remove, add } = await start({ kind: 'purge_network' });
     const { id } = await add('10.8.0.0/16', { kind: 'container' });
     proposalOf(await remove(`/networks/${id}?purge=true`));
@@ -200,7 +200,7 @@ describe('a mass release', () => {
     return { ...site, reconcile };
   };
 
-  it('a mass release frees what was due when it was proposed, and leaves the rest to the next run', async () => {
+  it("an approved release of vanished VMs' addresses frees only the addresses that were listed for approval", async () => {
     const { reconcile, approve, show, count } = await reconciling({ kind: 'release_addresses', min_size: 2 });
     assert.equal((await reconcile('cde')).status, 200, 'nothing is due yet');
     const id = proposalOf(await reconcile('cde'));
@@ -214,7 +214,7 @@ describe('a mass release', () => {
     assert.notEqual(proposalOf(await reconcile('e')), id);
   });
 
-  it('a mass release needs a new approval if the due addresses differ from the approved ones', async () => {
+  it("a release of vanished VMs' addresses needs a new approval if the addresses differ from the approved ones", async () => {
     const { reconcile, approve, show, count } = await reconciling({ kind: 'release_addresses' });
     await reconcile('e', { dry_run: true });
     const id = proposalOf(await reconcile('cde'));
@@ -224,7 +224,7 @@ describe('a mass release', () => {
     assert.match(description, /: 10.9.0.2$/);
   });
 
-  it("a mass release needs no approval once it is smaller than the policy's threshold", async () => {
+  it("a release of vanished VMs' addresses needs no approval once it is smaller than the policy's threshold", async () => {
     const { reconcile, show, count } = await reconciling({ kind: 'release_addresses', min_size: 2 });
     await reconcile('cde');
     const id = proposalOf(await reconcile('cde'));
@@ -232,7 +232,7 @@ describe('a mass release', () => {
     assert.deepEqual([count(), (await show(id)).status], [4, 'withdrawn']);
   });
 
-  it('rejects a mass-release policy that could never match', async () => {
+  it('an approval policy for releasing addresses is rejected if it has a condition that could never match', async () => {
     const { post } = await start();
     for (const more of [{ provider: 'aws' }, { severity: 'info' }, { account: 'aws:1' }]) {
       const { status } = await post('/policies', { name: 'p', kind: 'release_addresses', approvals: 'one', ...more });

@@ -28,7 +28,7 @@ describe('proposing', () => {
     );
   });
 
-  it('proposing returns an equal open proposal, and refuses one that contradicts it', async () => {
+  it('proposing the same cloud change again returns the open proposal, and a contradicting change is refused', async () => {
     const { operator, send, ok, setPolicy } = await startReviewSite();
     await setPolicy({ name: 'old', provider: 'lab', may_delete: ['s1'] });
     const post = (tags: object) => send<Proposed>(operator, 'post /proposals', { ...tagging, tags, dry_run: false });
@@ -63,7 +63,7 @@ describe('proposing', () => {
     assert.equal(proposalTable.all.size, 0);
   });
 
-  it('a proposal may delete only subnets that ippool created or a policy names, and no network uses', async () => {
+  it('deleting a cloud subnet can be proposed only if no network uses the subnet, and ippool created it or a policy names it', async () => {
     const { operator, send, ok, setPolicy, proposalTable } = await startReviewSite();
     const remove = (id: string) => send<Proposed>(operator, 'post /proposals', { ...deletion, observation: keyOf(id) });
     assertError(await remove('s1'), 409, 'proposal_conflict');
@@ -79,7 +79,7 @@ describe('proposing', () => {
     assert.match((await remove('s2')).text, /proposal_conflict/);
   });
 
-  it('policies measure a subnet by its largest IPv4 prefix', async () => {
+  it("an approval policy's size limit is compared with the largest IPv4 prefix of a cloud subnet", async () => {
     const { operator, admin, ok, fake, syncs, setPolicy } = await startReviewSite();
     fake.put(AMS, subnet(1, { cidrs: ['10.0.1.0/28', '10.8.0.0/20', 'fd00::/64'] }));
     await ok(admin, 'post /providers/lab/sync');
@@ -91,7 +91,7 @@ describe('proposing', () => {
 });
 
 describe('a proposal', () => {
-  it('a stricter policy makes an unstarted proposal wait again; a laxer one does not relax it', async () => {
+  it('a stricter approval policy applies to an approved change that has not started, even after the policy is relaxed again', async () => {
     const { admin, propose, approve, setPolicy, ok, show, work } = await startReviewSite();
     const id = await propose();
     await approve(admin, id);
@@ -145,7 +145,7 @@ describe('a proposal', () => {
     assertError(await send(admin, `get /proposals/${id}`), 404, 'proposal_not_found');
   });
 
-  it('after a provider is pointed at another cloud, its old proposal is unapprovable but blocks nothing', async () => {
+  it("after a provider's URL is changed, an earlier proposed change cannot be approved, but can be proposed anew", async () => {
     const { admin, propose, approve, ok } = await startReviewSite();
     const id = await propose();
     await ok(admin, 'post /providers', { name: 'lab', type: 'fake', interval_seconds: 0, settings: { url: 'other' } });

@@ -5,7 +5,7 @@ import { assertError } from '../../../support/error-response.ts';
 import { LAB, REALIZE, startLab } from './site.ts';
 
 describe('a realized network', () => {
-  it('a network with a cloud subnet is not advised to grow, shrink, or merge', async () => {
+  it('ippool does not recommend resizing or merging a network for which it has created a cloud subnet', async () => {
     const lab = await startLab();
     const cidrs = { full: '10.0.1.0/28', empty: '10.0.8.0/22', neighbor: '10.0.12.0/22' };
     for (const [name, cidr] of Object.entries(cidrs))
@@ -23,7 +23,7 @@ describe('a realized network', () => {
 });
 
 describe('a provider that is named when a plan is applied', () => {
-  it('a provider chosen when a plan is applied must leave as many addresses as the plan requires', async () => {
+  it('a network plan cannot be applied to a cloud whose reserved addresses would leave fewer hosts than the plan requires', async () => {
     const lab = await startLab();
     const apply = async (min_hosts: number) => {
       const request = { container: '10.0.0.0/16', requirements: [{ name: 'web', min_hosts, ...LAB }] };

@@ -29,7 +29,7 @@ describe('a network that is realized', () => {
     assert.equal(lab.store.commits.length, before);
   });
 
-  it("a new cloud network is reserved, minus the provider's addresses, in its proposal's commit", async () => {
+  it('a network whose cloud subnet is still to be created provides no addresses yet, and excludes those that the cloud reserves', async () => {
     const identify: typeof anonymous = (request, id) => ({ ...anonymous(request, id), person: 'ada' });
     const lab = await startLab({ writer: () => ({ reservedIn }), identify });
     const { status, gateway, excluded, account, region } = await lab.add(WEB.cidr, { ...WEB, ...REALIZE });
@@ -47,7 +47,7 @@ describe('a network that is realized', () => {
     assert.equal((await lab.stats('web')).available_ips, 256 - 5);
   });
 
-  it('a network becomes active and linked when its cloud subnet exists, and is never drift', async () => {
+  it('a network becomes active once ippool has created its cloud subnet, and is not reported as drift while the cloud lags', async () => {
     const lab = await startLab();
     await lab.add(WEB.cidr, { ...WEB, ...REALIZE });
     assert.deepEqual(await lab.lines(), []);
@@ -67,7 +67,7 @@ describe('a network that is realized', () => {
     assert.equal((await lab.give({ network_id: 'web', vm_id: 'vm' })).ip, '10.0.1.2');
   });
 
-  it('a new cloud subnet is not drift when a sync sees it first, even in another VRF', async () => {
+  it('a cloud subnet that ippool is creating is not reported as drift if a sync sees it early, even in another VRF', async () => {
     const lab = await startLab({ writer: () => ({ isParentless: true }) });
     await lab.add('10.9.0.0/24', { name: 'web', vrf: 'blue', ...REALIZE });
     await lab.execute();
@@ -75,7 +75,7 @@ describe('a network that is realized', () => {
     assert.deepEqual([lab.subnets().length, (await lab.show('web')).status, await lab.lines()], [1, 'reserved', []]);
   });
 
-  it('a created cloud subnet is reported as missing if no listing ever shows it', async () => {
+  it('a cloud subnet that ippool created is reported as missing if it is deleted before any sync has seen it', async () => {
     const lab = await startLab();
     lab.fake.faults.lag = 1;
     const { realization } = await lab.realized(WEB.cidr, 'web');
@@ -86,7 +86,7 @@ describe('a network that is realized', () => {
   });
 
   for (const status of ['rejected', 'expired'] as const) {
-    it(`a cloud network keeps its prefix, says why, and can be retried if its proposal is ${status}`, async () => {
+    it(`a network keeps its prefix if the proposal to create its cloud subnet is ${status}, and the creation can be retried`, async () => {
       const lab = await startLab();
       await lab.require('one');
       const added = await lab.add(WEB.cidr, { name: 'web', ...REALIZE });
@@ -105,7 +105,7 @@ describe('a network that is realized', () => {
     });
   }
 
-  it('retrying a half-done cloud network continues with the subnet instead of creating it again', async () => {
+  it("retrying the half-done creation of a network's cloud subnet finishes the existing subnet instead of creating another", async () => {
     const lab = await startLab();
     lab.fake.control.faults.fate = ({ operation }) => (operation === 'CreateSubnet' ? undefined : 'denied');
     const { realization } = await lab.realized(WEB.cidr, 'web', WEB);
@@ -144,7 +144,7 @@ describe('a network that is realized', () => {
     assert.deepEqual([status, realization?.state], ['blocked', 'realized']);
   });
 
-  it('several networks with cloud subnets can be carved in one commit, and only once', async () => {
+  it('one request creates several networks with cloud subnets in a container, and repeating the request creates nothing', async () => {
     const lab = await startLab();
     const carve = (more: object) =>
       lab.post<Network[]>('/networks/10.0.0.0%2F16/children', {
@@ -167,7 +167,7 @@ describe('a network that is realized', () => {
     assert.deepEqual(lab.calls(), ['CreateSubnet 10.0.0.0/24', 'CreateSubnet 10.0.1.0/24']);
   });
 
-  it('a plan can create cloud subnets, by its requirements or when applied, all in one commit', async () => {
+  it('applying a network plan adds its networks and proposes their cloud subnets in one commit', async () => {
     const lab = await startLab();
     const save = (...requirements: object[]) =>
       lab.ok(lab.post<SavedPlan>('/plans?save=true', { container: '10.0.0.0/16', requirements }));
@@ -233,7 +233,7 @@ describe('a network that is realized', () => {
     await refused(lab.patch('/networks/default', { provider: 'lab' }), 'invalid_request', /only with "realize"/);
   });
 
-  it('without realize, ignores the subnet fields that clients of other products may send', async () => {
+  it('a request that creates no cloud subnet ignores the provider and zone fields of a new network, with a warning', async () => {
     const lab = await startLab();
     const response = await lab.post('/networks', { ...WEB, provider: 'Amazon Web Services', zone: 3, zones: ['a'] });
     assert.equal(response.status, 201, response.text);

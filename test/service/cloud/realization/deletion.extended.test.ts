@@ -19,7 +19,7 @@ async function start() {
 }
 
 describe('the deletion of a realized network', () => {
-  it('decommissioning stops allocating addresses, deletes the subnet, and then frees the prefix', async () => {
+  it('decommissioning a network deprecates it, deletes its cloud subnet after approval, and only then frees its address range', async () => {
     const lab = await start();
     await lab.require('one');
     const dry = await lab.ok(lab.post<Network>('/networks/web/decommission'));
@@ -45,7 +45,7 @@ describe('the deletion of a realized network', () => {
   });
 
   for (const part of ['network', 'subnet']) {
-    it(`deleting only the ${part} advises a decommission, which has a preview and spares other networks`, async () => {
+    it(`trying to delete only the ${part} of a network with a cloud subnet advises the decommission command, which deletes both`, async () => {
       const lab = await start();
       const other = await lab.realized('10.0.2.0/24', 'db');
       const { text } = await (part === 'network'
@@ -65,7 +65,7 @@ describe('the deletion of a realized network', () => {
     });
   }
 
-  it('decommissioning releases nothing if force would take several commits', async () => {
+  it("the forced deletion of a network with a cloud subnet fails before it releases any of the network's allocations", async () => {
     const lab = await startLab({ atOnce: 2 });
     const { id } = await lab.realized(CIDR, 'web');
     for (const vm_id of 'abc') await lab.ok(lab.post('/allocations', { network: 'web', vm_id }));
@@ -74,7 +74,7 @@ describe('the deletion of a realized network', () => {
     assert.equal(lab.pool.network(id).count, 3);
   });
 
-  it('decommissioning ends when the network is restored, and is refused while it has allocations', async () => {
+  it('restoring a network cancels its decommissioning, and decommissioning is refused while the network has allocations', async () => {
     const lab = await start();
     await lab.decommission('web');
     const { status, realization } = await lab.ok(lab.post<Network>('/networks/web/restore'));
@@ -83,7 +83,7 @@ describe('the deletion of a realized network', () => {
     await refused(lab.post('/networks/web/decommission'), 'network_in_use');
   });
 
-  it('decommissioning cannot be cancelled once its provider call has been sent', async () => {
+  it('decommissioning a network cannot be cancelled once the call to delete its cloud subnet has been sent', async () => {
     const lab = await start();
     await lab.decommission('web');
     const refusals: Promise<void>[] = [];
@@ -97,7 +97,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([(await Promise.all(refusals)).length, await isGone(lab)], [2, true]);
   });
 
-  it('decommissioning keeps the prefix and says why if the subnet is in use', async () => {
+  it('decommissioning a network keeps its prefix, and says why, if its cloud subnet is still in use', async () => {
     const lab = await start();
     lab.fake.put(LAB, { kind: 'address', id: 'a', ip: '10.0.1.9', source: 'interface', subnet: lab.subnet });
     await lab.decommission('web');
@@ -111,7 +111,7 @@ describe('the deletion of a realized network', () => {
     assert.ok(await isGone(lab));
   });
 
-  it('decommissioning before the subnet exists needs no proposal, and withdraws the creation', async () => {
+  it('decommissioning a network before its cloud subnet exists deletes the network without any call to the cloud', async () => {
     const lab = await startLab();
     await lab.add(CIDR, { name: 'web', ...REALIZE });
     await refused(lab.remove('/networks/web'), 'network_realized', /decommission/);
@@ -120,7 +120,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([await isGone(lab), lab.calls(), lab.proposalTable.realizations.all.size], [true, [], 0]);
   });
 
-  it('a network whose subnet somebody else deleted is deleted normally, and its tag later forgotten', async () => {
+  it('a network whose cloud subnet was deleted outside ippool can be deleted normally, and the ownership record is dropped later', async () => {
     const lab = await start();
     lab.fake.remove(LAB, 'subnet', lab.subnet);
     await lab.sync();
@@ -137,7 +137,7 @@ describe('the deletion of a realized network', () => {
     assert.equal(marks.size, 0);
   });
 
-  it('decommissioning keeps the prefix while a listing may still lack the new subnet', async () => {
+  it('a network keeps its prefix until its new cloud subnet is deleted, even if a sync has failed to list that subnet', async () => {
     const lab = await startLab();
     await lab.realized(CIDR, 'web');
     const [subnet = assert.fail()] = lab.subnets();
@@ -150,7 +150,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([lab.subnets(), await isGone(lab)], [[], true]);
   });
 
-  it('decommissioning does not repeat a lost call once the network has allocations again', async () => {
+  it("a lost call to delete a network's cloud subnet is not repeated once the network has allocations again", async () => {
     const lab = await start();
     await lab.decommission('web');
     lab.fake.control.faults.fate = () => 'lost_request';
@@ -163,7 +163,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([lab.subnets().length, (await lab.show('web')).realization?.state], [1, 'deletion_failed']);
   });
 
-  it('decommissioning deletes the ranges of a subnet first', async () => {
+  it('a network cannot be decommissioned before the networks that are secondary ranges of its cloud subnet', async () => {
     const lab = await start();
     const pods = await lab.realized('10.0.8.0/22', 'pods', {
       range_of: 'web',
@@ -188,7 +188,7 @@ describe('the deletion of a realized network', () => {
 });
 
 describe('a realized network', () => {
-  it('a network refuses changes that its cloud subnet cannot follow, also in a dry run', async () => {
+  it('a network with a cloud subnet refuses changes that the subnet cannot follow, such as a split, also in a dry run', async () => {
     const lab = await start();
     await lab.add('10.0.0.0/24', { name: 'neighbor', gateway: 'first', ...LAB });
     const before = lab.store.commits.length;
@@ -245,7 +245,7 @@ describe('a realized network', () => {
     assert.deepEqual([lab.calls(), await lab.lines()], [[`CreateSubnet ${CIDR}`], [`unmanaged ${CIDR}`]]);
   });
 
-  it('a network cannot reattach to its cloud subnet with addresses that the subnet cannot give', async () => {
+  it("a network cannot be reattached to its cloud subnet with a CIDR or gateway address that differs from the subnet's", async () => {
     const lab = await start();
     await lab.update('web', { realize: false });
     await refused(lab.patch('/networks/web', { ...REALIZE, cidr: '10.0.0.0/23' }), 'network_realized', /CIDR/);

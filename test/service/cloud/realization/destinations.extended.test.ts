@@ -53,7 +53,7 @@ describe('the destination of a subnet', async () => {
     'has the zone that is named': [{ cidr: '10.1.9.0/24', zone: 'north-b' }, ['north', 'twin', 'north-b']],
   } as const;
   for (const [name, [body, expected]] of Object.entries(found)) {
-    it(`the destination of a cloud subnet ${name}`, async () => {
+    it(`the location chosen for a new cloud subnet ${name}`, async () => {
       const { body: network, text } = await preview(body);
       const { region, provider_network, zone } = network.realization ?? assert.fail(text);
       assert.deepEqual([region, provider_network, zone], expected);
@@ -74,5 +74,6 @@ describe('the destination of a subnet', async () => {
     [{ cidr: '10.0.9.0/24', provider: undefined }, /^provider is missing/],
   ] as const;
   for (const [body, message] of unknown)
-    it(`asks where to create ${JSON.stringify(body)}`, () => refused(preview(body), 'invalid_request', message));
+    it(`the error asks where in the cloud to create the subnet for the request ${JSON.stringify(body)}`, () =>
+      refused(preview(body), 'invalid_request', message));
 });

@@ -21,7 +21,7 @@ async function startUnmanaged() {
 }
 
 describe('a proposal from drift', () => {
-  it("a proposal from drift recreates a missing subnet in place, with the drift's ID and severity", async () => {
+  it('a proposal to fix drift recreates a deleted cloud subnet with its former name, VPC, and zone', async () => {
     const lab = await startLab();
     lab.fake.put(LAB, THEIRS);
     await lab.sync();
@@ -48,7 +48,7 @@ describe('a proposal from drift', () => {
     assert.deepEqual([(await lab.show('db')).status, await lab.lines()], ['active', []]);
   });
 
-  it('a proposal from drift creates a lost cloud subnet, or one that existed only in ippool', async () => {
+  it('a proposal to fix drift creates the cloud subnet of a network whose subnet was deleted or never existed', async () => {
     const lab = await startLab();
     const { realization } = await lab.realized(CIDR, 'web');
     await lab.add('10.0.3.0/24', LAB);
@@ -62,7 +62,7 @@ describe('a proposal from drift', () => {
     assert.deepEqual([lab.subnets().length, await lab.lines()], [2, []]);
   });
 
-  it('proposing from drift compares ippool with the providers once for all proposals', async (t) => {
+  it('proposing fixes for several drift findings compares ippool with the clouds only once', async (t) => {
     const lab = await startLab();
     for (const cidr of ['10.0.3.0/24', '10.0.4.0/24', '10.0.5.0/24']) await lab.add(cidr, LAB);
     await lab.sync();
@@ -71,7 +71,7 @@ describe('a proposal from drift', () => {
     assert.equal(latest.mock.callCount(), 1);
   });
 
-  it('a proposal from drift deletes only subnets that ippool created or a policy names', async () => {
+  it('a proposal to fix drift deletes only cloud subnets that ippool created or that a policy names', async () => {
     const lab = await startUnmanaged();
     assert.deepEqual(
       (await lab.drifts()).map(({ action }) => action),
@@ -95,7 +95,7 @@ describe('a proposal from drift', () => {
     assert.deepEqual(lab.subnets(), []);
   });
 
-  it('a proposal to delete a subnet keeps a network from being restored onto that subnet', async () => {
+  it("an open proposal to delete a cloud subnet keeps the subnet's deleted network from being restored", async () => {
     const lab = await startUnmanaged();
     await lab.propose({ action: 'delete_subnet', dry_run: false });
     await refused(lab.post('/networks/web/restore'), 'network_realized', /withdraw the proposal/);
@@ -105,7 +105,7 @@ describe('a proposal from drift', () => {
     ['imported', '/drift/remedies', IMPORT],
     ['added', '/networks', { cidr: CIDR }],
   ] as const) {
-    it(`a proposal from drift deletes no subnet that has been ${how} to the plan meanwhile`, async () => {
+    it(`a proposal to delete an unmanaged cloud subnet is withdrawn if the subnet has been ${how} to ippool's networks meanwhile`, async () => {
       const lab = await startUnmanaged();
       await lab.propose({ action: 'delete_subnet', dry_run: false });
       await lab.ok(lab.post(path, body));
@@ -117,7 +117,7 @@ describe('a proposal from drift', () => {
     });
   }
 
-  it("a proposal from drift makes a subnet's tags match the labels, and leaves the ownership tag", async () => {
+  it("a proposal to fix drift makes a cloud subnet's tags match the network's labels, and leaves ippool's ownership tag", async () => {
     const lab = await startLab();
     await lab.realized(CIDR, 'web', { labels: { team: 'shop', tier: 'a' } });
     const [subnet = assert.fail()] = lab.subnets();
