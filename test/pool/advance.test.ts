@@ -6,7 +6,7 @@ import { AddressSpace } from '../../src/pool/address-space.ts';
 const ORIGIN = { at: 0, actor: 'test', request_id: 'r' };
 
 describe('pool.advance', () => {
-  it("advancing the pool's time visits a network only when one of its cool-downs ends", (t) => {
+  it('advancing the time visits a network only when the cool-down of one of its released addresses ends', (t) => {
     const pool = new AddressSpace();
     for (let n = 0; n < 100; n++) {
       const shape = { cidr: `10.0.${n}.0/24`, excluded: [], strategy: 'round-robin' } as const;

@@ -54,7 +54,7 @@ describe('a pool with many networks', () => {
     assert.equal(formatted.mock.callCount(), 2); // created_at and updated_at
   });
 
-  it('captures a network for a snapshot only when it is read or changed, and only once', (t) => {
+  it("a snapshot copies a network's state only when the network is first read or changed", (t) => {
     const pool = poolOf(20);
     const captured = t.mock.method(Network.prototype, 'snapshotView');
     const events = snapshotOf(pool)[Symbol.iterator]();
@@ -68,7 +68,7 @@ describe('a pool with many networks', () => {
     events.return?.();
   });
 
-  it('the reader of an export can pause while it passes networks without records', () => {
+  it('an export yields pauses while it skips thousands of networks that it does not include', () => {
     const pool = poolOf(3000);
     const sections = exportOf(pool, { now: ORIGIN.at, includes: (id) => id === 'n2999' });
     const pieces = [...exportText(Object.entries(sections))];

@@ -37,7 +37,7 @@ const CASES: Record<string, [events: PoolEvent[], timed: string[]]> = {
 
 describe('the networks in which something expires', () => {
   for (const [name, [events, timed]] of Object.entries(CASES)) {
-    it(`the index of networks with pending expiries follows ${name}`, () => {
+    it(`the index of networks in which something will expire is correct after ${name}`, () => {
       const pool = new AddressSpace();
       pool.apply({ type: 'network_added', ...SETTINGS, ...ORIGIN });
       for (const event of events) {

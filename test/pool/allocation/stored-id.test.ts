@@ -42,7 +42,7 @@ function placeOf(pool: AddressSpace, id: string): string | undefined {
 }
 
 describe('a stored id', () => {
-  it('a stored allocation ID replaces the derived ID, and stays when attributes change', () => {
+  it('an explicit allocation ID replaces the ID derived from the address, and stays when attributes change', () => {
     const pool = twoNetworks();
     const derived = ids.ofDerived({ vrf: 'default', ip: '10.0.0.9', allocated_at: origin.at });
     apply(pool, allocated('10.0.0.9', { id: 'old-1' }));
@@ -57,7 +57,7 @@ describe('a stored id', () => {
     assert.equal(ids.of(after), 'old-1');
   });
 
-  it('a stored allocation ID is in the release event, and can be reused afterwards', () => {
+  it('an explicit allocation ID appears in the release event, and can be reused afterwards', () => {
     const pool = twoNetworks();
     apply(pool, allocated('10.0.0.9', { id: 'old-1' }));
     const { network, allocation } = findById(pool, 'old-1') ?? assert.fail();
@@ -70,7 +70,7 @@ describe('a stored id', () => {
     assert.equal(placeOf(pool, 'old-1'), 'blue 10.0.0.7');
   });
 
-  it('a stored allocation ID never shadows the derived ID of another address', () => {
+  it('an explicit allocation ID never collides with the ID that is derived for another address', () => {
     const pool = twoNetworks();
     apply(pool, allocated('10.0.0.5'));
     const taken = ids.ofDerived({ vrf: 'default', ip: '10.0.0.5', allocated_at: origin.at });

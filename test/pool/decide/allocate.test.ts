@@ -36,13 +36,13 @@ describe('decideAllocate, a requested address', () => {
     });
   }
 
-  it('refuses a requested address that is on hold for a pending decision', () => {
+  it('refuses a requested address that another request in progress has already chosen', () => {
     const { setting, network } = busy();
     network.freeSpace.earmark(20n, 23n);
     assert.equal(refusalOf(() => setting.decide(network, 'x', { ip: '10.0.0.22' })).code, 'conflict');
   });
 
-  it('counts addresses of pending decisions as available, but not cooling ones', () => {
+  it('addresses chosen by requests in progress still count as available, but addresses in their cool-down do not', () => {
     const { setting, network } = busy();
     const before = network.available;
     setting.release(network, 'a');
@@ -54,7 +54,7 @@ describe('decideAllocate, a requested address', () => {
     assert.equal(network.free.has(5n), false);
   });
 
-  it('an owner can request its own cooling and reserved addresses', () => {
+  it('an owner can request an address that is reserved for it, or that it released and is still in its cool-down', () => {
     const { setting, network } = busy();
     assert.equal(setting.allocate(network, 'b', { ip: '10.0.0.6' }), '10.0.0.6');
     assert.equal(setting.allocate(network, 'c', { ip: '10.0.0.7' }), '10.0.0.7');
@@ -113,7 +113,7 @@ describe('decideAllocate, a prefix', () => {
     );
   });
 
-  it("a prefix as long as its network's is the whole network or one address in it, also after a resize", () => {
+  it("a request with the network's own prefix length gets the whole network or a single address, also after a resize", () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::100/120');
     const resize = (cidr: string) =>

@@ -26,7 +26,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'd'), '10.0.0.24');
   });
 
-  it('skips a reserved address with another fixed MAC, and fails only if the reservation has no other', () => {
+  it('an allocation from a reservation skips an address that is fixed to another MAC, and fails if no other address is left', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/28', {
       meta: { fixed_macs: { '10.0.0.4': '52:54:00:00:00:04', '10.0.0.8': '52:54:00:00:00:08' } },
@@ -58,7 +58,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'a'), 'fd00::8000:0:0:0');
   });
 
-  it('aligns a delegated prefix, also in a reservation and at its previous place', () => {
+  it('a delegated IPv6 prefix is aligned, even if it comes from a reservation or its owner had an unaligned range before', () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/120', { sticky_seconds: 60 });
     setting.allocate(network, 'b', { ip: 'fd00::85', count: 4 });
@@ -68,7 +68,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'a', { prefixLength: 126 }), 'fd00::44-fd00::47');
   });
 
-  it('allocates the network address to one prefix only', () => {
+  it("an IPv6 network's first address is never part of two delegated prefixes, even during a request or a cool-down", () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/120', { cooldown_seconds: 60 });
     network.freeSpace.earmark(0n, 0n);
@@ -80,7 +80,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'b', { prefixLength: 127 }), 'fd00::-fd00::1', 'it comes back');
   });
 
-  it('never allocates the network address to a prefix of one address', () => {
+  it("a request for a /128 prefix never gets the IPv6 network's own first address", () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/120');
     const named = { ip: 'fd00::', prefixLength: 128 };
@@ -91,7 +91,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'b', { prefixLength: 128 }), 'fd00::1');
   });
 
-  it('allocates the assignable address of the span that has been cooling longest', () => {
+  it('a full network reuses an address from the range that was released first, and skips addresses excluded since', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/29', { cooldown_seconds: 60, cooldown_policy: 'oldest' });
     setting.allocate(network, 'a', { count: 4 });

@@ -38,26 +38,26 @@ const after = (...events: PoolEvent[]) => replayOf([added, ...events]);
 const afterSnapshotOf = (...events: PoolEvent[]) => replayOf(after(...events).reducers.snapshot().events);
 
 describe('a stale change in a replay', () => {
-  it('replay refuses a stale change that releases an address that was never allocated', () => {
+  it('replaying the journal refuses the release of an address that was never allocated', () => {
     assert.match(after().admit(released('a')) ?? '', REFUSAL);
   });
 
-  it('replay refuses a stale change that takes over an address that was never allocated', () => {
+  it('replaying the journal refuses a change of owner for an address that was never allocated', () => {
     const replay = after();
     assert.match(replay.admit(adopted('a', 'b')) ?? '', REFUSAL);
     assert.deepEqual(replay.correct(), []);
   });
 
-  it('replay refuses a stale change that releases the address of an unrelated VM', () => {
+  it('replaying the journal refuses a release by a VM that never had the address', () => {
     assert.match(after(allocated('a'), adopted('a', 'b')).admit(released('c')) ?? '', REFUSAL);
   });
 
-  it('replay accepts a stale change whose owner lost the address to another stale change', () => {
+  it('replaying the journal tolerates changes in the name of VMs that had just lost the address to a concurrent change', () => {
     const replay = after(allocated('a'), adopted('a', 'b'), adopted('a', 'c'), released('b'));
     assert.equal(replay.tolerated.length, 2);
   });
 
-  it('replay refuses a stale change whose owner lost the address too many records ago', () => {
+  it('replaying the journal refuses a release by a VM that lost the address too many records earlier', () => {
     const replay = after(allocated('a'), released('a'));
     const ip = '10.0.0.6';
     for (let count = 0; count < REMEMBERED_LOSSES; count++) {
@@ -72,7 +72,7 @@ describe('a stale change in a replay', () => {
 describe('a stale change after a snapshot', () => {
   const start = () => afterSnapshotOf(allocated('a'), released('a'));
 
-  it('replay accepts a stale change that may have been in flight during the snapshot', () => {
+  it('replaying the journal repairs a change to an already released IP if the change may have raced with the snapshot', () => {
     const replay = start();
     assert.equal(replay.admit(adopted('a', 'b')), undefined);
     assert.deepEqual(
@@ -81,17 +81,17 @@ describe('a stale change after a snapshot', () => {
     );
   });
 
-  it('replay refuses a stale change that was decided after the snapshot', () => {
+  it('replaying the journal refuses a second release of an address that is dated long after the snapshot', () => {
     assert.match(start().admit(released('a', { at: LATER })) ?? '', REFUSAL);
   });
 
-  it('after a snapshot, replay refuses a stale change that follows a later record', () => {
+  it('replaying the journal refuses a second release of an address once a record from long after the snapshot has been read', () => {
     const replay = start();
     replay.force({ ...allocated('b', '10.0.0.6'), at: LATER });
     assert.match(replay.admit(released('a')) ?? '', REFUSAL);
   });
 
-  it('replay refuses a stale change to an allocation that is newer than the snapshot', () => {
+  it('replaying the journal refuses the release of an unknown allocation that is dated after the snapshot', () => {
     assert.match(start().admit(released('a', { at: NOW + 2, allocated_at: NOW + 1 })) ?? '', REFUSAL);
   });
 });

@@ -26,5 +26,6 @@ describe('heldForOf', () => {
     ['ignores a reservation that expires', { expires_at: 1 }, undefined],
   ];
   for (const [what, changes, hosts] of rows)
-    it(`heldForOf ${what}`, () => assert.deepEqual(heldForOf({ ...EARLIER_HOLD, ...changes }), hosts));
+    it(`heldForOf, which finds the hosts for which a released IP is blocked, ${what}`, () =>
+      assert.deepEqual(heldForOf({ ...EARLIER_HOLD, ...changes }), hosts));
 });

@@ -7,7 +7,7 @@ function reservationOf(id: string, kind: Reservation['kind'], first: bigint, las
 }
 
 describe('withoutCoveredHosts', () => {
-  it("keeps one host's reservation for each address that nothing else reserves, in any order", () => {
+  it("a host's reservation of its own address is kept only if no other reservation covers that address, in any order", () => {
     const all = [
       reservationOf('before', 'host', 9n),
       reservationOf('at-start', 'host', 10n),

@@ -17,7 +17,7 @@ import { sized } from '../../support/size.ts';
 const EPOCH = 1_767_225_600_000;
 
 describe(`claims, seed ${SEED}`, () => {
-  it("a change's claims hold when it is decided, and never admit a change that contradicts the state", () => {
+  it("a cluster's conflict check admits an up-to-date change, and refuses a delayed change that would contradict the state", () => {
     const [seen, counts] = [new Set<string>(), { admitted: 0, refused: 0 }];
     for (let round = 0; round < sized(40, 120); round++) {
       const random = new Random(SEED + round);
@@ -72,7 +72,7 @@ describe('the claims of routed addresses', () => {
   };
 
   for (const [name, race] of Object.entries(RACES)) {
-    it(`claims on routed IPs admit only the first of ${name}`, () => {
+    it(`a cluster's conflict check on routed IPs admits only the first of ${name}`, () => {
       for (const order of [
         [0, 1],
         [1, 0],
@@ -102,7 +102,7 @@ describe('the claims of a network with a subnet for each VM', () => {
   };
 
   for (const [name, rival] of Object.entries(RIVALS)) {
-    it(`with per-VM subnets, claims admit only the first of an allocation and ${name}`, () => {
+    it(`with per-VM subnets, a cluster's conflict check admits only the first of an allocation and ${name}`, () => {
       for (const isAllocationFirst of [true, false]) {
         const log = new UnitLog();
         const { pool } = log.reducer;
@@ -119,7 +119,7 @@ describe('the claims of a network with a subnet for each VM', () => {
 });
 
 describe('the claims of an import that keeps a UUID in both cases', () => {
-  it("an import's claims on a UUID in both cases hold unless another commit has added that owner", () => {
+  it("a cluster's conflict check admits an imported address for a VM UUID in another letter case, but only once", () => {
     const uuid = '3f2b8c1e-7a4d-4e9b-b1c6-5d0e9f8a7b6c';
     const log = new UnitLog();
     const origin = { at: EPOCH, actor: 'test', request_id: 'q' };

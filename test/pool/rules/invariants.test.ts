@@ -206,7 +206,7 @@ describe('violation', () => {
 });
 
 describe('admit', () => {
-  it('admit applies a valid event and rejects an invalid one', () => {
+  it('the admit function applies a valid allocation event, and rejects one for an IP that is taken', () => {
     const pool = poolOfTwo();
     const network = pool.network('default');
     assert.equal(typeof admit(pool, { type: 'ip_allocated', ...of('vm-b', '10.0.0.5') }), 'string');

@@ -60,7 +60,7 @@ describe('snapshotOf', () => {
     assert.equal(copy.network('n0').gateway, pool.network('n0').gateway);
   });
 
-  it('a snapshot lets round robin continue at its cursor, even after a release', () => {
+  it('round-robin allocation continues at the same place after a snapshot, even if the last IP was released', () => {
     const pool = poolOf(['10.0.0.0/28']);
     for (const vm of ['a', 'b', 'c']) allocate(pool, 'n0', vm);
     release(pool, 'n0', 'c');
@@ -166,7 +166,7 @@ describe('snapshotOf', () => {
     assert.deepEqual(copy.network('n0').reservations, network.reservations);
   });
 
-  it('a snapshot leaves the cursor unset if all addresses were requested explicitly', () => {
+  it('after a snapshot, round robin still starts at the first address if all earlier addresses were requested explicitly', () => {
     const pool = poolOf(['10.0.0.0/28']);
     allocate(pool, 'n0', 'a', undefined, '', { ip: '10.0.0.9' });
     const copy = rebuilt(snapshotOf(pool));
@@ -185,7 +185,7 @@ describe('snapshotOf', () => {
     assert.deepEqual([...snapshotOf(copy)], [...snapshotOf(pool)]);
   });
 
-  it('a snapshot remembers that a previous owner has had another address since', () => {
+  it('a snapshot remembers that the former owner of a released address has since got another address', () => {
     const pool = poolOf(['10.0.0.0/28'], { cooldown_seconds: 60 });
     const first = allocate(pool, 'n0', 'a');
     release(pool, 'n0', 'a');

@@ -122,7 +122,7 @@ describe('Cooldown', () => {
     assert.equal(cooldown.cooling, 0n);
   });
 
-  it('the cool-down table uses the later of two reports about an address', () => {
+  it('the cool-down table uses the later of two releases that cover the same address', () => {
     const cooldown = emptyCooldown();
     cooldown.add({ ...owner(1), offset: 0n, last: 9n, cooling_until: 100, sticky_until: 0 });
     cooldown.cool({ ...owner(2), offset: 4n, last: 5n, cooling_until: 50, sticky_until: 0 });
@@ -135,7 +135,7 @@ describe('Cooldown', () => {
     assert.equal(cooldown.cooling, 10n);
   });
 
-  it('the cool-down table finds the allocatable span that has been cooling longest', () => {
+  it('the cool-down table finds the eligible range whose cool-down ends first', () => {
     const cooldown = emptyCooldown();
     for (const [n, end] of [30, 10, 20, 40].entries()) cooldown.add(spanOf(n, n, 1, end, 0));
     assert.equal(cooldown.oldest(() => true)?.vm_id, 'vm1');
@@ -146,7 +146,7 @@ describe('Cooldown', () => {
     );
   });
 
-  it('the cool-down search examines only the spans before the first allocatable span', () => {
+  it('the search for the oldest range in cool-down stops at the first eligible range', () => {
     const cooldown = emptyCooldown();
     for (let n = 0; n < 3000; n++) cooldown.add(spanOf(n, n, 1, 10_000 - n, 0));
     for (let turn = 0; turn < 2; turn++) {

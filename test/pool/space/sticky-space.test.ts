@@ -61,7 +61,7 @@ describe('sticky addresses', () => {
     });
   }
 
-  it('a sticky address keeps its turn while it is earmarked for a request that fails', () => {
+  it('an address kept for its previous owner stays first in line for reuse if the request that chose it fails', () => {
     const { setting, network } = filled('10.0.0.0/29', ['a', 'b', 'c', 'd', 'e', 'f']);
     for (const vm of ['c', 'a', 'f']) setting.release(network, vm);
     network.freeSpace.earmark(3n, 3n);

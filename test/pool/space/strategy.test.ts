@@ -140,11 +140,11 @@ describe('pickRun', () => {
 
 describe('pickRun, in pieces', () => {
   const pieces: readonly (readonly [string, bigint, bigint])[] = [
-    ['once for all pieces that are too short', 2n, 1n],
-    ['once for each block that a long piece is not on the boundary of', 8192n, 8191n],
+    ['only once if all free ranges are too short', 2n, 1n],
+    ['only once at each long free range that is not aligned', 8192n, 8191n],
   ];
   for (const [what, every, length] of pieces) {
-    it(`the search for a free run looks ${what}`, () => {
+    it(`the search for a range of free IPs looks ${what}`, () => {
       const free = new DenseOffsets(0n, 65_536n);
       for (let at = 1n; at < 65_536n; at += every) free.add(at, at + length - 1n);
       let looked = 0;

@@ -84,7 +84,7 @@ describe('AllocationRecords', () => {
     ['a /64, in random order', 2n ** 64n - 2n, 56],
   ];
   for (const [what, first, bytes] of sizes) {
-    it(`a record takes ${bytes} bytes for a 17-character VM ID and a 14-character host name in ${what}`, () => {
+    it(`an allocation with a 17-character VM ID and a 14-character host name takes ${bytes} bytes of memory in ${what}`, () => {
       const records = new AllocationRecords();
       for (let nth = 0; nth < 20_000; nth++) {
         const vm_id = `vm-${String(nth).padStart(14, '0')}`;

@@ -83,7 +83,7 @@ for (const [kind, space] of Object.entries(SPACES)) {
 }
 
 describe('AllocationRecords of several networks', () => {
-  it('allocation records are reused across networks after allocations are deleted', () => {
+  it('the memory of deleted allocations is reused for allocations in other networks', () => {
     const records = new AllocationRecords();
     const tables = Array.from({ length: 3 }, () => new AllocationTable(records, SPACES.sorted, 3));
     const give = (table: AllocationTable, at: number) =>
@@ -136,7 +136,7 @@ function inOrder(model: Map<bigint, Allocation>): Allocation[] {
 
 describe('AllocationTable, read while the network changes', () => {
   for (const [kind, last] of Object.entries({ pages: 1023n, sorted: 2n ** 64n })) {
-    it(`a table reader continues at its position after a move, and reads no reused record: ${kind}`, () => {
+    it(`iterating over allocations continues correctly when the network is resized and entries are deleted meanwhile: ${kind}`, () => {
       const records = new AllocationRecords();
       const table = new AllocationTable(records, { first: 0n, last: 255n }, 3);
       const give = (at: bigint) => new Allocation({ vm_id: `vm-${at}`, nic: '' }, at, at, 1, {});

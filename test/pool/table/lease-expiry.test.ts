@@ -88,7 +88,7 @@ describe('LeaseExpiry', () => {
     assert.equal(standing.looked, 1);
   });
 
-  it('the expiry queue returns an allocation once if it got the same expiry again, and rarely compacts', () => {
+  it('the expiry queue lists a lease once even if it is recreated with the same expiry, and does little extra work', () => {
     const standing = new Standing();
     for (let turn = 0; turn < 12_000; turn++) {
       standing.end(BigInt(turn % 2000));

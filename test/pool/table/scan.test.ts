@@ -22,7 +22,7 @@ function put(table: AllocationTable, { at, more, isNamed }: Change): void {
 
 for (const [name, last] of Object.entries({ pages: BigInt(SIZE - 1), chunks: 2n ** 64n })) {
   describe(`sift in ${name}`, () => {
-    it('a table scan resumes right after the previous allocation, whatever changes in between', () => {
+    it('a scan of the allocation table resumes right after the last returned allocation, whatever changes in between', () => {
       const changes = fc.array(change, { maxLength: 8 });
       fc.assert(
         fc.property(changes, changes, offset, offset, (before, meanwhile, a, b) => {

@@ -11,7 +11,7 @@ describe('SnapshotView', () => {
     ['in the middle', 50],
     ['at the end', 100],
   ] as const) {
-    it(`a snapshot view passes a run of changed allocations ${where} of the table only once`, () => {
+    it(`reading a snapshot takes linear time although 100 allocations ${where} of the table have changed since`, () => {
       const before = Array.from(
         { length: SIZE },
         (_, at) => new Allocation({ vm_id: `vm${at}`, nic: '' }, BigInt(at), BigInt(at), 1, {}),

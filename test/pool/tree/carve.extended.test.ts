@@ -20,7 +20,7 @@ const VRFS = ['default', 'blue'] as const;
 /** 64 addresses of each family in each VRF. */
 const WHOLE = { 4: parseCidr('10.0.0.0/26'), 6: parseCidr('fd00::/122') };
 
-it(`carving picks the same blocks as a simple list of all blocks, seed ${SEED}`, () => {
+it(`choosing free CIDRs in a container gives the same result as a naive search of all blocks, seed ${SEED}`, () => {
   const seen = { carved: 0, full: 0, several: 0 };
   for (let round = 0; round < 30; round++) {
     const random = new Random(SEED + round);
