@@ -108,7 +108,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       assert.deepEqual(await readSite(create()), await readSite(create()));
     });
 
-    it('a provider lists everything through its context, without first being asked for accounts', async () => {
+    it('a provider lists every kind of resource completely without first being asked for its accounts', async () => {
       for (const [kind, at] of listings()) {
         const context = testContext(site);
         const pages = await pagesOf(create(context), kind, at);
@@ -123,7 +123,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
     });
 
     if (gaps.paging === undefined) {
-      it('a new provider instance continues a listing after a checkpoint', async () => {
+      it('a new provider instance resumes a listing of resources from a saved page token', async () => {
         let continued = 0;
         for (const [kind, at] of listings()) {
           const pages = await pagesOf(create(), kind, at);

@@ -115,7 +115,7 @@ export function describeScenario(
         ],
       ));
 
-    it("a discovered site's networks are linked where they were planned, and imported otherwise", async () => {
+    it('discovered subnets are linked to the matching networks in ippool, and the remaining subnets are imported', async () => {
       await inEveryRun((run) => run.remedy('link').then(() => run.remedy('import')), []);
       await assertPlanIsSite();
     });

@@ -15,7 +15,7 @@ const step = (name: string, tokens: readonly string[]): ListingStep<ObservedVm> 
 const STEPS = [step('a', ['x:y']), step('ab', []), step('c', ['z'])];
 
 describe('a listing in steps', () => {
-  it('a multi-step listing continues after each of its checkpoints', async () => {
+  it('a resource listing that needs several API calls can resume after any of its pages', async () => {
     const pages = await collect(pagesOf(STEPS, undefined));
     assert.deepEqual(
       pages.map(({ resources, checkpoint }) => [resources[0]?.id, checkpoint]),
@@ -32,11 +32,11 @@ describe('a listing in steps', () => {
     }
   });
 
-  it('a multi-step listing reports the checkpoint of an unknown step as gone', async () => {
+  it('resuming a resource listing from a page token of an unknown step fails with "gone"', async () => {
     await assert.rejects(collect(pagesOf(STEPS, 'b:')), { failure: 'gone' });
   });
 
-  it('a listing without any steps has one empty page', async () => {
+  it('a resource listing that needs no API calls has one empty page', async () => {
     assert.deepEqual(await collect(pagesOf([], undefined)), [{ resources: [] }]);
   });
 });

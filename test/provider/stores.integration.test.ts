@@ -61,22 +61,26 @@ describe('a sync in a real server', { concurrency: true, timeout: 600_000 }, () 
   });
 
   for (const { name, skip, start: startDatabase } of [ETCD, POSTGRES]) {
-    it(`with --${name}, a sync runs on one node, fails over, and moves to a data folder`, { skip }, async (t) => {
-      const { folder, start } = tools(t);
-      const database = await startDatabase();
-      t.after(() => database.stop());
-      const a = await start(...database.flags(1), '--node-id', 'a');
-      await untilAudited(a.client, 'node_joined');
-      const b = await start(...database.flags(1), '--node-id', 'b');
-      await beginSync(b.client);
-      assert.deepEqual([await hasCalled(a.url), await hasCalled(b.url)], [true, false]);
-      await a.kill();
-      const resources = await assertSynced(b.client);
-      await untilAudited(b.client, 'node_left'); // a migration refuses a cluster with a node
-      await b.stop();
-      const data = join(folder, 'data');
-      await succeed('migrate', `--from-${name}`, ...database.flags(1).slice(1), '--to', data);
-      assert.deepEqual(await assertSynced((await start('--data', data)).client), resources);
-    });
+    it(
+      `with --${name}, a cloud sync runs on one node, continues on another after a crash, and survives a migration to a data folder`,
+      { skip },
+      async (t) => {
+        const { folder, start } = tools(t);
+        const database = await startDatabase();
+        t.after(() => database.stop());
+        const a = await start(...database.flags(1), '--node-id', 'a');
+        await untilAudited(a.client, 'node_joined');
+        const b = await start(...database.flags(1), '--node-id', 'b');
+        await beginSync(b.client);
+        assert.deepEqual([await hasCalled(a.url), await hasCalled(b.url)], [true, false]);
+        await a.kill();
+        const resources = await assertSynced(b.client);
+        await untilAudited(b.client, 'node_left'); // a migration refuses a cluster with a node
+        await b.stop();
+        const data = join(folder, 'data');
+        await succeed('migrate', `--from-${name}`, ...database.flags(1).slice(1), '--to', data);
+        assert.deepEqual(await assertSynced((await start('--data', data)).client), resources);
+      },
+    );
   }
 });

@@ -87,7 +87,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       assert.deepEqual(await listed(), earlier);
     });
 
-    it('a writer creates a tagged subnet that matches the listing and the predicted reserved IPs', async () => {
+    it('a subnet that ippool creates at a provider has the requested tags and the predicted reserved IPs, and is listed', async () => {
       const { action, subnet } = await created();
       assertCanonical(subnet);
       assert.deepEqual(subnet.cidrs, [action.cidr]);

@@ -65,7 +65,7 @@ describe('failures of AWS', () => {
     await assert.rejects(pagesOf(provider, 'network', IRELAND), { failure: 'denied', message });
   });
 
-  it('an expired AWS checkpoint is reported as gone', async (t) => {
+  it('resuming an AWS listing from an expired page token fails with "gone"', async (t) => {
     const { provider } = await providerOfFake(t);
     for (const checkpoint of ['subnets:expired', 'pools:']) {
       await assert.rejects(pagesOf(provider, 'subnet', IRELAND, checkpoint), { failure: 'gone' });

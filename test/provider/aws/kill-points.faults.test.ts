@@ -51,7 +51,7 @@ function assertOnce(log: readonly Arrival[], cidrs: readonly string[]): void {
 
 // With runKillPoints, the first entry of a log is the creation of somebody else's subnet.
 describe('AWS, with a node that is killed at every point', () => {
-  it('despite kills, a throttling, lagging AWS gets one CreateSubnet per subnet, and no wrong delete', async (t) => {
+  it('with ippool killed at each step, a throttling, lagging AWS gets one CreateSubnet per subnet and no wrong deletion', async (t) => {
     const site = await writableAws();
     const { log, close } = await tap((change) => change % 3 === 1);
     t.after(() => close().then(site.close));
@@ -63,25 +63,29 @@ describe('AWS, with a node that is killed at every point', () => {
     assertOnce(log.slice(1), cidrs);
   });
 
-  it('despite kills, AWS creates and deletes the subnet of each network exactly once', async (t) => {
+  it("each network's AWS subnet is created and deleted exactly once, although ippool is killed repeatedly", async (t) => {
     const site = await writableAws();
     const { log, close } = await tap((change) => change % 3 === 1);
     t.after(() => close().then(site.close));
     assertOnce(log, await runRealizations(site, 4));
   });
 
-  it('despite kills, moto creates and deletes each subnet exactly once', { skip: missingMoto() }, async (t) => {
-    const site = await writableMoto();
-    const { log, close } = await tap((change) => change % 2 === 1);
-    t.after(() => close().then(site.close));
-    const { cidrs } = await runKillPoints(site, {
-      isThrottled: () => false,
-      killsBefore: sized(false, true),
-      kinds: [],
-    });
-    assertOnce(log.slice(1), cidrs);
-    const before = log.length;
-    const realized = await runRealizations(site, 4);
-    assertOnce(log.slice(before), realized);
-  });
+  it(
+    'each subnet in the AWS emulator moto is created and deleted exactly once, although ippool is killed repeatedly',
+    { skip: missingMoto() },
+    async (t) => {
+      const site = await writableMoto();
+      const { log, close } = await tap((change) => change % 2 === 1);
+      t.after(() => close().then(site.close));
+      const { cidrs } = await runKillPoints(site, {
+        isThrottled: () => false,
+        killsBefore: sized(false, true),
+        kinds: [],
+      });
+      assertOnce(log.slice(1), cidrs);
+      const before = log.length;
+      const realized = await runRealizations(site, 4);
+      assertOnce(log.slice(before), realized);
+    },
+  );
 });

@@ -111,7 +111,7 @@ describe('resources of AWS', () => {
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'address', IRELAND)), ADDRESSES);
   });
 
-  it('the interfaces of an unread AWS account are reported through the owner of the VPC', async (t) => {
+  it("an AWS account's network interfaces in a shared VPC are listed through the VPC's owner if ippool does not read that account", async (t) => {
     const { provider } = await providerOfFake(t);
     const addresses = resourcesOf(await pagesOf(provider, 'address', IRELAND));
     assert.deepEqual(

@@ -74,7 +74,7 @@ describe('listings of Azure', () => {
     await assert.rejects(pagesOf(provider, 'network', EUROPE, `virtualNetworks:${fake.origin}/`), refusal);
   });
 
-  it('Azure listings do not mistake a foreign response for an empty list or a deleted subscription', async (t) => {
+  it('Azure listings do not mistake a response that is not from Azure for an empty list or a deleted subscription', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     await provider.validate(never());
     for (const status of [200, 404]) {

@@ -40,13 +40,13 @@ describe('the writer of Azure', () => {
     assert.equal(access(), true);
   });
 
-  it('the Azure writer refuses special names like GatewaySubnet, which its ownership mark would break', async (t) => {
+  it("creating an Azure subnet refuses special names like GatewaySubnet, which ippool's ownership suffix would break", async (t) => {
     const { writer, creation } = await open(t);
     for (const name of ['GatewaySubnet', 'azurebastionsubnet', 'AzureFirewallSubnet', 'RouteServerSubnet'])
       assert.throws(() => writer.callsOf({ ...creation, name }), { details: { field: 'name' } });
   });
 
-  it('the Azure writer reports a creation as pending after a lost response, and a second as throttled', async (t) => {
+  it('an Azure subnet creation is pending after a lost response, and another creation meanwhile counts as throttled', async (t) => {
     const { writer, inspect, fake, creation } = await open(t);
     const { next } = await inspect(creation);
     fake.intercept = () => 'cut';
@@ -131,7 +131,7 @@ describe('the writer of Azure', () => {
     assert.deepEqual(used(), new Set([...reading, ...actionsOf('azure-write-role.json')]));
   });
 
-  it('despite kills at every point, Azure gets one PUT per subnet, and only those are deleted', async (t) => {
+  it('with ippool killed at each step, Azure gets one PUT and one DELETE per subnet, and no other change', async (t) => {
     const site = await providerOfFake(t);
     const arrived: string[] = [];
     let changes = 0;
@@ -152,7 +152,7 @@ describe('the writer of Azure', () => {
     );
   });
 
-  it('despite kills, Azure creates and deletes the subnet of each network exactly once', async (t) => {
+  it("each network's Azure subnet is created and deleted exactly once, although ippool is killed repeatedly", async (t) => {
     const site = await providerOfFake(t);
     const cidrs = await runRealizations(site, 4);
     assert.deepEqual(

@@ -94,7 +94,7 @@ describe('faults of a fake site', () => {
     );
   });
 
-  it('the fake cloud can let a checkpoint expire', async () => {
+  it('the fake cloud rejects a page token that has expired', async () => {
     let now = 0;
     const { provider } = seeded({}, () => now);
     const [first] = await pagesOf(provider, 'subnet', AT);

@@ -52,7 +52,7 @@ describe('the control plane of a fake site', () => {
     assert.deepEqual(effects(), [true, false]);
   });
 
-  it('the fake cloud creates a subnet without a parent twice, whatever the idempotency token', async () => {
+  it('the fake cloud ignores the idempotency token for a subnet outside any VPC, and creates the subnet twice', async () => {
     const { send, effects } = await creating({}, {});
     await send();
     await send();

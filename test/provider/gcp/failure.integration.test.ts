@@ -43,7 +43,7 @@ describe('failures of Google Cloud', () => {
     await assert.rejects(provider.validate(never()), { message: /403: Required 'compute.networks.list' permission/ });
   });
 
-  it('an expired Google Cloud checkpoint is reported as gone', async (t) => {
+  it('resuming a Google Cloud listing from an expired page token fails with "gone"', async (t) => {
     const { provider } = await providerOfFake(t);
     await assert.rejects(pagesOf(provider, 'network', GLOBAL, 'networks:expired'), { failure: 'gone' });
   });

@@ -79,26 +79,30 @@ describe('the fake of Google Cloud', () => {
   });
 
   for (const client of hasGcloud ? ['library', 'gcloud'] : ['library']) {
-    it(`the fake shows Google's ${client} the same data as the provider`, { skip }, async (t) => {
-      const { networks, subnetworks, addresses, instances } = await foundBy(client);
-      const { provider } = await providerOfFake(t);
-      const ours = async (kind: 'network' | 'subnet' | 'address', project: string, region: string) =>
-        resourcesOf(await pagesOf(provider, kind, { account: `gcp:${project}`, region }));
+    it(
+      `Google's ${client} reads the same data from the fake Google Cloud as ippool's provider does`,
+      { skip },
+      async (t) => {
+        const { networks, subnetworks, addresses, instances } = await foundBy(client);
+        const { provider } = await providerOfFake(t);
+        const ours = async (kind: 'network' | 'subnet' | 'address', project: string, region: string) =>
+          resourcesOf(await pagesOf(provider, kind, { account: `gcp:${project}`, region }));
 
-      assert.deepEqual(networks.map(translateGcpNetwork), await ours('network', 'host-net', ''));
-      assert.deepEqual(
-        subnetworks.flatMap((each) => translateGcpSubnet(each) ?? []),
-        await ours('subnet', 'host-net', 'europe-west1'),
-      );
-      const inShop = (await ours('address', 'shop', 'europe-west1')).filter((each) => each.kind === 'address');
-      assert.deepEqual(
-        resourcesOf([{ resources: instances.flatMap((instance) => addressesOfInstance(instance, 'shop')) }]),
-        inShop.filter(({ source }) => source === 'interface'),
-      );
-      assert.deepEqual(
-        addresses.flatMap(({ address }) => address ?? []),
-        inShop.filter(({ source }) => source === 'static').map(({ ip }) => ip),
-      );
-    });
+        assert.deepEqual(networks.map(translateGcpNetwork), await ours('network', 'host-net', ''));
+        assert.deepEqual(
+          subnetworks.flatMap((each) => translateGcpSubnet(each) ?? []),
+          await ours('subnet', 'host-net', 'europe-west1'),
+        );
+        const inShop = (await ours('address', 'shop', 'europe-west1')).filter((each) => each.kind === 'address');
+        assert.deepEqual(
+          resourcesOf([{ resources: instances.flatMap((instance) => addressesOfInstance(instance, 'shop')) }]),
+          inShop.filter(({ source }) => source === 'interface'),
+        );
+        assert.deepEqual(
+          addresses.flatMap(({ address }) => address ?? []),
+          inShop.filter(({ source }) => source === 'static').map(({ ip }) => ip),
+        );
+      },
+    );
   }
 });

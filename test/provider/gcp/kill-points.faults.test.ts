@@ -6,7 +6,7 @@ import { runRealizations } from '../realization-run.ts';
 import { isChange, writableGoogle } from './writable.ts';
 
 describe('Google Cloud, with a node that is killed at every point', () => {
-  it('despite kills, a throttling Google Cloud gets one insert per subnetwork, and no wrong delete', async (t) => {
+  it('with ippool killed at each step, a throttling Google Cloud gets one insert per subnetwork and no wrong deletion', async (t) => {
     const site = await writableGoogle();
     t.after(site.close);
     const arrived: string[] = [];
@@ -28,7 +28,7 @@ describe('Google Cloud, with a node that is killed at every point', () => {
     );
   });
 
-  it('despite kills, Google Cloud creates and deletes the subnet of each network exactly once', async (t) => {
+  it("each network's Google Cloud subnet is created and deleted exactly once, although ippool is killed repeatedly", async (t) => {
     const site = await writableGoogle();
     t.after(site.close);
     const cidrs = await runRealizations(site, 2);

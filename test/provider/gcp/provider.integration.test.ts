@@ -84,7 +84,7 @@ describe('resources of Google Cloud', () => {
   const [HOST, region] = [{ ...SHOP, account: 'gcp:host-net' }, 'host-net/regions/europe-west1'];
   const [network, subnetwork] = [`${LINK}host-net/global/networks/main`, `${LINK}${region}/subnetworks/web`];
 
-  it('a Google Cloud regional range is listed as addresses in a subnetwork, or as a reserved subnet', async (t) => {
+  it('a reserved Google Cloud range is listed as single addresses if it is in a subnetwork, and otherwise as a reserved subnet', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     fake.set(`${region}/addresses`, [
       { name: 'run', address: '10.0.1.16', prefixLength: 28, purpose: 'SERVERLESS', subnetwork },
@@ -165,7 +165,7 @@ describe('projects of Google Cloud', () => {
 });
 
 describe('changes in Google Cloud', () => {
-  it('Google Cloud change notices name each project once, and are acknowledged with invalid messages', async (t) => {
+  it('Google Cloud change notifications yield each changed project once, and all messages are acknowledged, even invalid ones', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     const entry = (project_id: unknown, insertId: string) =>
       JSON.stringify({ insertId, resource: { labels: { project_id } } });

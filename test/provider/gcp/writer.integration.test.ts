@@ -31,7 +31,7 @@ async function open(t: TestContext, settings = {}) {
 }
 
 describe('operations of Google Cloud', () => {
-  it('a Google Cloud operation is pending after a failed wait, and starts once for one token', async (t) => {
+  it('a Google Cloud subnet creation stays pending if waiting for it fails, and a retry with the same token starts no second one', async (t) => {
     const { inspect, fake, creation } = await open(t);
     const [{ next }, token] = [await inspect(creation), randomUUID()];
     fake.subnetworks.isHeld = true;
@@ -114,7 +114,7 @@ describe('the writer of Google Cloud', () => {
     await assert.rejects(inspect({ kind: 'remove_range', ...target }), { failure: 'denied', message: /primary/ });
   });
 
-  it('the Google Cloud writer does not mistake a foreign response for a deleted subnetwork', async (t) => {
+  it('a response that is not from Google Cloud is not mistaken for proof that a subnetwork is deleted', async (t) => {
     const { inspect, create, fake } = await open(t);
     const deletion = { kind: 'delete_subnet', ...(await create()) } as const;
     for (const status of [200, 404]) {

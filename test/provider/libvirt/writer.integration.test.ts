@@ -33,7 +33,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     requestIds: 'libvirt has none',
   });
 
-  it('a new libvirt bridge gets its gateway, also after a boot, hands out no address, and leaves no file', async () => {
+  it('a libvirt network that ippool creates has its gateway address on the bridge, starts at boot, and runs no DHCP', async () => {
     const action = { ...creationIn(site, 101), gateway: '10.8.101.254' };
     await created(action);
     assert.match(await libvirtd.chroot.run('ip address'), /inet 10\.8\.101\.254\/24 .*virbr/);
@@ -85,7 +85,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal(await virsh('net-dumpxml w104'), earlier);
   });
 
-  it('starting a libvirt network is denied if the host has its prefix, and the network stays tagged', async () => {
+  it('starting a new libvirt network fails if a host interface already has its prefix, and the network keeps its ownership tag', async () => {
     await libvirtd.chroot.run(
       'ip link add taken type bridge; ip address add 10.8.105.9/24 dev taken; ip link set taken up',
     );
@@ -117,7 +117,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal((await read({ kind: 'delete_subnet', ...target })).usedBy, 'other prefixes of its network');
   });
 
-  it('networks are created in libvirt, at whichever commit the service dies', async () => {
+  it('networks are created in libvirt even if the service is killed at any of its commits', async () => {
     await runRealizations(site, 2);
   });
 

@@ -59,7 +59,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     assert.equal(tokensOf(context), 1);
   });
 
-  it('Neutron shows a reader each project in which it has a role, and shared resources as a sample', async () => {
+  it("a Neutron user with the reader role sees its own projects in full, and other projects' shared networks as an incomplete list", async () => {
     const provider = NEUTRON.create({}, as('reader', 'shop'));
     const accounts = await collect(provider.accounts(never()));
     assert.deepEqual(
@@ -155,7 +155,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     assert.equal(tokensOf(context), 3);
   });
 
-  it('the Neutron provider reports a checkpoint as gone if its network has been deleted', async () => {
+  it('resuming a Neutron listing after a network that has been deleted fails with "gone"', async () => {
     const id = await site.create(site.neutron, 'network', { project_id: seeded.projects.lab });
     await site.send('DELETE', `${site.neutron}/networks/${id}`);
     const provider = NEUTRON.create({}, as('reader', 'lab'));

@@ -56,7 +56,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       }
     });
 
-    it('a setting lets Neutron assign addresses, and a subnet with only its DHCP port can be deleted', async () => {
+    it('with the setting allocator=neutron, a new subnet assigns addresses by DHCP, and its DHCP port does not prevent its deletion', async () => {
       const action = creationIn(site, 2);
       const subnet = await complete(action, { ...site, settings: { allocator: 'neutron' } });
       assert.equal((await show(subnet.id)).enable_dhcp, true);
@@ -67,7 +67,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       await assert.rejects(show(subnet.id), /404/);
     });
 
-    it('a Neutron subnet is tagged by the first call, and a repeat is refused with the request ID', async () => {
+    it('the call that creates a Neutron subnet also sets the ownership tag, and repeating the call is refused with a request ID', async () => {
       const action = creationIn(site, 3);
       const { next = assert.fail() } = await read(action);
       assert.match((await next.send('', never())).requestId ?? '', /^req-/);
@@ -75,7 +75,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       await assert.rejects(next.send('', never()), { failure: 'denied', message: /overlaps/, requestId: /^req-/ });
     });
 
-    it('the Neutron writer sends once with a refused token, and the next time with a new token', async () => {
+    it('a Neutron write whose token is refused is not resent at once, and the next attempt uses a new token', async () => {
       const context = testContext(site);
       const { next = assert.fail() } = await writerOf(site, context).inspect(creationIn(site, 4), never());
       const methods: string[] = [];
@@ -114,7 +114,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
         await assert.rejects(read(refused, as), { failure: 'denied', message });
     });
 
-    it('the Neutron writer needs only the access rules in config/providers, which protect networks', async () => {
+    it('the access rules in config/providers suffice to create and delete Neutron subnets, but forbid deleting networks', async () => {
       const { token } = await openStack.logIn('writing', 'writing');
       const users = await openStack.send('GET', `${openStack.keystone}/users?name=writing`);
       const [user] = ((await users.json()) as { users: { id: string }[] }).users;
@@ -143,7 +143,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       await assert.rejects(deleting, { message: /responded with 401/ });
     });
 
-    it('Neutron gets one request to create or delete each subnet, wherever the executor is killed', async () => {
+    it('Neutron gets one request to create or delete each subnet, at whichever step ippool is killed', async () => {
       const killed = await writableNeutron(openStack, proxy, 'killed');
       const methods: string[] = [];
       const begin = () => (proxy.refuse = (_, method) => void methods.push(method));
@@ -155,7 +155,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       for (const call of ['create_subnet', 'update_subnet']) assert.ok(points.includes(`create_subnet: after ${call}`));
     });
 
-    it('despite kills, Neutron creates and deletes the subnet of each network exactly once', async () => {
+    it("each network's Neutron subnet is created and deleted exactly once, although ippool is killed repeatedly", async () => {
       const realized = await writableNeutron(openStack, proxy, 'realized');
       const methods: string[] = [];
       proxy.refuse = (_, method) => void methods.push(method);

@@ -28,7 +28,7 @@ describe('the executor, with a fake of Proxmox VE', () => {
     return node.finish(await node.propose(creationIn(site, 1)), 240_000);
   }
 
-  it('the executor sends each Proxmox request once, at whichever point it is killed', async () => {
+  it('each request that changes Proxmox is sent once, at whichever step ippool is killed', async () => {
     const { cidrs } = await runKillPoints(site, {
       begin: () => fake.changes.splice(0),
       kinds: [],
@@ -40,7 +40,7 @@ describe('the executor, with a fake of Proxmox VE', () => {
     );
   });
 
-  it('despite kills, Proxmox creates and deletes the subnet of each network exactly once', async () => {
+  it("each network's Proxmox subnet is created and deleted exactly once, although ippool is killed repeatedly", async () => {
     fake.changes.splice(0);
     const cidrs = await runRealizations(site, 2);
     assert.deepEqual(

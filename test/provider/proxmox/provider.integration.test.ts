@@ -106,7 +106,7 @@ describe('Proxmox VE, against a fake', () => {
     assert.deepEqual(await list('network'), ['empty', 'lab']);
   });
 
-  it('the Proxmox provider tries only one guest of a node that has just failed', async () => {
+  it("after failing to read one guest of a Proxmox node, discovery skips the node's other guests", async () => {
     fake.nodes.set('pve2', 'failed');
     fake.guests.set(103, { type: 'lxc', node: 'pve2', config: {} });
     assert.deepEqual(await list('address'), [...OF_WEB, 'partial']);
@@ -142,7 +142,7 @@ describe('Proxmox VE, against a fake', () => {
     assert.equal((await list('address')).length, 4);
   });
 
-  it('sends nothing to an untrusted Proxmox server, and no secret that is not a token', async () => {
+  it("the Proxmox provider sends no request if the server's certificate is untrusted or the secret is not an API token", async () => {
     fake.intercept = () => assert.fail('a request has arrived');
     const { url, token, ca } = fake.settings;
     await assert.rejects(PROXMOX.create({ url, token }, context).validate(never()), {

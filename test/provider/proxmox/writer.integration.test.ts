@@ -63,7 +63,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     });
   });
 
-  it('the Proxmox writer knows from the status line alone that a change had no effect', async () => {
+  it('a Proxmox change is recognized as denied or throttled from the HTTP status line alone', async () => {
     fake.hasMessages = false;
     await assert.rejects(complete({ ...creation, zone: 'vlans' }), { failure: 'denied', message: /missing vlan tag/ });
     site.fail('throttled');
@@ -82,7 +82,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.equal(fake.vnets.size, 0);
   });
 
-  it('a pending Proxmox subnet is not listed, and is undone without an apply, whatever else is pending', async () => {
+  it("a Proxmox subnet that is not applied yet is not listed, and can be deleted without applying others' pending SDN changes", async () => {
     for (const calls of [1, 2]) {
       for (let at = 0; at < calls; at++) await sendNext(site, creation);
       assert.equal((await read(creation)).subnet?.tags?.ippool, creation.mark);
@@ -103,7 +103,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
       fake.vnets.set('lab', { zone: 'z1', subnets: [{ cidr: '10.9.0.0/24', pending: 'new' }] }),
   };
   for (const [name, change] of Object.entries(CHANGES)) {
-    it(`the Proxmox writer neither begins nor applies while somebody else has changed the ${name}`, async () => {
+    it(`ippool waits with its Proxmox SDN changes while somebody else has an unapplied change to the ${name}`, async () => {
       const assertWaits = async (action: ProviderAction) => {
         const { isPending, waitsFor, next } = await read(action);
         assert.deepEqual([isPending, waitsFor?.split(': ')[1], next], [true, name, undefined]);
@@ -132,7 +132,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.match((await read(tagging)).waitsFor ?? '', new RegExp(`: vnet ${vnet}$`));
   });
 
-  it('the Proxmox writer works without fabrics, but not with a token that sees only part of SDN', async () => {
+  it('Proxmox subnets can be created without support for SDN fabrics, but a token without SDN.Audit is denied', async () => {
     fake.sdn.hasFabrics = false;
     await complete(creation);
     fake.privileges = { ...fake.privileges, 'SDN.Audit': 0 };
@@ -188,7 +188,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.equal((await read(deletion)).usedBy, 'other subnets of its vnet');
   });
 
-  it("the Proxmox writer neither fills nor deletes a vnet without ippool's ownership tag", async () => {
+  it('ippool neither adds a subnet to nor deletes a Proxmox vnet that lacks its ownership tag', async () => {
     fake.vnets.set(vnet, { zone: 'z1', alias: 'theirs', subnets: [{ cidr: creation.cidr }] });
     await assert.rejects(read(creation), { failure: 'denied', message: /mark/ });
     assert.equal((await read(deletion)).subnet?.tags, undefined);
