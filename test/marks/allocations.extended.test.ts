@@ -14,7 +14,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       assert.equal((await find()).labels.team, 'web', text);
     };
 
-    it('setting a label keeps the default route, and still lets a declaration release the address', async () => {
+    it("labeling an allocation changes neither the VM's default route nor the release of the address when its NIC is removed", async () => {
       const site = await startMarkSite();
       const eth1 = nic('eth1', { networks: ['wan'], mac: 'auto' });
       await site.declare('t', [nic('eth0', { mac: 'auto' }), eth1]);
@@ -26,7 +26,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       assert.deepEqual(await site.ips(''), ['10.2.0.2']);
     });
 
-    it("setting a label still keeps a container's address from a second host, until DEL releases it", async () => {
+    it('a labeled address of a CNI container is still refused to a second host, and is still released by DEL', async () => {
       const site = await startMarkSite();
       await site.cni('ADD', 'hv1').expect(200);
       await label(site, '10.1.0.2');
@@ -35,7 +35,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       assert.deepEqual(await site.ips(''), []);
     });
 
-    it('setting a label still keeps an old VM instance from deleting the new instance', async () => {
+    it("after an address is labeled, a late deletion of the VM's old instance still spares the new instance", async () => {
       const site = await startMarkSite();
       for (const instance of ['old', 'new']) await site.declare(`t?instance=${instance}`, [nic('eth0')]);
       await label(site, '10.1.0.2');
@@ -43,7 +43,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       assert.deepEqual(await site.ips(''), ['10.1.0.2']);
     });
 
-    it("setting a label keeps a workload in its OVN cluster's list", async () => {
+    it("labeling an OVN workload's allocation keeps the workload in its OVN cluster's list", async () => {
       const site = await startMarkSite();
       await site.register('east');
       const { body } = await site.ovn('post', 'east/allocations', { workload_id: 'shop/pod', owner: 'shop/vm' });
@@ -52,7 +52,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       assert.deepEqual([listed.ips, listed.owner], [body.ips, 'shop/vm']);
     });
 
-    it('setting a label keeps the NetBox status, and the NetBox API in turn keeps the label', async () => {
+    it('labeling an address keeps its NetBox status, and an edit through the NetBox API keeps the label', async () => {
       const site = await startMarkSite();
       const address = { address: '10.1.0.9/24', status: 'dhcp', description: `mac:${MAC}` };
       const path = `ip-addresses/${(await site.netbox('post', 'ip-addresses/', address)).body.id}/`;
@@ -83,26 +83,26 @@ describe('the marks of an allocation', () => {
     ['can be set as labels', { labels: { 'ippool/nic': '3' } }, { ...MARKS, 'ippool/nic': '3' }],
     ['are removed by an empty value', { labels: { 'ippool/instance': '', a: '' } }, { 'ippool/nic': '0', a: '' }],
   ]) {
-    it(`an allocation's internal marks ${name}`, async () => {
+    it(`the labels that ippool sets on an allocation for its own use ${name}`, async () => {
       const site = await start();
       assert.deepEqual((await site.edit(change)).body.labels, expected);
     });
   }
 
-  it('labels with similar names are not mistaken for internal marks', async () => {
+  it("a user's labels are not mistaken for ippool's internal labels with similar names", async () => {
     const site = await start();
     await site.edit({ labels: { 'ippool/team': 'a', 'ippool/nic.2': 'b', 'ovn/owners': 'c' } });
     assert.deepEqual((await site.edit({ labels: null })).body.labels, MARKS);
   });
 
-  it('replacing a long internal mark removes its continuation label', async () => {
+  it('replacing an internal label whose long value was split over two labels removes the second part', async () => {
     const site = await start();
     await site.edit({ labels: { 'ovn/owner': 'a'.repeat(255), 'ovn/owner.2': 'b' } });
     assert.equal((await site.edit({ labels: null })).body.labels['ovn/owner.2'], 'b');
     assert.deepEqual((await site.edit({ labels: { 'ovn/owner': 'c' } })).body.labels, { ...MARKS, 'ovn/owner': 'c' });
   });
 
-  it('internal marks are limited separately from labels', async () => {
+  it("ippool's internal labels and a user's labels have separate limits on their number", async () => {
     const site = await start();
     const marks = Object.fromEntries(Object.keys(FULL).map((key) => [`ippool/cni.${key}`, 'x']));
     for (const labels of [{ ...FULL, ...TEAM }, marks])
@@ -111,7 +111,7 @@ describe('the marks of an allocation', () => {
     assert.deepEqual((await site.all())[0].labels, { ...MARKS, ...FULL });
   });
 
-  it("an allocation's internal marks survive the commands that edit, import, and export", async (t) => {
+  it("an allocation's internal labels survive the commands that edit, import, and export", async (t) => {
     const site = await startSite(t);
     const labelsIn = async ({ run }) => JSON.parse((await run('list', '--json')).stdout)[0].labels;
     const mark = { 'ippool/nic': '0' };
@@ -140,7 +140,7 @@ describe('the marks of an allocation', () => {
 });
 
 describe('labels on a linked VM', () => {
-  it("labels on a linked VM do not keep its agent's address allocated when the domain is deleted", async (t) => {
+  it('an address that an agent added to a user-entered VM is released with the libvirt domain, even if a user has labeled it', async (t) => {
     const { admin, register } = await startHostSite(t);
     const [uuid, identity] = ['abcdef00-0000-4000-8000-000000000001', machineOf(1)];
     const hosts = (await register(1, { identity, networks: ['lan'] })).client.hosts.as(identity);

@@ -15,7 +15,7 @@ describe('new labels of a network', () => {
     }
   });
 
-  it('a network adopted by a NetBox client gets its gateway back, even after relabeling', async () => {
+  it('when a NetBox client deletes its prefix for an existing network, the original gateway returns, even after relabeling', async () => {
     const site = await startMarkSite();
     const { id } = (await site.netbox('post', 'prefixes/', { prefix: '10.2.0.0/24' })).body;
     await site.netbox('post', 'ip-addresses/', { address: '10.2.0.254/24', description: 'gateway' }).expect(201);
@@ -25,7 +25,7 @@ describe('new labels of a network', () => {
     assert.deepEqual([gateway, labels], ['10.2.0.1', TEAM]);
   });
 
-  it("new labels keep a network's host, and its names in OVN and DotMac", async () => {
+  it("replacing a network's labels keeps the internal labels for its host and for its names in OVN and DotMac", async () => {
     const site = await startMarkSite();
     const marks = { 'local-to': 'hv1', 'ovn/network': 'long' };
     const { id } = await site.add('10.7.0.0/24', { network_name: 'Rack 1', labels: marks });
@@ -36,7 +36,7 @@ describe('new labels of a network', () => {
 });
 
 describe('new tags of a network', () => {
-  it("new tags keep a network's OVN clusters registered", async () => {
+  it("replacing a network's tags keeps the tags that register its OVN clusters", async () => {
     const site = await startMarkSite();
     for (const cluster of ['east', 'west']) await site.register(cluster);
     const edit = (change: object) => site.patch('/networks/blue-ipv4', change);
@@ -50,7 +50,7 @@ describe('new tags of a network', () => {
     assert.deepEqual((await site.all('/networks/blue-ipv4')).tags, ['prod', 'ovn:east']);
   });
 
-  it("new tags replace all of a network's tags outside OVN's VRFs", async () => {
+  it('replacing a network\'s tags also removes "ovn:" tags if OVN does not manage the network\'s VRF', async () => {
     const site = await startMarkSite();
     await site.patch('/networks/lan', { tags: ['ovn:east'] });
     assert.deepEqual((await site.patch('/networks/lan', { tags: ['prod'] })).body.tags, ['prod']);
@@ -58,7 +58,7 @@ describe('new tags of a network', () => {
 });
 
 describe('a merge of networks with different marks', () => {
-  it('merging networks with different internal marks names the mark, and succeeds after its removal', async () => {
+  it('merging networks fails if an internal label differs, names that label, and succeeds after its removal', async () => {
     const site = await startMarkSite();
     await site.add('10.7.0.0/25', { network_name: 'Rack 1', labels: TEAM });
     await site.add('10.7.0.128/25', { network_name: 'Rack 2', labels: { ...TEAM, 'local-to': 'hv1' } });
@@ -70,7 +70,7 @@ describe('a merge of networks with different marks', () => {
 });
 
 describe('the tags of a cloud subnet', () => {
-  it("a cloud subnet's tags neither receive nor change the internal marks of its network", async () => {
+  it("a network's internal labels are not copied to its cloud subnet's tags, and tags with the same names are not drift", async () => {
     const lab = await startLab();
     await lab.realized('10.0.1.0/24', 'web', { labels: { ...TEAM, 'local-to': 'hv1' } });
     const [subnet] = lab.subnets();
@@ -82,7 +82,7 @@ describe('the tags of a cloud subnet', () => {
 });
 
 describe("the console's form", () => {
-  it("the console's form keeps a network's internal marks unless their values are deleted", async () => {
+  it("the console's form keeps a network's internal labels unless the user sets them to an empty value", async () => {
     const site = await startMarkSite();
     const settings = [{ name: 'labels', label: 'Labels', kind: 'labels' }] as const;
     const save = async (labels: string) =>

@@ -8,7 +8,7 @@ describe('forecast', () => {
     ['generated', generatedCases, 0.5],
     ['recorded', recordedCases, 0.8],
   ] as const) {
-    it(`the forecast beats 10 % a month and no change on ${name} series, with a 90 % interval that fits`, (t) => {
+    it(`on ${name} series, the usage forecast is more accurate than assuming 10 % growth a month or none, and its 90 % interval holds`, (t) => {
       for (const days of [30, 90]) {
         const result = backtest(casesOf(days), days);
         t.diagnostic(`${days} days: ${textOf(result)}`);

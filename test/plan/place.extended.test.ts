@@ -93,7 +93,7 @@ describe('place', () => {
     assert.ok(all > 100 && some > 100, `${all} ${some}`);
   });
 
-  it("the planner refuses networks in its strategy's order, and none that fits beside earlier ones", () => {
+  it("when space is short, the planner places networks in its strategy's order, and refuses only those that no longer fit", () => {
     const differing = new Set<string>();
     for (const used of USED.slice(0, 4))
       for (const lengths of listsOf([29, 30, 31], 4)) {

@@ -41,7 +41,7 @@ describe('the diff of addresses', () => {
     );
   });
 
-  it('a drifted address cannot be adopted while its recorded owner responds too', () => {
+  it('reassigning an address to a foreign MAC seen there is not offered while the recorded owner responds too', () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.9', { mac: OWN });
     world.see(address('10.0.0.9', { mac: OTHER }));
@@ -50,7 +50,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.drifts()[0]?.remedies, ['decline']);
   });
 
-  it('drift detection compares no MAC for a range, a floating address, or a pre-allocation sighting', () => {
+  it('a foreign MAC is not drift at an allocated range or a floating address, or if it was seen before the allocation', () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.10', { mac: OWN, end_ip: '10.0.0.12' });
     world.allocate('lan', '10.0.0.20', { mac: OWN, floating: true });
@@ -61,7 +61,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), ['mac_mismatch 10.0.0.30']);
   });
 
-  it('an address is "unseen" after seven days of listings, or as a rule says, unless its VM exists', () => {
+  it('an allocated address is reported as "unseen" after discovery has missed it for seven days, unless its VM still exists', () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.9');
     world.allocate('lan', '10.0.0.10', { vm_id: 'Off' });
@@ -74,7 +74,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), []);
   });
 
-  it('ranges and floating addresses are never "unseen", because providers do not report them', () => {
+  it('allocated ranges and floating addresses are never reported as "unseen" by discovery', () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.16', { end_ip: '10.0.0.31' });
     world.allocate('lan', '10.0.0.9', { floating: true });
@@ -82,7 +82,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), []);
   });
 
-  it('an address that is in use in an unknown network is not "unseen" in any VRF', () => {
+  it('an allocated address is not reported as "unseen" while discovery sees it in use, even without knowing the network', () => {
     const world = new World();
     world.plan('network', 'lan', '10.0.0.0/24', { vrf: 'red' });
     world.link('lan', world.see({ kind: 'subnet', id: 's', network: 'vpc', cidrs: ['10.0.0.0/24'] }));
@@ -95,7 +95,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), ['unseen 10.0.0.11']);
   });
 
-  it('no address is "unseen" while an account that shares its network cannot be read', () => {
+  it('no address is reported as "unseen" by discovery while a cloud account that shares its network cannot be read', () => {
     const world = linkedWorld();
     world.see(address('10.0.0.8', { network_account: 'aws:1' }), { account: 'aws:2' });
     for (const ip of ['10.0.0.8', '10.0.0.9']) world.allocate('lan', ip, { at: 3 * DAY });
@@ -106,7 +106,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), ['unseen 10.0.0.9']);
   });
 
-  it('drift shows a declined address, which can be released once nothing uses it', () => {
+  it('an address that was blocked because of an unknown device is listed as drift, and can be unblocked once the device is gone', () => {
     const world = linkedWorld('10.0.0.9');
     for (const ip of ['10.0.0.9', '10.0.0.10'])
       world.record({ type: 'address_declined', block: 'lan', address: ip, provider: 'aws' });

@@ -118,7 +118,7 @@ describe('the diff of networks and subnets', () => {
     );
   });
 
-  it('a drift keeps its ID across releases, because ignore records and announcements refer to it', () => {
+  it('a drift finding keeps the same ID in every version of ippool', () => {
     const world = new World();
     world.see(vpc('a', '10.0.0.0/16'));
     assert.equal(world.drifts()[0]?.id, 'drift-73ac7edc056a69d7');

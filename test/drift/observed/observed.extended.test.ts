@@ -51,7 +51,7 @@ function restored(events: Iterable<ProviderEvent>): ProviderReducer {
 }
 
 describe('observed state', () => {
-  it('an unchanged resource causes no event, and yet its last-seen time is known', () => {
+  it('a cloud resource that a sync finds unchanged causes no event, but its last-seen time is updated', () => {
     const { list, times, observed } = start();
     assert.equal(observed.listedAt('lab', VMS, 'vm'), undefined);
     list(1, [vm('a')]);
@@ -98,7 +98,7 @@ describe('observed state', () => {
     assert.deepEqual(list(SEEN_MS, [vm('a')], 'abandon'), ['resources_seen']);
   });
 
-  it('a provider listing resumes after a snapshot, and only resources on no page count as missing', () => {
+  it('an interrupted listing of cloud resources resumes after a snapshot, and marks only resources on none of its pages as missing', () => {
     const { list, source, apply, reducer, observed } = start();
     list(1, [vm('a'), vm('b'), vm('c')]);
     observed.apply(syncOf(2, 'running'));
@@ -160,7 +160,7 @@ describe('parts of events', () => {
     assert.ok(parts.every((part) => JSON.stringify(part).length < 33_000));
   });
 
-  it('encoding provider listings as blocks preserves exactly those listings', () => {
+  it('the compact encoding of listed accounts, regions, and resource kinds decodes to exactly the same combinations', () => {
     const names = fc.constantFrom('a', 'b', 'c');
     const listing = fc.record({ account: names, region: names, kind: fc.constantFrom('vm', 'subnet') });
     const property = fc.property(fc.uniqueArray(listing, { selector: listingKey }), (listings) => {

@@ -61,14 +61,14 @@ describe('two proposals', () => {
     }
   };
   for (const [name, first, second, expected] of cases) {
-    it(`two proposals with ${name} have the outcome "${expected}"`, () => {
+    it(`checking two proposed cloud changes with ${name} against each other gives "${expected}"`, () => {
       assert.deepEqual([outcomeOf(first, second), outcomeOf(second, first)], [expected, expected]);
     });
   }
 });
 
 describe('a proposal that has begun', () => {
-  it('a proposal that has begun can no longer be approved, dropped, or expired', () => {
+  it('a proposed cloud change that has begun to run can no longer be approved, withdrawn, or expired', () => {
     const table = new ProposalTable();
     propose(table, ['p']);
     begin(table, 'p');
@@ -107,7 +107,7 @@ describe('the state of proposals', () => {
     assert.equal(resolveProposal(table, 'p').events.length, 52);
   });
 
-  it('the oldest finished proposals are pruned first, but half-done proposals never by age', () => {
+  it('the oldest finished proposals are pruned first, but those that left a cloud change half done are never pruned by age', () => {
     const table = new ProposalTable();
     end(table, 'half', 'half_done', 0);
     end(table, 'done', 'done', 0);

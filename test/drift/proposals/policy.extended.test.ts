@@ -27,7 +27,7 @@ describe('the terms of a proposal', () => {
     [{ max_size: 256 }, { max_size: 255 }],
   ];
   for (const [met, unmet] of conditions) {
-    it(`a proposal's approval terms depend on ${Object.keys(met).join()}`, () => {
+    it(`an approval policy applies only to proposed changes with a matching ${Object.keys(met).join()}`, () => {
       const required = (policy: Unnamed) => terms([{ ...policy, approvals: 'none' }], 'warning').required;
       assert.deepEqual([required(met), required(unmet)], [0, 1]);
     });
@@ -45,7 +45,7 @@ describe('the terms of a proposal', () => {
     assert.deepEqual(terms([narrow, broad]), { required: 2, policy: 'p0', expires_at: 61_000 });
   });
 
-  it('a proposal cannot get laxer terms by omitting its drift', () => {
+  it('a proposed change cannot get laxer approval rules by omitting the severity of the drift that it fixes', () => {
     const policies = [{ approvals: 'none' }, { severity: 'critical', approvals: 'two', expires_seconds: 60 }] as const;
     assert.equal(terms(policies, 'info').required, 0);
     assert.deepEqual(terms(policies), terms(policies, 'critical'));
@@ -56,7 +56,7 @@ describe('the terms of a proposal', () => {
 describe('a policy', () => {
   const set = (table: ProposalTable, policy: Policy) => commit(table, decideSetPolicy(table, policy, originAt(5)));
 
-  it('a policy permits deleting the subnets that it names, where it matches', () => {
+  it('a policy permits deleting only the cloud subnets that it names, and only in its own account', () => {
     const policies = named([{ approvals: 'none' }, { provider: 'aws', account: 'aws:1', may_delete: ['s'] }]);
     const actions = [deletionOf('s'), deletionOf('t'), deletionOf('s', { account: 'aws:2' })];
     assert.deepEqual(
@@ -65,7 +65,7 @@ describe('a policy', () => {
     );
   });
 
-  it('setting or removing a policy tightens the terms of proposals that have not begun', () => {
+  it('changing the approval policies can only tighten the rules for waiting proposals, and leaves running ones alone', () => {
     const table = new ProposalTable();
     const termsNow = () => [...table.all.values()].map(({ made }) => [made.required, made.policy, made.expires_at]);
     set(table, { name: 'lax', approvals: 'none', expires_seconds: 600 });
@@ -80,7 +80,7 @@ describe('a policy', () => {
     assert.deepEqual(set(table, { expires_seconds: 60, approvals: 'none', name: 'strict' }), []);
   });
 
-  it('a policy is refused if it sets nothing, or would not do what it seems to', () => {
+  it('an approval policy is refused if it sets nothing, or has contradictory or ineffective fields', () => {
     const mistakes: readonly (readonly [field: string, Unnamed])[] = [
       ['approvals', { provider: 'aws' }],
       ['max_size', { min_size: 2, max_size: 1, approvals: 'two' }],

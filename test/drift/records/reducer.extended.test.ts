@@ -54,7 +54,7 @@ describe('the event family of drift', () => {
     }
   });
 
-  it('expired ignore records are pruned when another drift is ignored', () => {
+  it('ignoring a drift finding prunes the expired records of other ignored findings', () => {
     const reducer = new DriftReducer();
     for (const at of [0, 10])
       reducer.apply({
@@ -69,7 +69,7 @@ describe('the event family of drift', () => {
     assert.equal([...reducer.snapshot()].length, 1);
   });
 
-  it('concurrent drift decisions conflict with each other, but not with announcements', () => {
+  it('concurrent changes to drift records conflict with each other, but not with the events that announce drift', () => {
     const reducer = new DriftReducer();
     const aspects = eventsAt(new Random(1), 0).map((event) => reducer.requirementsOf([event]).claims.join());
     assert.deepEqual(aspects, [
