@@ -21,7 +21,7 @@ async function start(t: TestContext) {
 }
 
 describe('an agent', () => {
-  it('an agent starts known VMs from its cache, repairs its files, and reports to the service later', async (t) => {
+  it("without the service, an agent starts known VMs from its cache and repairs dnsmasq's files, and it reports to the service later", async (t) => {
     const { admin, hv } = await start(t);
     await hv.boot(2);
     await hv.stop();
@@ -79,7 +79,7 @@ describe('an agent', () => {
     });
   });
 
-  it('an agent follows a renumbering, and holds the old address while the guest may use it', async (t) => {
+  it("an agent serves a renumbered VM's new address, and keeps the old address blocked until the guest stops", async (t) => {
     const { app, admin, hv, serves, holds } = await start(t);
     await admin.networks.add({
       name: 'next',
@@ -112,7 +112,7 @@ describe('an agent', () => {
     );
   });
 
-  it('an agent does not undo the release of a reserved address', async (t) => {
+  it('an agent does not allocate a reserved address again after a user has deleted the VM that had it', async (t) => {
     const { admin, hv, serves } = await start(t);
     await hv.agent.vms.stopped('vm1');
     await admin.networks.reserve('lan', { range: '10.9.0.2', reason: 'web', vm_id: 'vm1', nic: 'eth0' });
@@ -121,7 +121,7 @@ describe('an agent', () => {
     await assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' });
   });
 
-  it('an agent neither releases nor confirms anything while it cannot remove a dnsmasq entry', async (t) => {
+  it("an agent frees no address while it cannot remove the address's entry from dnsmasq", async (t) => {
     const { admin, hv, holds } = await start(t);
     await hv.boot(2);
     await hv.agent.vms.stopped('vm2');
@@ -155,7 +155,7 @@ describe('an agent', () => {
     await eventually(() => assert.deepEqual([hv.lines('dhcp'), hv.agent.status().problems], [[], []]));
   });
 
-  it('an agent keeps serving a renamed network, and leaves its files alone without service and cache', async (t) => {
+  it('an agent keeps the DHCP entries of a renamed network, even if it restarts with neither the service nor its cache', async (t) => {
     const { admin, hv } = await start(t);
     await admin.networks.update('lan', { name: 'other' });
     await eventually(() => assert.match(hv.agent.status().bindings[0]?.problem ?? '', /lan not found/));

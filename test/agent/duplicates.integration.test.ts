@@ -20,7 +20,7 @@ async function start(t: TestContext, lan: object = {}) {
 }
 
 describe('a VM that may be running on another host (rule 3)', () => {
-  it('a VM does not start on the source of a migration whose end has not been reported', async (t) => {
+  it('a VM cannot start again on its old host while the service still lists its migration as unfinished', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv2.agent.starts.receive(hv2.vm(1));
     await hv2.agent.starts.addNic(hv2.vm(1, 11));
@@ -37,7 +37,7 @@ describe('a VM that may be running on another host (rule 3)', () => {
     assert.deepEqual([host, migrating_to], ['hv1', null]);
   });
 
-  it('a VM does not start from the cache after a migration that the service could not report', async (t) => {
+  it("a VM that migrated away while the service was unreachable does not start again from the old host's cache", async (t) => {
     const { hv1 } = await start(t);
     await hv1.cutOff();
     await hv1.agent.vms.stopped('vm1');
@@ -50,7 +50,7 @@ describe('a VM that may be running on another host (rule 3)', () => {
     assert.equal(await hv1.boot(1), IP);
   });
 
-  it('a VM cannot start with an address that is held for another host, but may migrate with it', async (t) => {
+  it('a deleted VM whose address is still blocked for its old host may migrate to another host, but not start there', async (t) => {
     const { admin, hv2 } = await start(t);
     await admin.vms.delete('vm1');
     await assert.rejects(hv2.boot(1), { code: 'host_mismatch', message: /hv1/ });
@@ -77,7 +77,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
     await assert.rejects(hv1.boot(1), { code: 'store_unavailable' });
   });
 
-  it('an address that an agent may be serving is held if it is released before it expires', async (t) => {
+  it('a leased address that is released early stays blocked while an offline agent may still be serving it', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await admin.vms.set('vm1', { ttl: 86_400, nics: ETH0 });
     await hv1.caughtUp();
@@ -92,7 +92,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
     await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
   });
 
-  it('an address that an agent may be serving is held if its lease is shortened', async (t) => {
+  it('an address whose lease is shortened stays blocked after it expires, because an offline agent may still be serving it', async (t) => {
     const { app, admin, hv1 } = await start(t);
     await admin.vms.set('vm1', { ttl: 86_400, nics: ETH0 });
     await hv1.caughtUp();
@@ -106,7 +106,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
     });
   });
 
-  it('importing an old export does not return a served address to its former VM', async (t) => {
+  it('importing an old export does not return an address to its former VM while a host still serves it to another guest', async (t) => {
     const { admin, hv1 } = await start(t);
     const exported = JSON.parse(await text(admin.export()));
     await hv1.agent.vms.release('vm1');
@@ -115,7 +115,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
     await assert.rejects(admin.import(exported), { code: 'address_reserved', message: /hv1/ });
   });
 
-  it('a served address keeps its network from being split, moved, or deleted until the host is gone', async (t) => {
+  it('a network cannot be split, moved, or deleted while a host may serve one of its addresses, until that host is declared dead', async (t) => {
     const { admin, hv1 } = await start(t, { cidr: '10.9.0.0/24' });
     await hv1.stop();
     const inUse = { code: 'network_in_use', message: /hv1/ };
@@ -144,7 +144,7 @@ describe('a known VM', () => {
     assert.equal(await endOf('vm2'), end);
   });
 
-  it('a known VM starts after its network has lost the name by which the agent knows it', async (t) => {
+  it('a VM that the agent already knows still starts after its network has been renamed', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.networks.update('lan', { name: 'other' });
     assert.equal(await hv1.boot(1), IP);

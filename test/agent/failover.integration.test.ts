@@ -129,12 +129,15 @@ describe('agents with several nodes', () => {
       await expectSpread();
     });
 
-    await t.test('VMs start while a node loses etcd with its feeds open, and one of its agents is idle', async () => {
-      links[2].cut();
-      await bootOn(hosts.slice(0, -1));
-      await expectNames();
-      assert.ok(!inUse().includes(2));
-    });
+    await t.test(
+      'VMs still start when the cluster node that their agents are connected to loses contact with etcd',
+      async () => {
+        links[2].cut();
+        await bootOn(hosts.slice(0, -1));
+        await expectNames();
+        assert.ok(!inUse().includes(2));
+      },
+    );
 
     for (const [index, ip] of addresses.entries()) {
       const { nics } = await admin.vms.get(`vm${index + 1}`);
@@ -186,7 +189,7 @@ describe('an agent with one node', () => {
     assert.deepEqual([await host.start(1), await host.start(2), statuses[0]], ['10.9.0.2', '10.9.0.3', 503]);
   });
 
-  it('an agent waits for the database only for a limited time, and only if a hook would be refused', async (t) => {
+  it('during a database outage, an agent retries a VM start only briefly, and only if the hook would otherwise refuse the start', async (t) => {
     const { app, url, tokenOf } = await startLan(t);
     const host = await new LibvirtHost(t, 'hv1', url, await tokenOf('hv1')).startAgent();
     const { handler } = app;

@@ -121,14 +121,14 @@ describe('an agent with several nodes', () => {
     assert.equal((await request()).status, 200);
   });
 
-  it('an agent does not ask a silent node again during an election', async (t) => {
+  it('while the cluster elects a leader, an agent does not retry a node that has timed out', async (t) => {
     const elects = () => (Date.now() < 7000 ? answers(503, 'store_unavailable') : answers(200))();
     const { request, asked } = clusterOf(t, { [FIRST]: hangs, [SECOND]: elects, [THIRD]: elects });
     assert.equal((await request()).status, 200);
     assert.equal(asked.lastIndexOf(FIRST), 0);
   });
 
-  it('an aborted request stops failing over, and the next request starts at the interrupted node', async (t) => {
+  it("if an agent's request is aborted while it tries a second cluster node, the next request starts at that node", async (t) => {
     const { nodes, asked, send } = clusterOf(t, { [FIRST]: isDown, [SECOND]: hangs });
     const caller = new AbortController();
     const response = send(caller.signal);
@@ -151,13 +151,13 @@ describe('an agent with several nodes', () => {
     assert.equal(failover.server, SECOND);
   });
 
-  it('an agent moves its feed to another node when its node is overloaded', async (t) => {
+  it('an agent moves its event stream to another cluster node when the current node is overloaded', async (t) => {
     const { failover, follow } = clusterOf(t, { [FIRST]: answers(503, 'overloaded'), [SECOND]: staysOpen });
     await follow();
     assert.equal(failover.server, SECOND);
   });
 
-  it('an agent keeps its feed open until another node answers a failed request', async (t) => {
+  it('after a failed request, an agent keeps its event stream open until another cluster node answers', async (t) => {
     const { nodes, request, follow } = clusterOf(t, { [FIRST]: staysOpen, [SECOND]: isDown, [THIRD]: isDown });
     const feed = await follow();
     nodes[FIRST] = answers(503, 'store_unavailable');
@@ -198,7 +198,7 @@ describe('a node without a quorum', () => {
   const body = JSON.stringify({ code: 'store_unavailable', details: { lost_quorum: { reached: 1, total: 3 } } });
   const isAlone: Behavior = () => Promise.resolve(responseOf(503, new PassThrough().end(body)));
 
-  it('an agent asks a node without a quorum first and only once, and only probes the silent nodes', async (t) => {
+  it('if the only responding node has no quorum, an agent sends its next request there, and only probes the other nodes', async (t) => {
     const { asked, request } = clusterOf(t, { [FIRST]: isDown, [SECOND]: isAlone, [THIRD]: isDown });
     assert.match(await (await request()).text(), /reaches only 1 of 3/);
     assert.deepEqual(asked.splice(0), [FIRST, SECOND, `${THIRD}/readyz`]);

@@ -18,7 +18,7 @@ async function start(t: TestContext) {
 }
 
 describe('a start within a fenced group', () => {
-  it('in a fenced group, a start is refused while the former host runs the VM, until it goes silent', async (t) => {
+  it("in a fenced failover group, a VM's start on another host is refused until the host that runs the VM stops responding", async (t) => {
     const { hv1, hv2, admin } = await start(t);
     await assert.rejects(hv2.boot(1), isRunning);
     await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
@@ -27,7 +27,7 @@ describe('a start within a fenced group', () => {
     assert.equal((await admin.hosts.get('hv1')).held_addresses, 1);
   });
 
-  it('in a fenced group, a start is refused for a running VM that has only a floating address', async (t) => {
+  it('in a fenced failover group, a second start of a running VM is refused even if the VM has only a floating address', async (t) => {
     const { hv1, hv2, admin } = await start(t);
     const floating = { floating: true, ip: '10.9.0.6', nic: 'vip', mac: macOf(3) };
     await admin.allocations.create({ network: 'lan', vm_id: 'vm3', host: 'hv1', ...floating });
@@ -36,13 +36,13 @@ describe('a start within a fenced group', () => {
     await assert.rejects(hv2.boot(3), isRunning);
   });
 
-  it('in a fenced group, a host takes over a VM that has just stopped', async (t) => {
+  it('in a fenced failover group, a VM that has just stopped can start on another host', async (t) => {
     const { hv1, hv2 } = await start(t);
     await hv1.agent.vms.stopped('vm1');
     assert.equal(await hv2.boot(1), IP);
   });
 
-  it('a fenced VM keeps the address of its ended transient domain, while an unfenced VM loses it', async (t) => {
+  it('a transient libvirt domain keeps its address after it stops only if its VM is in a fenced failover group', async (t) => {
     const { hv1, hv2, admin } = await start(t);
     for (const id of ['vm1', 'vm2']) await hv1.agent.vms.release(id);
     assert.deepEqual([(await admin.vms.get('vm1')).host, hv1.agent.vms.list()], [null, []]);
@@ -50,7 +50,7 @@ describe('a start within a fenced group', () => {
     assert.equal(await hv2.boot(1), IP);
   });
 
-  it('in a fenced group, a VM that was released while running starts only once its host is silent', async (t) => {
+  it('in a fenced failover group, a VM that was deleted while running starts elsewhere only after its host stops responding', async (t) => {
     const { hv1, hv2, admin } = await start(t);
     await admin.vms.delete('vm1');
     await assert.rejects(hv2.boot(1), isRunning);
@@ -58,21 +58,21 @@ describe('a start within a fenced group', () => {
     assert.equal(await hv2.boot(1), IP);
   });
 
-  it('in a fenced group, a host takes over a VM whose two hosts failed during its migration', async (t) => {
+  it('in a fenced failover group, a third host can start a VM whose source and target hosts both failed during its migration', async (t) => {
     const { hv1, hv2, hv3 } = await start(t);
     await hv2.agent.starts.receive(hv2.vm(1));
     for (const host of [hv1, hv2]) await host.stop();
     assert.equal(await hv3.boot(1), IP);
   });
 
-  it('in a fenced group, only one of two concurrent starts of a VM succeeds', async (t) => {
+  it('in a fenced failover group, only one of two concurrent starts of a VM succeeds', async (t) => {
     const { hv1, hv2, hv3 } = await start(t);
     await hv1.stop();
     const outcomes = await Promise.allSettled([hv2.boot(1), hv3.boot(1)]);
     assert.deepEqual(outcomes.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
   });
 
-  it('a takeover in a fenced group requires the VM and both hosts to be members', async (t) => {
+  it("a host can start a failed host's VM only if the VM and both hosts are in the same fenced failover group", async (t) => {
     const { hv1, hv2, admin, hostOf } = await start(t);
     await hv1.stop();
     await assert.rejects(hv2.boot(2), { code: 'host_mismatch' });

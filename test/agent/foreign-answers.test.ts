@@ -55,7 +55,7 @@ describe('a known VM', () => {
     assert.equal(await hv.boot(1), IP);
   });
 
-  it("a known VM waits for another host's report if the service refuses the start only until then", async (t) => {
+  it('if the service refuses a VM start until another host has reported, the agent retries instead of starting the VM from its cache', async (t) => {
     const { app, hv } = await start(t);
     const { handler } = app;
     app.handler = (request, response) => {
@@ -66,7 +66,7 @@ describe('a known VM', () => {
     assert.equal((await hv.agent.starts.start(hv.vm(1))).isCached, false);
   });
 
-  it('a known VM is refused if the service refuses it or its host, even if a proxy replaces the body', async (t) => {
+  it('an agent does not start a VM from its cache if the service refuses the start, even if a proxy replaces the error body', async (t) => {
     const { hv, answer } = await start(t);
     const conflicts = ['host_mismatch', 'address_taken', 'address_reserved', 'address_mismatch', 'mac_taken'];
     const answers = [
@@ -95,7 +95,7 @@ describe('the 404 of a proxy', () => {
     });
   });
 
-  it("a proxy's 404 does not make the agent give up an address that the pool has lost", async (t) => {
+  it("an agent keeps serving a deleted VM's address if its attempt to register the VM again gets a 404 from a proxy", async (t) => {
     const { admin, hv, answer } = await start(t);
     await hv.stop();
     await admin.hosts.declareDead('hv1', { force: true });

@@ -38,7 +38,7 @@ async function start(t: TestContext) {
 }
 
 describe('a released address that is still served under the former ID of its VM', () => {
-  it("a released address served under its VM's former ID stays held until the agent withdraws it", async (t) => {
+  it("a released address stays blocked until the agent removes it from dnsmasq, even if it is listed there under the VM's former ID", async (t) => {
     const { hv, settle, repair } = await start(t);
     assert.equal(await settle(), 1);
     await repair();
@@ -46,7 +46,7 @@ describe('a released address that is still served under the former ID of its VM'
     assert.deepEqual(servedBy(hv), []);
   });
 
-  it("a released address served under a VM's former ID stays held for a guest that may have leased it", async (t) => {
+  it("a released address that dnsmasq served under a VM's former ID stays blocked until the guest stops", async (t) => {
     const { admin, hv, boot, settle, repair } = await start(t);
     await settle();
     await admin.allocations.create({ network: 'lan', vm_id: UUID, host: 'hv1', mac: macOf(1), ip: '10.9.0.5' });

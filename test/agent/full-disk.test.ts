@@ -63,7 +63,7 @@ describe('a host with a full disk', () => {
     assert.equal(await hv.boot(2), '10.9.0.3');
   });
 
-  it('a host with a full disk stops serving a moved floating address, and no start waits for DNS', async (t) => {
+  it('a host with a full disk stops serving a released floating address, and starts a VM although it cannot update DNS names', async (t) => {
     const { admin, hv } = await start(t);
     const floating = { network: 'lan', floating: true, ip: '10.9.0.6', nic: 'vip', mac: macOf(9), host: 'hv1' };
     const { id } = await admin.allocations.create({ ...floating, vm_id: 'vm1', hostname: 'vip' });
@@ -80,7 +80,7 @@ describe('a host with a full disk', () => {
     assert.equal((await hv.agent.starts.start(hv.vm(1))).failure, undefined);
   });
 
-  it('a host with a full disk withdraws a released address, but confirms the hold only after saving', async (t) => {
+  it('a host with a full disk stops serving a released address, but frees it for other VMs only once it can save its state', async (t) => {
     const { admin, hv, held } = await start(t);
     const repair = fillDisk(t, hv);
     await admin.vms.delete('vm1');
@@ -115,7 +115,7 @@ describe('a host with a full disk', () => {
     await eventually(() => assert.equal(hv.agent.records.find('vm2'), undefined));
   });
 
-  it('a host with a full disk keeps the hold of a guest whose start it could not record', async (t) => {
+  it("a guest's released address stays blocked even if a full disk kept its host from recording the guest's start", async (t) => {
     const { admin, hv, held } = await start(t);
     const repair = fillDisk(t, hv);
     await hv.boot(1);
@@ -145,7 +145,7 @@ describe('a host with a full disk', () => {
     assert.deepEqual(fs.readdirSync(`${hv.settings.state_dir}/vms`), ['vm1.json']);
   });
 
-  it("an agent does not trust an outdated record of a guest's arrival by migration", () => {
+  it('an agent does not conclude from an outdated migration record that a VM last ran on its host', () => {
     for (const arrival of [{ state: 'incoming' }, { state: 'running', news: { hasArrived: true } }] as const) {
       const record = { ...newRecord('vm1'), ...arrival };
       assert.deepEqual([ranHereLast(record, 'hv1'), ranHereLast(asOutdated(record), 'hv1')], [true, false]);

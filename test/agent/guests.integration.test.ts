@@ -37,7 +37,7 @@ async function start(t: TestContext, prepare?: (site: Awaited<ReturnType<typeof 
 }
 
 describe('the address of a guest that is not running', () => {
-  it("a stopped guest's address is held until its images are listed, and then for a saved guest", async (t) => {
+  it("a stopped VM's released address stays blocked until the agent has checked for saved state, and longer if there is any", async (t) => {
     const { admin, hv, keptBy, nextAddress } = await start(t);
     await hv.agent.vms.stopped('vm1');
     await admin.vms.delete('vm1');
@@ -50,7 +50,7 @@ describe('the address of a guest that is not running', () => {
     await keptBy([]);
   });
 
-  it("a stopped guest's address is held for a snapshot, and for a guest that may have reverted to it", async (t) => {
+  it('a released address stays blocked while a snapshot contains it, or a running guest may have reverted to that snapshot', async (t) => {
     const { admin, hv, keptBy } = await start(t);
     await hv.inspect({ vm1: [SNAPSHOT] });
     await hv.agent.vms.stopped('vm1');
@@ -71,7 +71,7 @@ describe('the address of a guest that is not running', () => {
     [{ kind: 'saved' }, undefined],
     [SNAPSHOT, false],
   ] as const) {
-    it(`a ${image.kind} image is not resumed after its address has gone to another VM (resumes: ${resumes})`, async (t) => {
+    it(`a VM does not start from its ${image.kind} memory image after its address has gone to another VM (hook reports a resume: ${resumes})`, async (t) => {
       const { admin, hv, nextAddress } = await start(t);
       await hv.agent.vms.stopped('vm1');
       await hv.inspect({ vm1: [image] });
@@ -114,7 +114,7 @@ describe('the address of a running guest', () => {
     await keptBy([]);
   });
 
-  it("a running guest's address follows the guest to the target of a migration", async (t) => {
+  it('a released address that a running guest may still use stays blocked when the guest migrates to another host', async (t) => {
     const { admin, hv, hostOf, keptBy } = await start(t);
     // Hypervisors report UUIDs. The token of hv2 could not take a VM that a user has entered under a name.
     const id = '0b2f4a0e-1c5d-4e7a-9f3b-6d8c2e1a7b90';
@@ -132,7 +132,7 @@ describe('the address of a running guest', () => {
     await keptBy(['running'], 'hv2');
   });
 
-  it("an agent that has lost its cache does not confirm the release of a running guest's address", async (t) => {
+  it("an agent that has lost its cache keeps a running guest's released address blocked", async (t) => {
     const { admin, hv, keptBy } = await start(t);
     await admin.vms.delete('vm1');
     await hv.stop();
@@ -144,7 +144,7 @@ describe('the address of a running guest', () => {
     await keptBy(['running']);
   });
 
-  it("a running guest's address is held if it expires without the agent, and served without the service", async (t) => {
+  it("if a running guest's lease expires while its agent is down, the address stays blocked, and the agent serves it again", async (t) => {
     const { app, admin, hv, keptBy } = await start(t);
     await admin.vms.set('vm1', { ttl: 6, nics: [ETH0] });
     await eventually(() => assert.deepEqual(hv.lines('dhcp'), [`${SERVED},2m`]));
@@ -163,7 +163,7 @@ describe('the address of a running guest', () => {
     await keptBy(['running']);
   });
 
-  it("a running guest's address survives a release that arrives after the VM has restarted", async (t) => {
+  it('a running guest keeps its address if an outdated release request arrives after the VM has restarted', async (t) => {
     const { admin, hv } = await start(t);
     const { epoch } = await admin.hosts.getVm('hv1', 'vm1');
     await hv.agent.vms.stopped('vm1');
@@ -174,7 +174,7 @@ describe('the address of a running guest', () => {
 });
 
 describe('an agent that has not asked its hypervisor', () => {
-  it('an agent releases nothing until it has queried its hypervisor, not even VMs it saw deleted', async (t) => {
+  it('an agent releases no address until it has queried its hypervisor, not even that of a VM whose deletion it has seen', async (t) => {
     const { admin, hv } = await start(t);
     await hv.cutOff();
     await hv.agent.vms.release('vm1');
@@ -186,7 +186,7 @@ describe('an agent that has not asked its hypervisor', () => {
 });
 
 describe('a VM whose guest may have migrated away', () => {
-  it('a VM that may have migrated away starts from the cache only once the cause of its stop is known', async (t) => {
+  it('without the service, a stopped VM starts only once the agent knows that it did not migrate away', async (t) => {
     const { hv } = await start(t);
     await hv.cutOff();
     await hv.agent.vms.stopped('vm1', { mayHaveLeft: true });
@@ -197,7 +197,7 @@ describe('a VM whose guest may have migrated away', () => {
 });
 
 describe('a clone of a host', () => {
-  it('a cloned host starts and confirms nothing, and serves only running guests, until it is accepted', async (t) => {
+  it('a clone of a hypervisor starts no VM and frees no address until an operator accepts it with host replace', async (t) => {
     const { admin, hv, hostOf, keptBy } = await start(t);
     await hv.boot(2);
     const clone = hostOf('hv1', 'dmi:00000002');
@@ -223,7 +223,7 @@ describe('a clone of a host', () => {
 });
 
 describe('a snapshot with an address in a network that its host no longer serves', () => {
-  it("a snapshot's address in a network that is no longer served does not keep its VM from starting", async (t) => {
+  it('a VM starts although its snapshot has an address in a network that the host no longer serves', async (t) => {
     const other = { name: 'new', cidr: '10.8.0.0/24', unique_mac: true };
     const { admin, hv } = await start(t, (site) => site.admin.networks.add(other));
     await hv.agent.vms.stopped('vm1');

@@ -51,7 +51,7 @@ async function start(t: TestContext) {
 }
 
 describe('a VM whose host returns after it was declared dead', () => {
-  it('a VM that lost its address on a dead host is reported for a day, even across agent restarts', async (t) => {
+  it('a VM that lost its address while its host was declared dead is reported for a day, even across agent restarts', async (t) => {
     const { admin, hv1, clock, loseAddress, messages } = await start(t);
     await hv1.agent.vms.stopped('vm1');
     await loseAddress();
@@ -65,7 +65,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     for (const text of (await messages()).slice(0, 2)) assert.doesNotMatch(text, /has lost/);
   });
 
-  it('a VM is reported while its guest runs with a lost address, but not to a limited token', async (t) => {
+  it('a guest that still runs with an address that its VM has lost is reported, but not to a token limited to some networks', async (t) => {
     const { admin, clientWith, hv1, clock, loseAddress, messages } = await start(t);
     await loseAddress();
     await hv1.start();
@@ -79,7 +79,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     for (const text of await messages()) assert.match(text, RENUMBERED);
   });
 
-  it('a VM with a lost address is not reported as running if it stopped under an older release', async (t) => {
+  it('a VM that has lost its address is not reported as still using it if the guest stopped while an older agent was running', async (t) => {
     const { hv1, loseAddress, messages } = await start(t);
     await loseAddress();
     await hv1.start();
@@ -106,7 +106,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     assert.match((await messages())[2], /Ignoring \S+lost\.json: .* Delete the file/);
   });
 
-  it('a VM with a lost address is reported if it starts before the agent has checked the pool', async (t) => {
+  it('a VM that has lost its address is reported even if it starts before the agent has synchronized with the service', async (t) => {
     const { hv1, loseAddress, messages } = await start(t);
     await hv1.agent.vms.stopped('vm1');
     await loseAddress();
@@ -116,7 +116,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     for (const text of await messages()) assert.match(text, RENUMBERED);
   });
 
-  it('VMs with lost addresses are counted if the report has no room for their names', async (t) => {
+  it("an agent's report gives the number of further VMs that have lost addresses if it has no room for their names", async (t) => {
     const { hv1 } = await start(t);
     const { records } = hv1.agent;
     const [entry] = records.find('vm1')!.dhcp;
@@ -126,7 +126,7 @@ describe('a VM whose host returns after it was declared dead', () => {
   });
 
   for (const fate of ['is still free', 'has moved with it'])
-    it(`a VM on a host that was declared dead is not reported if its address ${fate}`, async (t) => {
+    it(`a VM of a host that was declared dead is not reported as having lost its address if the address ${fate}`, async (t) => {
       const { admin, hv1, hv2, die, messages } = await start(t);
       await hv1.agent.vms.stopped('vm1');
       await die();
@@ -136,7 +136,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     });
 });
 
-it('the agent reads version 2 of lost.json', async (t) => {
+it('the agent reads version 2 of lost.json, its list of VMs that have lost an address', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-lost-'));
   t.after(() => rmSync(dir, { recursive: true }));
   copyFileSync(new URL('fixture-v2-lost/lost.json', import.meta.url), join(dir, 'lost.json'));

@@ -5,14 +5,14 @@ import { newRecord } from '../../src/agent/record.ts';
 
 const entry = (ip: string, mac: string) => ({ vrf: 'default', ip, mac, guarded: true });
 
-it('the agent remembers an address on its old NIC after it moves to a NIC that is then removed', () => {
+it('the agent remembers that a guest may still use an address on its old NIC, after the address moved to a NIC that was then unplugged', () => {
   const booted = { ...newRecord('vm1'), state: 'running', dhcp: [entry('10.9.0.2', 'a'), entry('10.9.0.3', 'b')] };
   const moved = withMemory(booted, { ...booted, dhcp: [entry('10.9.0.3', 'a'), entry('10.9.0.4', 'b')] }, true);
   const unplugged = withMemory(moved, { ...moved, dhcp: [entry('10.9.0.4', 'b')], news: { removedMacs: ['a'] } }, true);
   assert.deepEqual(unplugged.retired, [{ vrf: 'default', ip: '10.9.0.3', mac: 'b' }]);
 });
 
-it('the agent remembers the address of a NIC that returns before its removal is confirmed', () => {
+it("the agent remembers that a guest may still use a NIC's old address if the NIC is unplugged and plugged in again at once", () => {
   const booted = { ...newRecord('vm1'), state: 'running', dhcp: [entry('10.9.0.2', 'a')] };
   const unplugged = withMemory(booted, { ...booted, dhcp: [], news: { removedMacs: ['a'] } }, true);
   const returned = withMemory(unplugged, { ...unplugged, dhcp: [entry('10.9.0.3', 'a')], news: {} }, true);
@@ -20,7 +20,7 @@ it('the agent remembers the address of a NIC that returns before its removal is 
 });
 
 describe('an unknown hold after a restore', () => {
-  it('an agent ignores an unknown hold from a backup, but keeps one that arrives during a dispute', () => {
+  it('an agent keeps an unfamiliar blocked address for a running guest only if the service was already waiting for this host after a restore', () => {
     const running = { ...newRecord('vm'), state: 'running' as const };
     const awaited = { ...running, view: { ...running.view, awaited: 'this_host' as const } };
     const held = { ...awaited, view: { ...awaited.view, held: [{ id: 'res', vrf: 'default', ip: '10.0.0.3' }] } };

@@ -8,7 +8,7 @@ import { Hypervisor } from './site.ts';
 const serves = (host: Hypervisor, ...lines: string[]) => eventually(() => assert.deepEqual(host.lines('hosts'), lines));
 
 describe('the aliases that an agent serves', () => {
-  it("a VM's aliases survive its start, yield to a starting VM's name, and catch up after an outage", async (t) => {
+  it("an agent serves a VM's DNS aliases across restarts and outages, and drops an alias that another VM takes as its host name", async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const host = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await host.boot(1);
@@ -41,7 +41,7 @@ describe('the aliases that an agent serves', () => {
 });
 
 describe('the bridges of a host', () => {
-  it("a host's bridges share the names of one DNS domain, but not across tenants or VRFs, nor DHCP", async (t) => {
+  it('all bridges of a host resolve the names of one DNS domain, unless their networks differ in tenant or VRF', async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const host = new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') });
     await admin.networks.update('lan', { domain: 'vm.test' });

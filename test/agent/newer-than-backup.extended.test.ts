@@ -12,7 +12,7 @@ const IP = '10.9.0.2';
 const [OLD, NEW] = ['dmi:00000001', 'dmi:00000002'];
 
 describe('a host that has joined after the backup', () => {
-  it('after a restore, status names a host that the backup lacks until it rejoins, and nothing blocks', async (t) => {
+  it('after a restore, ippool status names a host that is missing from the backup, until that host joins again', async (t) => {
     const [before, restored] = [await startLan(t), await startLan(t)];
     const options = { token: await before.tokenOf('hv2'), dnsmasqOf: withoutProcess };
     const hv2 = await new Hypervisor(t, 'hv2', before.url, options).start();
@@ -37,7 +37,7 @@ describe('a host that has joined after the backup', () => {
     assert.doesNotMatch(await status(), /host add/);
   });
 
-  it('refused agents are listed only if their names are plain, at most 20, and for 90 seconds', async () => {
+  it('the service lists up to 20 agents whose tokens it has refused, for 90 seconds, and only those with valid host names', async () => {
     let now = 0;
     const agents = new RefusedAgents(() => now);
     const identify = agents.watching(() => {
@@ -53,7 +53,7 @@ describe('a host that has joined after the backup', () => {
 });
 
 describe('a host whose hardware was replaced after the backup', () => {
-  it('a host with newer hardware than the backup starts known VMs until the old machine reports', async (t) => {
+  it("if a restored backup knows only a host's old hardware, the new machine starts known VMs unless the old machine reports too", async (t) => {
     const { app, url, admin, tokenOf } = await startLan(t);
     const token = await tokenOf('hv1');
     const machineOf = (mark: string) =>

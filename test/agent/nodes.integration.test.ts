@@ -64,7 +64,7 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
     rmSync(folder, { recursive: true });
   });
 
-  it("an agent and a login that know one node's URL discover the other nodes", async () => {
+  it("an agent and a logged-in CLI that know one cluster node's URL discover the other nodes", async () => {
     saveLogin({ server: urls[0], token: adminToken, ca }, env);
     // Both give up on a node that is slow or not ready, and try again the next time.
     await eventually(
@@ -79,7 +79,7 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
     assert.match(await succeeds(`status --server ${urls[2]}`), /node 3 of 3/);
   });
 
-  it('an agent and a login discover no nodes through a proxy', async (t) => {
+  it('an agent that reaches the cluster through a proxy does not discover the nodes behind it', async (t) => {
     const proxy = createServer((socket) => {
       const node = connect(Number(new URL(urls[0]).port), '127.0.0.1').on('error', () => socket.destroy());
       socket.on('error', () => node.destroy()).pipe(node);
@@ -95,7 +95,7 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
     assert.deepEqual(nodes.servers, [server]);
   });
 
-  it('an agent and a login send no token to a node with another CA', async () => {
+  it('an agent and a logged-in CLI do not use a cluster node whose certificate is from another CA', async () => {
     await members.node(3).stop();
     await members.start(3, ['--tls-auto', '--tls-dir', join(folder, 'other')]);
     const stranger = members.node(3).url;
@@ -111,7 +111,7 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
     assert.match((await ippool(['status', '--server', stranger], { env })).stderr, /cannot be verified/);
   });
 
-  it('an agent and a login follow a node to its new URL', async () => {
+  it('an agent and a logged-in CLI follow a cluster node to its new URL', async () => {
     await members.node(3).stop();
     urls[2] = (await members.start(3)).url;
     const { client, nodes } = agentOf('hv1');
@@ -126,7 +126,7 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
     );
   });
 
-  it('an agent and a login work after a restart while their first node is down, and keep that node', async () => {
+  it('an agent and a logged-in CLI work while their configured cluster node is down, and keep that node in their list', async () => {
     await members.node(1).stop();
     const { client, nodes } = agentOf('hv1');
     await eventually(() => client.networks.list());
@@ -136,7 +136,7 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
     assert.notEqual((await ippool(['status', '--server', urls[0]], { env })).code, 0, 'a named node is not replaced');
   });
 
-  it('an agent and a login forget their first node when it is removed from the cluster', async () => {
+  it('an agent and a logged-in CLI forget their configured node when it is removed from the cluster', async () => {
     await succeeds('cluster remove-node 1');
     const { client, nodes } = agentOf('hv1');
     await eventually(

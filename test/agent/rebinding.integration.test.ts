@@ -28,7 +28,7 @@ async function start(t: TestContext) {
 
 describe('a bridge that is bound to another network while a guest runs', () => {
   for (const when of ['before', 'afterwards']) {
-    it(`a rebound bridge holds an address that is released ${when} until its guest has stopped`, async (t) => {
+    it(`when a bridge is switched to another network, an address released ${when} stays blocked until its guest has stopped`, async (t) => {
       const { admin, hv, rebind, keptBy, allocate } = await start(t);
       if (when === 'afterwards') await rebind();
       await admin.vms.delete('vm1');
@@ -42,7 +42,7 @@ describe('a bridge that is bound to another network while a guest runs', () => {
   }
 
   for (const when of ['before', 'during']) {
-    it(`a bridge rebound ${when} a restore keeps a running guest's address from other VMs`, async (t) => {
+    it(`switching a bridge to another network ${when} a restore does not let a running guest's address go to other VMs`, async (t) => {
       const { app, admin, hv, rebind, keptBy, allocate } = await start(t);
       const restored = [...app.reducers.afterRestore(app.clock.now)];
       if (when === 'before') await rebind();
@@ -63,7 +63,7 @@ describe('a bridge that is bound to another network while a guest runs', () => {
     });
   }
 
-  it("after a restore, a rebound bridge's former network waits for the host whose guest still runs", async (t) => {
+  it('after a restore, a network allocates nothing until a host with a guest in it reports, even if that host now serves another network', async (t) => {
     const { app, hv, rebind, allocate } = await start(t);
     await rebind();
     await hv.stop();
@@ -71,7 +71,7 @@ describe('a bridge that is bound to another network while a guest runs', () => {
     await assert.rejects(allocate('second'), { code: 'agents_pending' });
   });
 
-  it("an operator can delete a bridge's former network while a guest still runs", async (t) => {
+  it('after a bridge is switched to another network, an operator can delete the former network while a guest still runs', async (t) => {
     const { admin, rebind, keptBy } = await start(t);
     await rebind();
     await admin.networks.update('lan', { drain: true });

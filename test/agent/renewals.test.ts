@@ -15,7 +15,7 @@ const recordOf = (...retired: object[]) =>
 const leases = (...expiries: string[]) => new Map(expiries.map((expiry, index) => [`default 10.0.1.${index}`, expiry]));
 
 describe('a retired address', () => {
-  it('a retired address is given up only after its NIC renews a lease during the current run', () => {
+  it("a guest's replaced address is freed only after its NIC has renewed its DHCP lease since the guest last started or reverted", () => {
     const renewals = new Renewals();
     const record = recordOf(OLD);
     for (const each of [leases(), leases('1', '1'), leases(), leases('1', '2')])
@@ -24,14 +24,14 @@ describe('a retired address', () => {
     assert.deepEqual(renewals.givenUp(record, leases('2')), [OLD]);
   });
 
-  it('a retired address stays while its MAC is unknown and the guest has an unserved NIC', () => {
+  it("a guest's replaced address is not freed if its MAC is unknown and the guest has a NIC that ippool does not serve", () => {
     const renewals = new Renewals();
     const record = recordOf(OLD, { vrf: 'default', ip: '10.0.0.3' });
     renewals.givenUp(record, leases('1', '1'), true);
     assert.deepEqual(renewals.givenUp(record, leases('2', '2'), true), [OLD]);
   });
 
-  it('a retired address with an unknown MAC is given up only after every NIC has renewed its lease', () => {
+  it("a guest's replaced address whose MAC is unknown is freed only after every NIC has renewed its DHCP lease", () => {
     const renewals = new Renewals();
     const record = recordOf({ ...OLD, mac: undefined });
     const counts = [leases('1', '1'), leases('2', '1'), leases('2', '2')].map(
@@ -40,7 +40,7 @@ describe('a retired address', () => {
     assert.deepEqual(counts, [0, 0, 1]);
   });
 
-  it('a retired address is given up once one address of its NIC is renewed, as dnsmasq offers only one', () => {
+  it("a guest's replaced address is freed once its NIC renews one of two current addresses, because dnsmasq offers only one", () => {
     const renewals = new Renewals();
     const record = recordOf(OLD);
     const twice = { ...record, dhcp: record.dhcp.map((entry) => ({ ...entry, mac: 'a' })) };
@@ -48,7 +48,7 @@ describe('a retired address', () => {
     assert.deepEqual(renewals.givenUp(twice, leases('2')), [OLD]);
   });
 
-  it('the renewal of a retired address is read from the lease files of dnsmasq and libvirt', () => {
+  it('the agent reads lease expiry times from the lease files of both dnsmasq and libvirt', () => {
     const json = '[{"ip-address":"10.0.1.0","mac-address":"52:54:00:00:00:01","expiry-time":17}]';
     for (const text of [json, '17 52:54:00:00:00:01 10.0.1.0 * *\nduid 00:01\n18 52:54:00:00:00:02 10.0.1.1'])
       assert.deepEqual([...parseExpiries(text)], [['10.0.1.0', '17']]);

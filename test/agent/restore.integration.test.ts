@@ -49,7 +49,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     await assert.rejects(stale.boot(1), { code: 'host_mismatch' });
   });
 
-  it('after a restore, a VM goes to the host with the later start, even if the other registered first', async (t) => {
+  it('after a restore, a VM that two hosts report goes to the host that started it last, even if the other reported first', async (t) => {
     const { stale, current, recovered, holder } = await start(t);
     await stale.start();
     await recovered('stale');
@@ -61,7 +61,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     await assert.rejects(stale.boot(1), { code: 'host_mismatch' });
   });
 
-  it('after a restore, a host gives up a VM that was only assigned to it, so the restore can end', async (t) => {
+  it('after a restore, a host gives up a VM that it never started to the host that runs the VM', async (t) => {
     const { stale, current, recovered, holder } = await start(t);
     for (const hv of [stale, current]) forgetEpoch(hv);
     editCache(stale, (text) => text.replace('"state":"stopped"', '"state":"unknown"'));
@@ -72,7 +72,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     assert.deepEqual([await holder(), current.lines('dhcp'), stale.lines('dhcp')], ['current', SERVED, []]);
   });
 
-  it('after a restore, a VM keeps the address that another host served, as its guest may have leased it', async (t) => {
+  it("after a restore, an address that a VM's former host served stays blocked, because the guest may have leased it", async (t) => {
     const { admin, stale, current, recovered } = await start(t);
     editCache(stale, (text) => text.replaceAll('10.9.0.2', '10.9.0.7'));
     await current.start();
@@ -87,7 +87,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     );
   });
 
-  it('after a restore, a VM with unknown epochs waits for an operator, and keeps its running address', async (t) => {
+  it('after a restore, if two hosts report one VM and the order of its starts is unknown, an operator decides, and the guest keeps its address', async (t) => {
     const { admin, stale, current, recovered, holder } = await start(t);
     for (const hv of [stale, current]) forgetEpoch(hv);
     await stale.start();
@@ -106,7 +106,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
 });
 
 describe('an address that a restored backup gives to a deleted VM', () => {
-  it('an address that a backup gives to a deleted VM blocks no others, and the advised release frees it', async (t) => {
+  it("if a restored backup gives a VM's address to a deleted VM, the agent advises the release that resolves the conflict", async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
     const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
@@ -131,7 +131,7 @@ describe('an address that a restored backup gives to a deleted VM', () => {
     assert.equal(await hv2.boot(3), '10.9.0.2');
   });
 
-  it('a disputed address stays disputed after a cache loss, and is held once the other lease expires', async (t) => {
+  it('after a restore, an address that a guest uses but another owner has leased is blocked once that lease expires, even after a cache loss', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1'), hasHypervisor: true }).start();
     await hv.boot(1);
@@ -164,7 +164,7 @@ describe('an address that a restored backup gives to a deleted VM', () => {
 });
 
 describe('a replaced address that a restored backup gives to another VM', () => {
-  it('a replaced address that a backup gives to another VM is reported, and held again once released', async (t) => {
+  it("if a restored backup gives a running guest's old address to another VM, the agent reports it, and blocks the address once it is released", async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -183,7 +183,7 @@ describe('a replaced address that a restored backup gives to another VM', () => 
 });
 
 describe('a lost address that is held for another running guest of the host', () => {
-  it('a lost address that is held for another guest is registered after the advised VM restart', async (t) => {
+  it('after a restore, a VM gets its address back once the other guest that may still use the address stops, as the agent advises', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -204,7 +204,7 @@ describe('a lost address that is held for another running guest of the host', ()
 });
 
 describe('a released address that another host has taken for itself', () => {
-  it('a released address that another host has taken stays held, and does not keep a restore open', async (t) => {
+  it("a restore finishes although a running guest's released address has become another hypervisor's own, and the address stays blocked", async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -239,7 +239,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
   }
 
   for (const ip of ['10.9.0.2', '10.9.0.5']) {
-    it(`after a restore, a NIC cached under two IDs registers only for its domain, and keeps ${ip}`, async (t) => {
+    it(`after a restore, a NIC that the agent has cached under two VM IDs is registered only under its libvirt UUID, and keeps ${ip} from others`, async (t) => {
       const { admin, hv, restore, recovered } = await remembering(t, ip);
       await restore();
       await recovered();
@@ -248,7 +248,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
     });
   }
 
-  it("a host gives up a NIC's manually entered VM ID even if it was cached before a resize", async (t) => {
+  it("after a restore, an agent drops a NIC's duplicate record under a user's VM ID, even if the record predates a resize of the network", async (t) => {
     const { hv, restore, recovered } = await remembering(t, '10.9.0.2');
     editCache(hv, (text) => text.replaceAll('10.9.0.0/29', '10.9.0.0/30'), 'entered');
     await restore();
@@ -269,7 +269,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
 });
 
 describe('a VM that has migrated away, and that a restored backup assigns to its former host', () => {
-  it('a migrated VM that a backup assigns to its former host causes no dispute, nor starts from cache', async (t) => {
+  it('if a restored backup assigns a migrated VM to its former host, that host reports no conflict, and does not start the VM from its cache', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);

@@ -16,15 +16,15 @@ describe('a guest that was saved to a file before the agent had inspected it', (
     return refuseUnknownMemory(record, { macs: [mac], isFromFile: true, hasKeptAllAddresses });
   }
 
-  it('a guest saved before the agent inspected it resumes if its VM has kept every address', async () => {
+  it('a saved guest whose addresses the agent never recorded may resume if its VM has kept every address', async () => {
     await assert.doesNotReject(resume());
   });
 
-  it('a guest saved before the agent inspected it is refused if its VM has lost an address', async () => {
+  it('a saved guest whose addresses the agent never recorded is refused if its VM has lost an address', async () => {
     await assert.rejects(resume({ hasKeptAll: false }), { code: 'address_mismatch' });
   });
 
-  it('a guest saved before the agent inspected it is refused if a held address is about to be freed', async () => {
+  it("a saved guest whose addresses the agent never recorded is refused if one of its VM's released addresses is about to be freed", async () => {
     const held = [hold, { ...hold, id: 'res-2', ip: '10.9.0.3' }];
     await assert.rejects(resume({ held }), { code: 'address_mismatch' });
   });

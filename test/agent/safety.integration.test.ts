@@ -94,42 +94,48 @@ for (const [name, skip, nodes, makeStore] of STORES) {
         assert.ok(hv2.lines('options').includes('tag:ippool-10.9.0.0_24,option:router,10.9.0.1'));
       });
 
-      await t.test("a migration's target host begins the migration with its own token (rule 9)", async () => {
-        await assert.rejects(hv2.boot(1), { code: 'host_mismatch' });
-        await hv2.agent.starts.receive(hv2.vm(1));
-        assert.ok(hv2.lines('dhcp').includes(line(1, '10.9.0.2')));
-        await hv2.agent.vms.stopped('vm1');
-        await eventually(async () => {
-          const { host, migrating_to } = await admin.vms.get('vm1');
-          assert.deepEqual(
-            [host, migrating_to, hv2.agent.vms.get('vm1'), await held('hv2')],
-            ['hv1', null, undefined, 0],
-          );
-        });
-        await hv2.agent.starts.receive(hv2.vm(1));
-        await hv2.agent.vms.running('vm1');
-        await hv1.agent.vms.stopped('vm1');
-        await hv1.agent.vms.release('vm1');
-        await eventually(async () => assert.deepEqual([hv1.lines('dhcp'), await held('hv1')], [[], 0]));
-        const { host, nics } = await admin.vms.get('vm1');
-        assert.deepEqual([host, nics[0]?.addresses[0]?.ip], ['hv2', '10.9.0.2']);
-      });
+      await t.test(
+        'the target host of a migration needs only its own token to begin and complete the migration (rule 9)',
+        async () => {
+          await assert.rejects(hv2.boot(1), { code: 'host_mismatch' });
+          await hv2.agent.starts.receive(hv2.vm(1));
+          assert.ok(hv2.lines('dhcp').includes(line(1, '10.9.0.2')));
+          await hv2.agent.vms.stopped('vm1');
+          await eventually(async () => {
+            const { host, migrating_to } = await admin.vms.get('vm1');
+            assert.deepEqual(
+              [host, migrating_to, hv2.agent.vms.get('vm1'), await held('hv2')],
+              ['hv1', null, undefined, 0],
+            );
+          });
+          await hv2.agent.starts.receive(hv2.vm(1));
+          await hv2.agent.vms.running('vm1');
+          await hv1.agent.vms.stopped('vm1');
+          await hv1.agent.vms.release('vm1');
+          await eventually(async () => assert.deepEqual([hv1.lines('dhcp'), await held('hv1')], [[], 0]));
+          const { host, nics } = await admin.vms.get('vm1');
+          assert.deepEqual([host, nics[0]?.addresses[0]?.ip], ['hv2', '10.9.0.2']);
+        },
+      );
 
-      await t.test('an address of an offline agent is held, also after kill -9 of the service (rule 1)', async () => {
-        await hv2.agent.vms.stopped('vm2');
-        await hv2.cutOff();
-        await admin.vms.delete('vm2');
-        await crash();
-        await serve();
-        assert.equal(await hv1.boot(3), '10.9.0.4');
-        assert.equal(await hv2.boot(2), '10.9.0.3');
-        await hv2.reconnect();
-        assert.deepEqual([await held('hv2'), hv2.lines('dhcp').includes(line(2, '10.9.0.3'))], [1, true]);
-        await hv2.agent.vms.stopped('vm2');
-        await eventually(async () => assert.equal(await held('hv2'), 0));
-        assert.deepEqual(hv2.lines('dhcp'), [line(1, '10.9.0.2')]);
-        assert.equal(await hv1.boot(4), '10.9.0.3');
-      });
+      await t.test(
+        'a released address stays blocked while its agent is offline, even after kill -9 of the service (rule 1)',
+        async () => {
+          await hv2.agent.vms.stopped('vm2');
+          await hv2.cutOff();
+          await admin.vms.delete('vm2');
+          await crash();
+          await serve();
+          assert.equal(await hv1.boot(3), '10.9.0.4');
+          assert.equal(await hv2.boot(2), '10.9.0.3');
+          await hv2.reconnect();
+          assert.deepEqual([await held('hv2'), hv2.lines('dhcp').includes(line(2, '10.9.0.3'))], [1, true]);
+          await hv2.agent.vms.stopped('vm2');
+          await eventually(async () => assert.equal(await held('hv2'), 0));
+          assert.deepEqual(hv2.lines('dhcp'), [line(1, '10.9.0.2')]);
+          assert.equal(await hv1.boot(4), '10.9.0.3');
+        },
+      );
 
       await t.test(
         'after a restore, nothing is allocated until all agents have registered again (rule 8)',
@@ -158,35 +164,44 @@ for (const [name, skip, nodes, makeStore] of STORES) {
         },
       );
 
-      await t.test('a host that is declared dead gives up its held addresses and its VMs (rule 1)', async () => {
-        await hv2.stop();
-        await admin.vms.delete('vm6');
-        await assert.rejects(cli('host', 'declare-dead', 'hv2'), /host_alive/);
-        await cli('host', 'declare-dead', 'hv2', '--force');
-        assert.deepEqual([await hv1.boot(8), await hv1.boot(1)], ['10.9.0.6', '10.9.0.2']);
-        await hv2.start();
-        await hv2.agent.vms.stopped('vm1');
-        await eventually(() => assert.deepEqual(hv2.lines('dhcp'), []));
-        assert.deepEqual([(await admin.vms.get('vm1')).host, (await admin.hosts.get('hv2')).status], ['hv1', 'online']);
-      });
-
-      await t.test('a replacement or a restore that is sent twice at once takes effect once', async () => {
-        const clients = [admin, new Client({ server: last, token })];
-        await admin.allocations.create({ network: 'lan', vm_id: 'plain', ip: '10.9.0.99' });
-        for (const [id, ip] of Object.entries({ vm3: '10.9.0.100', plain: '10.9.0.101' })) {
-          const replaced = await Promise.all(clients.map(({ vms }) => vms.replaceAddresses(id, { ips: [ip] })));
-          assert.equal(replaced.flatMap(({ released }) => released).length, 1);
-          await admin.vms.delete(id);
-          const results = await Promise.all(clients.map(({ vms }) => vms.restore(id)));
+      await t.test(
+        'declaring a host dead frees the addresses that were blocked for it, and lets other hosts start its VMs (rule 1)',
+        async () => {
+          await hv2.stop();
+          await admin.vms.delete('vm6');
+          await assert.rejects(cli('host', 'declare-dead', 'hv2'), /host_alive/);
+          await cli('host', 'declare-dead', 'hv2', '--force');
+          assert.deepEqual([await hv1.boot(8), await hv1.boot(1)], ['10.9.0.6', '10.9.0.2']);
+          await hv2.start();
+          await hv2.agent.vms.stopped('vm1');
+          await eventually(() => assert.deepEqual(hv2.lines('dhcp'), []));
           assert.deepEqual(
-            results.filter(({ restored }) => restored).map(({ nics }) => nics[0]?.addresses[0]?.ip),
-            [ip],
+            [(await admin.vms.get('vm1')).host, (await admin.hosts.get('hv2')).status],
+            ['hv1', 'online'],
           );
-        }
-        for (const ip of ['10.9.0.4', '10.9.0.99'])
-          await assert.rejects(admin.allocations.create({ network: 'lan', ip }), { code: 'address_reserved' });
-        await eventually(() => assert.ok(hv1.lines('dhcp').includes(line(3, '10.9.0.100'))));
-      });
+        },
+      );
+
+      await t.test(
+        "a request to replace a VM's address or to restore a VM takes effect once if it is sent twice at the same time",
+        async () => {
+          const clients = [admin, new Client({ server: last, token })];
+          await admin.allocations.create({ network: 'lan', vm_id: 'plain', ip: '10.9.0.99' });
+          for (const [id, ip] of Object.entries({ vm3: '10.9.0.100', plain: '10.9.0.101' })) {
+            const replaced = await Promise.all(clients.map(({ vms }) => vms.replaceAddresses(id, { ips: [ip] })));
+            assert.equal(replaced.flatMap(({ released }) => released).length, 1);
+            await admin.vms.delete(id);
+            const results = await Promise.all(clients.map(({ vms }) => vms.restore(id)));
+            assert.deepEqual(
+              results.filter(({ restored }) => restored).map(({ nics }) => nics[0]?.addresses[0]?.ip),
+              [ip],
+            );
+          }
+          for (const ip of ['10.9.0.4', '10.9.0.99'])
+            await assert.rejects(admin.allocations.create({ network: 'lan', ip }), { code: 'address_reserved' });
+          await eventually(() => assert.ok(hv1.lines('dhcp').includes(line(3, '10.9.0.100'))));
+        },
+      );
     });
   });
 }

@@ -77,7 +77,7 @@ for (const { version, vms } of FIXTURES) {
       }
     });
 
-    it("an old state folder keeps a retired address's hold until the guest has stopped without an image", async (t) => {
+    it("an agent with an earlier release's state folder keeps a guest's replaced address blocked until the guest stops without saved state", async (t) => {
       const hv = await open(t, version);
       await hv.inspect();
       assert.deepEqual(await keepersOfRetired(hv), ['running']);
@@ -90,7 +90,7 @@ for (const { version, vms } of FIXTURES) {
 }
 
 describe('a state folder with the optional fields of version 2', () => {
-  it("the agent keeps all optional fields of a version 2 state folder, and reads the hook's note", async (t) => {
+  it("the agent keeps all optional fields of a version 2 state folder, and reads the hook's record of a forced start", async (t) => {
     const hv = await open(t, '2-optional');
     assert.equal(hv.lines('dhcp').length, 4);
     await hv.inspect();

@@ -186,7 +186,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.drops(1, arp('10.10.0.6'));
   });
 
-  it('the port filter passes a replaced address until its hold ends, also after a migration', async (t) => {
+  it('the port filter lets a guest use its replaced address until the guest stops, even after a migration', async (t) => {
     const lab = await startLab(t);
     const { host, wire, admin, boot } = lab;
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.4'] });
@@ -202,7 +202,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.drops(1, arp('10.9.0.2'));
   });
 
-  it('the port filter drops nothing after a lost cache or a restore, or with an older service', async (t) => {
+  it('the port filter drops no packets while its data may be incomplete: after a lost cache or a restore, or with an older service', async (t) => {
     const { host, wire, app } = await startLab(t);
     await host.stopAgent();
     rmSync(host.hv.settings.state_dir, { recursive: true });
@@ -264,7 +264,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.passes(['vnet1', macOf(4)], FREE);
   });
 
-  it('the hook clears filtered ports without the agent, and a forced start is filtered later', async (t) => {
+  it("while the agent is down, the libvirt hook lifts a port's filter rules, and the returning agent filters a force-started guest again", async (t) => {
     const lab = await startLab(t);
     const { host, wire } = lab;
     await host.stopAgent();

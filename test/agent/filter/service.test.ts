@@ -10,7 +10,7 @@ import { startLan } from '../service.ts';
 const JOURNAL = new URL('../../store/journal/fixture-v9-filter/journal-0.jsonl', import.meta.url);
 
 describe('the service and port filters', () => {
-  it("the service tells port filters to guard a network's ranges and gateway, and follows changes", async (t) => {
+  it('the service tells port filters which addresses to protect: the gateway and the ranges, without exclusions and allocated ranges', async (t) => {
     const { admin } = await startLan(t);
     const network = 'office';
     const shape = {
@@ -31,7 +31,7 @@ describe('the service and port filters', () => {
     assert.equal((await guarded([]))![1], '10.1.0.100-10.1.0.149');
   });
 
-  it('the service stops showing the filter findings of a host that has gone silent', async (t) => {
+  it("the service stops showing a host's port filter violations once that host has stopped reporting", async (t) => {
     const { app, admin } = await startLan(t);
     const { ip } = await admin.allocations.create({ network: 'lan', vm_id: 'web' });
     const finding = {
@@ -52,7 +52,7 @@ describe('the service and port filters', () => {
     assert.deepEqual(await counts(), [0, 0]);
   });
 
-  it('filter findings and exemptions are read from a format 9 journal, and a snapshot keeps them', async (t) => {
+  it('port filter violations and exemptions are read from a format 9 journal, and a snapshot keeps them', async (t) => {
     const place = await Place.make(t);
     await place.restore(new Map([['journal-0.jsonl', readFileSync(JOURNAL)]]));
     const reducers = reducersOf();

@@ -12,7 +12,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
   for (const mode of ['report', 'enforce'] as const) {
     const [outcome, blocked] = mode === 'enforce' ? (['drops', true] as const) : (['passes', false] as const);
 
-    it(`the filter ${outcome} and reports use of another VM's address, the gateway, or a free one (${mode})`, async (t) => {
+    it(`in ${mode} mode, the port filter ${outcome} and reports packets that use another VM's address, the gateway, or a free address`, async (t) => {
       const { wire, findings, admin, app, clientWith, token } = await startLab(t, mode);
       const frames = [
         ...['10.9.0.1', '10.9.0.2', '10.9.0.5'].flatMap((ip) => [arp(ip), ipv4(ip)]),
@@ -46,7 +46,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
       assert.equal((await clientWith(token).hosts.get('hv1')).filter_findings, undefined);
     });
 
-    it(`the filter ${outcome} and reports rogue servers, and a new NIC with another VM's MAC (${mode})`, async (t) => {
+    it(`in ${mode} mode, the port filter ${outcome} and reports a guest's DHCP replies, router advertisements, and use of another VM's MAC`, async (t) => {
       const { host, wire, findings } = await startLab(t, mode);
 
       host.domain(2).xml = guestXml(2, [nicXml(2), nicXml(3, 1)]);
@@ -67,7 +67,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     });
   }
 
-  it('the port filter reports a wrong address that it has let pass as a sighting', async (t) => {
+  it("when the port filter only reports a guest's wrong address, the service records that address as seen on the network", async (t) => {
     const { host, wire, app } = await startLab(t, 'report');
     host.hv.settings.bindings[0]!.observe = true;
     await wire.passes(2, arp('10.9.0.5'));
@@ -79,7 +79,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     );
   });
 
-  it("neighbors keep the owner's MAC when an old VM image resumes with the owner's address", async (t) => {
+  it('when a saved guest resumes with an address that now belongs to another VM, ARP tables keep the MAC of that other VM', async (t) => {
     const { host, wire, boot, admin } = await startLab(t);
     await host.destroy(1);
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.5'] });
@@ -97,7 +97,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     assert.match(neighbor, new RegExp(`lladdr ${macOf(3)}`));
   });
 
-  it('the port filter still drops packets when its set of findings is full', async (t) => {
+  it('the port filter still drops packets when the nftables set that records violations is full', async (t) => {
     const { host, wire } = await startLab(t);
     await host.stopAgent();
     await wire.run(

@@ -40,7 +40,7 @@ function startReporter(t: TestContext, count: number) {
 }
 
 describe('the reports about guests', () => {
-  it('guest reports send thousands of VMs in small parts, and then only the changes', async (t) => {
+  it('an agent reports the state of thousands of guests in small batches, and afterwards only the changes', async (t) => {
     const { records, expiries, round } = startReporter(t, 3000);
     const sizes = async () => (await round()).map(({ addresses }) => addresses.length);
     assert.deepEqual(await sizes(), Array(15).fill(200));
@@ -52,7 +52,7 @@ describe('the reports about guests', () => {
     assert.deepEqual(await sizes(), [1]);
   });
 
-  it('a guest report follows a VM start after 2 s, even on a host with 5,000 VMs', async (t) => {
+  it("an agent reports a guest's state within 2 seconds of its start, even on a host with 5,000 VMs", async (t) => {
     const { records, round } = startReporter(t, 5000);
     await round();
     records.all[7].state = 'running';
@@ -61,14 +61,14 @@ describe('the reports about guests', () => {
     assert.deepEqual(sent, ['10.9.0.7']);
   });
 
-  it('guest reports back off while they fail', async (t) => {
+  it('an agent sends its reports about guests less often while they fail', async (t) => {
     const { service, round } = startReporter(t, 1);
     service.isDown = true;
     for (let count = 0; count < 60; count++) await round();
     assert.ok(service.calls >= 10 && service.calls < 30, `${service.calls} calls`);
   });
 
-  it('guest reports say that an address is left to a router, unless the service refuses that field', async (t) => {
+  it("an agent reports that a router's DHCP serves a guest's address, unless an older service refuses that field", async (t) => {
     const { book, records, service, round } = startReporter(t, 1);
     book.userOf = () => ({ ...records.all[0], view: { vm: { nics: [] } } });
     Object.assign(book.segments[0], { isLeftToRouter: () => true, nameFaultAt: () => undefined });
@@ -79,7 +79,7 @@ describe('the reports about guests', () => {
     assert.deepEqual(await sent(), [['running', undefined]]);
   });
 
-  it('guest reports keep a refused start through an outage', async (t) => {
+  it('an agent keeps the record of a refused VM start during a service outage, and reports it afterwards', async (t) => {
     const { reporter, service, round } = startReporter(t, 0);
     service.isDown = true;
     reporter.refused({ id: 'vm1', nics: [] }, 'No service');

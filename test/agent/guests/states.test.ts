@@ -16,7 +16,7 @@ function watch() {
 }
 
 describe('the state of a guest', () => {
-  it("a guest's state allows time to boot, and is stable across a renewal or one incomplete reading", () => {
+  it('a guest without a DHCP lease counts as booting at first, and a leased guest stays leased if one reading misses its lease', () => {
     const { states, read } = watch();
     states.started(record, false, 0);
     assert.deepEqual([read(undefined, 1), read()], ['booting', 'never']);
@@ -30,7 +30,7 @@ describe('the state of a guest', () => {
     assert.deepEqual([read('100'), read('200')], ['earlier', 'current']);
   });
 
-  it('a lease is expected from a guest that was found running, but only for the duration of a boot', () => {
+  it('the agent watches for the DHCP lease of a guest that it finds running, but only for as long as a boot may take', () => {
     const { states, read } = watch();
     const expects = (now: number, expiry?: string) => {
       read(expiry, now);
@@ -41,7 +41,7 @@ describe('the state of a guest', () => {
     assert.deepEqual([expects(BOOT_MS), expects(BOOT_MS, '100')], [true, false]);
   });
 
-  it("a guest is reported with another server's lease only if that is its latest since the start", () => {
+  it("the agent reports a guest's lease from another DHCP server only if it is the guest's latest lease since it started", () => {
     const states = new GuestStates();
     states.started(record, false, 100);
     const router = { server: '10.9.0.1', ip: '10.9.0.6', isOwn: false, at: 200 };

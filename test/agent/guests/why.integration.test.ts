@@ -83,7 +83,7 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
   });
   after(() => host.machine.stop());
 
-  it('ippool why finds nothing wrong with a linked VM that has its leases', async () => {
+  it('ippool why finds nothing wrong with a VM that is matched to a libvirt domain and has its DHCP leases', async () => {
     await configure(HEALTHY, 'fd88::11/64 nodad');
     await Promise.all([lease(HEALTHY), solicit(HEALTHY, 'LL')]);
     await until(idOf(HEALTHY), 'has leased 10.88.0.11.*has leased fd88::11');
@@ -101,7 +101,7 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('10.88.0.13', 'Lease', new RegExp(`${PRINTER}.*declined`));
   });
 
-  it('ippool why blames the lease for a guest without a DHCP client', async () => {
+  it('ippool why points to the missing DHCP lease if a guest runs no DHCP client', async () => {
     await until(idOf(SILENT), 'no lease of 10.88.0.12');
     await assertWhy(macOf(SILENT), 'Lease', /runs a DHCP client/);
   });
@@ -114,7 +114,7 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('web12', undefined, /needs no lease/);
   });
 
-  it("ippool why blames the lease after a guest's DUID has changed", async () => {
+  it('ippool why explains that a guest gets no DHCPv6 lease because its DUID has changed', async () => {
     await configure(REINSTALLED, 'fd88::15/64 nodad');
     await solicit(REINSTALLED, 'LL');
     await until(idOf(REINSTALLED), 'has leased fd88::15');
@@ -135,12 +135,12 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('web17', 'MAC', /allocation edit 10.88.0.17 --mac/);
   });
 
-  it('ippool why blames the allocation if the VM was deleted', async () => {
+  it('ippool why reports that a deleted VM has no allocation, and suggests vm restore', async () => {
     await host.run(`curl -sf -X DELETE ${API}/vms/${idOf(OTHER)}`);
     await assertWhy(idOf(OTHER), 'Allocation', /vm restore/);
   });
 
-  it('ippool why names a misspelled host, about which the declaration has warned', async () => {
+  it('ippool vm set warns about a misspelled hypervisor name, and ippool why suggests the correction', async () => {
     const output = await host.run('ippool vm set typo --network lan --ip 10.88.0.20 --mac auto --host hvv1 2>&1');
     assert.match(output, /Warning: DHCP will not serve this VM.*Did you mean hv1\?/);
     await assertWhy('typo', 'Host', /vm move typo --to hv1/);

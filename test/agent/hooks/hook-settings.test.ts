@@ -29,7 +29,7 @@ describe('an installed hook.conf', () => {
     assert.match(hookSettings(settingsOf('lan'), installed), /\nIPPOOL_HOOK_WAIT=0\n$/);
   });
 
-  it('a hook.conf for other networks is not current, even if their names look like comments', () => {
+  it('a hook.conf that lists other networks counts as outdated, even if their names begin with # like comments', () => {
     const text = hookSettings(settingsOf('lan', '#1', 'dmz'));
     assert.equal(matchesHookSettings(text, settingsOf('lan', '#2', 'dmz')), false);
   });

@@ -49,7 +49,7 @@ const servedBy = ({ hv }: LibvirtHost) => hv.lines('dhcp').map((line) => line.sp
 
 describe('a permit that the hook has used while the agent was paused', () => {
   for (const when of ['before', 'after'] as const) {
-    it(`a used force permit allows no second start ${when} the agent has read the hook's note`, async (t) => {
+    it(`ippool force allows no second start of a VM ${when} the agent has learned that the hook allowed the first`, async (t) => {
       const { hv1, hv2 } = await start(t);
       await hv2.hook('force', uuidOf(1));
       await hv1.start(1);
@@ -61,7 +61,7 @@ describe('a permit that the hook has used while the agent was paused', () => {
     });
   }
 
-  it('a used force permit allows no second start even if the hook could leave no note', async (t) => {
+  it('ippool force allows no second start of a VM even if the hook could not record the first', async (t) => {
     const { hv2 } = await start(t);
     await hv2.hook('force', uuidOf(1), true);
     await assert.rejects(hv2.start(1), { code: 'host_mismatch' });
@@ -80,7 +80,7 @@ describe('a forced start without the service', () => {
     await assert.rejects(hv1.start(1), /ippool force/);
   });
 
-  it('a force permit works only once for a domain whose last NIC is in an unmanaged network', async (t) => {
+  it('ippool force allows only one start of a libvirt domain whose last NIC is in an unmanaged network', async (t) => {
     const { hv2 } = await start(t);
     await hv2.startAgent('unreachable');
     await forceStart(hv2, 1);
@@ -145,7 +145,7 @@ describe('a forced start', () => {
     assert.equal(await forceStart(hv2, 6), undefined);
   });
 
-  it('a forced start keeps its address from other VMs if it was released while the agent was down', async (t) => {
+  it('a force-started guest keeps its address from going to other VMs, even if the address was released while the agent was down', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.stopAgent();
     await admin.vms.delete(uuidOf(1));
@@ -164,7 +164,7 @@ describe('a forced start', () => {
 
 describe('a guest that was forced without the service', { concurrency: true }, () => {
   for (const former of ['has returned', 'is still off']) {
-    it(`a guest force-started offline takes over its VM and address if the former host ${former}`, async (t) => {
+    it(`a guest force-started during a service outage gets its VM's address afterwards if the former host ${former}`, async (t) => {
       const { app, hv1, hv2, audited } = await start(t);
       await hv1.start(1);
       await hv1.hv.agent.guests.reportNow();
@@ -187,7 +187,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     });
   }
 
-  it('a guest force-started offline takes nothing from a host that still runs the VM', async (t) => {
+  it('a VM that is force-started on a second host during a service outage stays assigned to the first host if it still runs there', async (t) => {
     const { app, admin, hv1, hv2, audited, reported } = await start(t);
     await hv1.start(1);
     await hv1.hv.agent.guests.reportNow();
@@ -200,7 +200,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
   });
 
-  it('after a restore, a forced guest waits for a third host that may use its address, not the former', async (t) => {
+  it('after a restore, a force-started VM is assigned to its new host once no third host may use its address, even if the old host is off', async (t) => {
     const { app, admin, hv1, hv2 } = await start(t);
     for (const host of [hv1, hv2]) await host.stopAgent();
     app.pass(LATER_MS);
@@ -219,7 +219,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     assert.equal((await claim()).vm.host, 'hv2');
   });
 
-  it('a guest force-started offline takes over nothing if its host has since lost power', async (t) => {
+  it('a VM that is force-started on a second host during a service outage stays assigned to the first if the second loses power', async (t) => {
     const { app, admin, hv2, audited } = await start(t);
     app.pass(LATER_MS);
     await hv2.startAgent('unreachable');
@@ -232,7 +232,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
 });
 
 describe('a forced start whose hook has stopped waiting', () => {
-  it('a timed-out forced start takes nothing from a running guest when the paused agent continues', async (t) => {
+  it('a paused agent that receives a forced start after the hook has timed out does not take the VM from the host that runs it', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start(1);
     const path = join(hv2.hv.settings.state_dir, 'agent.sock');
@@ -251,7 +251,7 @@ describe('a forced start whose hook has stopped waiting', () => {
     assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
   });
 
-  it('a timed-out forced start takes nothing if the agent stalled after accepting the request', async (t) => {
+  it('an agent that stalls in a forced start until the hook has timed out does not take the VM from the host that runs it', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start(1);
     const { now } = Date;
@@ -285,7 +285,7 @@ describe('after a restore, a guest that has started without the service', { conc
     [false, 'hv1'],
     [false, 'hv2'],
   ] as const) {
-    it(`a guest started offline keeps its moved VM if the backup ${hasVm ? 'has' : 'lacks'} it and ${first} reports first`, async (t) => {
+    it(`a moved VM that started during an outage keeps its new host after a restore, if the backup ${hasVm ? 'has' : 'lacks'} the VM and ${first} reports first`, async (t) => {
       const site = await start(t);
       const { admin, hv1, hv2 } = site;
       await hv1.stopAgent();
@@ -301,7 +301,7 @@ describe('after a restore, a guest that has started without the service', { conc
     });
   }
 
-  it('after a restore, a running guest wins its VM from a host with a later epoch but no guest', async (t) => {
+  it('after a restore, a VM is assigned to the host that runs it, although the service had last assigned it to another host', async (t) => {
     const { app, admin, hv1, hv2 } = await start(t);
     await hv1.startAgent('unreachable');
     await forceStart(hv2, 1);
@@ -321,7 +321,7 @@ describe('after a restore, a guest that has started without the service', { conc
     await assert.rejects(hv2.start(1), /belong to host hv1/);
   });
 
-  it('a guest started without the service keeps a restore waiting until libvirt has confirmed it', async (t) => {
+  it('a guest that started without the service keeps a restore unfinished until its agent can query libvirt', async (t) => {
     const { app, admin, hv1 } = await start(t);
     await hv1.startAgent('unreachable');
     await hv1.start(1);
@@ -355,7 +355,7 @@ describe('the report of a forced start', () => {
     await audited('Forced the start of vm2 on host hv2');
   });
 
-  it("a forced start's report names a host that has since started the VM, and how to get the address", async (t) => {
+  it('if a force-started VM has since started on another host, the agent names that host and the command that moves the address', async (t) => {
     const { admin, hv1, hv2, audited, reported } = await start(t);
     await hv2.startAgent('unreachable');
     await forceStart(hv2, 1);
@@ -371,7 +371,7 @@ describe('the report of a forced start', () => {
     assert.deepEqual(servedBy(hv2), [IP]);
   });
 
-  it('a forced start takes no address from another VM, and the conflict is reported until a restart', async (t) => {
+  it('a forced start takes no address from another VM, and the conflict is reported until the forced guest restarts', async (t) => {
     const { admin, hv1, hv2, audited, reported } = await start(t);
     await hv1.startAgent('unreachable');
     await admin.hosts.declareDead('hv1', { force: true });

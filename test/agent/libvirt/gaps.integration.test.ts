@@ -74,7 +74,7 @@ describe('an agent that has lost its cache', () => {
     assert.equal(await hv1.start(1), IP);
   });
 
-  it('an agent without its cache refuses to resume a manually entered VM that no agent has started', async (t) => {
+  it('an agent that has lost its cache refuses to resume a VM that a user entered and that no agent has ever started', async (t) => {
     const { admin, hv1, loseCache } = await start(t);
     await admin.vms.set(uuidOf(2), { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
     await loseCache();
@@ -83,7 +83,7 @@ describe('an agent that has lost its cache', () => {
     await assert.rejects(hv1.hook('restore', xmlOf(2)), /cannot tell which one that was/);
   });
 
-  it('an agent without its cache confirms the hold of a manually entered VM that never had a domain', async (t) => {
+  it('an agent that has lost its cache frees the address of a deleted VM that never existed in libvirt', async (t) => {
     const { admin, hv1, loseCache, keptBy } = await start(t);
     await admin.vms.set('entered', { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
     await loseCache();
@@ -92,7 +92,7 @@ describe('an agent that has lost its cache', () => {
     await keptBy();
   });
 
-  it('an agent without its cache confirms no hold of a domain that is also missing', async (t) => {
+  it("an agent that has lost its cache keeps a deleted VM's address blocked if the VM's libvirt domain has vanished too", async (t) => {
     const { admin, hv1, hv2, loseCache, keptBy } = await start(t);
     await hv1.managedSave(1);
     await loseCache();
@@ -116,13 +116,13 @@ describe('a save file that the agent has never seen', () => {
     return site;
   }
 
-  it('an unknown save file resumes if its VM has kept its address', async (t) => {
+  it('a guest resumes from a save file that the agent does not know if the VM has kept its address', async (t) => {
     const { hv1 } = await save(t);
     await hv1.hook('restore', xmlOf(1));
     assert.equal(await hv1.start(1), IP);
   });
 
-  it('an unknown save file is refused if its VM now has another address', async (t) => {
+  it('a save file that the agent does not know is refused if the VM now has another address', async (t) => {
     const { admin, hv1, hv2, keptBy } = await save(t);
     await admin.vms.delete(uuidOf(1));
     await keptBy();
@@ -133,7 +133,7 @@ describe('a save file that the agent has never seen', () => {
     await assert.rejects(hv1.hook('restore', xmlOf(1)), /cannot tell which one that was.*ippool force/);
   });
 
-  it('an unknown save file resumes after a cache loss if its VM has never lost an address', async (t) => {
+  it('after the agent has lost its cache, a guest resumes from a save file if its VM has never lost an address', async (t) => {
     const { hv1, loseCache } = await save(t);
     await loseCache();
     await hv1.startAgent();
@@ -142,7 +142,7 @@ describe('a save file that the agent has never seen', () => {
     assert.equal(await hv1.start(1), IP);
   });
 
-  it('an unknown save file is refused if cache and address are lost and libvirt is not yet reached', async (t) => {
+  it("an agent with neither its cache nor a connection to libvirt refuses to resume a save file if the VM's address was replaced", async (t) => {
     const { admin, hv1, hv2, loseCache, keptBy } = await save(t);
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
     await keptBy();
@@ -154,7 +154,7 @@ describe('a save file that the agent has never seen', () => {
   });
 
   for (const fate of ['allocated', 'held'])
-    it(`an unknown save file is refused after a cache loss if the ${fate} address may be newer`, async (t) => {
+    it(`an agent that has lost its cache refuses to resume a save file that may be older than the VM's ${fate} address`, async (t) => {
       const { admin, hv1, hv2, loseCache, keptBy } = await save(t);
       await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
       await keptBy();
@@ -212,7 +212,7 @@ describe('an Undefined event that arrives several passes after its domain has go
 });
 
 describe('a NIC that returns while the agent is down', () => {
-  it('a NIC that returns while the agent is down is served again, although its removal was noted', async (t) => {
+  it('an agent serves an unplugged NIC again after a restart, because the NIC may have been plugged back in meanwhile', async (t) => {
     const { hv1 } = await start(t, xmlOf(1, [1, 101]));
     await hv1.startAgent('unreachable');
     hv1.domain(1).xml = xmlOf(1);
@@ -227,7 +227,7 @@ describe('a NIC that returns while the agent is down', () => {
 });
 
 describe('an offline migration that undefines its source', () => {
-  it('an offline migration that undefines its source lets the VM start on the target at once', async (t) => {
+  it('after an offline migration that undefines the libvirt domain on the source, the VM can start on the target at once', async (t) => {
     const { hv1, hv2 } = await start(t);
     await hv1.destroy(1);
     await hv1.reconciled();
@@ -250,17 +250,17 @@ describe('a Defined event between the two hooks of a migration', () => {
     return { hv2, incoming };
   }
 
-  it('a Defined event about an earlier definition does not stop a live migration', async (t) => {
+  it("a late libvirt Defined event does not stop an incoming live migration if the domain's definition is unchanged", async (t) => {
     const { hv2, incoming } = await announce(t, 'first', 'first');
     assert.match(await hv2.hook('prepare', incoming), new RegExp(`VM_NIC0_IP='${IP}'`));
   });
 
-  it('a Defined event ends an offline migration if the definition has changed', async (t) => {
+  it('the agent treats an incoming migration as offline if a libvirt Defined event arrives and the definition has changed', async (t) => {
     const { hv2, incoming } = await announce(t, 'first', 'second');
     await assert.rejects(hv2.start(1, incoming), /belong to host hv1/);
   });
 
-  it('a Defined event ends an offline migration if the definition cannot be found', async (t) => {
+  it('the agent treats an incoming migration as offline if a libvirt Defined event arrives and the definition cannot be found', async (t) => {
     const { hv2, incoming } = await announce(t);
     await assert.rejects(hv2.start(1, incoming), /belong to host hv1/);
   });
@@ -282,7 +282,7 @@ describe('a managed save of a new VM, before any event has reached the agent', (
 });
 
 describe('a hold that only a restored backup has', () => {
-  it('a hold that only a restored backup contains is confirmed although its VM is running', async (t) => {
+  it("an agent frees a blocked address that only a restored backup knows about, although the address's former VM is running", async (t) => {
     const { app, admin, hv1, keptBy } = await start(t);
     await hv1.stopAgent();
     // The agent never sees this address, just as it no longer remembers a hold that it has confirmed.
@@ -304,7 +304,7 @@ describe('a hold that only a restored backup has', () => {
 });
 
 describe('a NIC that is plugged into a running VM which was deleted in the pool', () => {
-  it("a NIC plugged into a running but deleted VM does not get another NIC's held address", async (t) => {
+  it("a NIC that is plugged into a deleted but running VM does not get the released address of the VM's other NIC", async (t) => {
     const { admin, hv1, keptBy } = await start(t);
     await admin.vms.delete(uuidOf(1));
     await keptBy('running');
@@ -317,7 +317,7 @@ describe('a NIC that is plugged into a running VM which was deleted in the pool'
 
 describe('a NIC that is plugged into a bridge with the MAC of an entered VM', () => {
   for (const host of ['hv1', 'hv2']) {
-    it(`a hot-plugged NIC with an entered VM's MAC holds the address that ${host} served, until it stops`, async (t) => {
+    it(`if a guest hot-plugs a NIC with the MAC of another VM on ${host}, that VM's address stays blocked until the guest stops`, async (t) => {
       const { app, admin, hv1, keptBy } = await start(t);
       await admin.vms.set('entered', { host, nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
       hv1.domain(1).xml = xmlOf(1, [1, 2]);
@@ -363,7 +363,7 @@ describe('a transient domain that vanishes while the agent is down', () => {
     assert.equal(await hv2.start(6), '10.9.0.4');
   });
 
-  it('a vanished transient domain cannot resume after its release if the agent missed its save', async (t) => {
+  it("a transient libvirt domain that was saved without the agent's knowledge cannot resume after its address was released", async (t) => {
     const { hv1, missing, keptBy } = await vanish(t, 'second');
     await missing(1, 2);
     await keptBy();
@@ -381,7 +381,7 @@ describe('a transient domain that vanishes while the agent is down', () => {
 });
 
 describe('a deleted VM that a restored backup brings back', () => {
-  it('a deleted VM that a backup brings back is reported as missing, and deleting it frees its address', async (t) => {
+  it('a deleted VM that reappears when ippool is restored from a backup is reported as missing, and deleting it again frees its address', async (t) => {
     const { app, admin, hv1, hv2, keptBy } = await start(t);
     const backup = [...app.reducers.snapshot().events].filter(({ type }) => type === 'ip_allocated');
     await hv1.destroy(1);

@@ -107,7 +107,7 @@ describe('a snapshot with memory', () => {
     assert.deepEqual(await ipsOf(1), [IP]);
   });
 
-  it('a memory snapshot is named as the reason for a hold', async (t) => {
+  it("a host's status names the memory snapshot that keeps a released address blocked", async (t) => {
     const { admin, hv1, keptBy } = await start(t);
     hv1.domain(1).snapshots = [{ name: 'before', created: '1' }];
     await hv1.destroy(1);
@@ -117,7 +117,7 @@ describe('a snapshot with memory', () => {
 });
 
 describe('a domain that libvirt lacks', () => {
-  it('a domain that libvirtd lost in a restart keeps its address until an operator forgets it', async (t) => {
+  it('a domain that libvirtd lost in a restart keeps its address until an operator runs ippool forget', async (t) => {
     const { hv1, hv2, ipsOf, keptBy, missingVms } = await start(t);
     await hv1.start(2);
     for (const number of [1, 2]) await hv1.destroy(number);
@@ -137,7 +137,7 @@ describe('a domain that libvirt lacks', () => {
     assert.deepEqual([await hv2.start(3), await ipsOf(2)], [IP, ['10.9.0.3']]);
   });
 
-  it('a domain cannot be forgotten while libvirt has it, or if the agent does not know it', async (t) => {
+  it('ippool forget refuses a domain that libvirt still has, or that the agent does not know', async (t) => {
     const { hv1, ipsOf } = await start(t);
     await hv1.destroy(1);
     await assert.rejects(hv1.hook('forget', 'vm1\n'), /libvirt still has the domain vm1/);
@@ -171,7 +171,7 @@ describe('a domain that libvirt lacks', () => {
 });
 
 describe('an agent of libvirt', () => {
-  it('an agent without its state confirms no hold before querying libvirt, nor for a running guest', async (t) => {
+  it('an agent that has lost its state frees no released address before it has queried libvirt, nor while the guest runs', async (t) => {
     const { admin, hv1, hv2, keptBy } = await start(t);
     await admin.vms.delete(uuidOf(1));
     await hv1.stopAgent();
@@ -186,7 +186,7 @@ describe('an agent of libvirt', () => {
     assert.deepEqual(hv1.hv.lines('dhcp'), [`${macOf(1)},id:*,${IP}`]);
   });
 
-  it('a DELETE that arrives after the domain was redefined and restarted frees nothing', async (t) => {
+  it('a delayed request to delete a VM frees nothing if the libvirt domain has since been redefined and started', async (t) => {
     const { app, url, hv1, hv2, ipsOf } = await start(t);
     const { handler } = app;
     const delayed: IncomingMessage[] = [];
@@ -205,7 +205,7 @@ describe('an agent of libvirt', () => {
     assert.deepEqual([await ipsOf(1), await hv2.start(2)], [[IP], '10.9.0.3']);
   });
 
-  it('the agent distinguishes a migration from a start by the ticket in the domain XML', async (t) => {
+  it("the agent tells an incoming migration from a second start by a marker that it has put into the libvirt domain's XML", async (t) => {
     const { admin, hv2 } = await start(t);
     const failed = await hv2.hook('migrate', xmlOf(1));
     await assert.rejects(hv2.start(1), /belong to host hv1/);

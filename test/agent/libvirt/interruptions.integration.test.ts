@@ -20,7 +20,7 @@ async function start(t: TestContext) {
 
 describe('a new transient domain whose start gets no answer', () => {
   for (const when of ['at once', 'after a restart'] as const) {
-    it(`a transient domain whose start gets no response gives back its address and MAC ${when}`, async (t) => {
+    it(`if the service never answers the start of a transient libvirt domain, the agent releases the address and MAC ${when}`, async (t) => {
       const { app, admin, hv1 } = await start(t);
       const { handler } = app;
       app.handler = (request, response) => {
@@ -40,7 +40,7 @@ describe('a new transient domain whose start gets no answer', () => {
     });
   }
 
-  it("after the agent is killed in a start, the command in the next refusal frees the domain's MAC", async (t) => {
+  it('if the agent is killed during a VM start, another VM with that MAC is refused, and the error names the command that frees the MAC', async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.hv.agent.records.beginAttempt(uuidOf(1));
     await hv1.stopAgent();
@@ -60,7 +60,7 @@ describe('a new transient domain whose start gets no answer', () => {
     assert.deepEqual(readdirSync(`${hv1.hv.settings.state_dir}/vms`), [`${uuidOf(1)}.json`]);
   });
 
-  it('a start that got no response is forgotten only after a minute with a working connection', () => {
+  it('the agent gives up a VM start that the service never answered only after a minute with a working connection', () => {
     const attempts = new UnansweredStarts();
     const pass = (rounds: number, isConnected: boolean) =>
       Array.from({ length: rounds }, () => attempts.countRound(isConnected)).flat();
@@ -71,7 +71,7 @@ describe('a new transient domain whose start gets no answer', () => {
 });
 
 describe('a host whose libvirt is down', () => {
-  it('a host without libvirt lets its fenced group take a VM after a reboot, not an agent restart', async (t) => {
+  it("while a host's libvirt is down, its fenced failover group may take over a VM after the host reboots, but not after its agent restarts", async (t) => {
     const { admin, hv1, hostOf } = await start(t);
     const hv2 = await hostOf('hv2');
     await hv1.start(1);
@@ -85,7 +85,7 @@ describe('a host whose libvirt is down', () => {
     assert.equal(await hv2.start(1), IP);
   });
 
-  it('a host whose libvirt is down starts a VM offline after a reboot, unless it may have migrated', async (t) => {
+  it('after a reboot, an agent that reaches neither libvirt nor the service lets a VM start, unless the VM may have migrated away', async (t) => {
     const { hv1 } = await start(t);
     for (const number of [1, 2]) await hv1.start(number);
     await hv1.stopAgent();

@@ -148,7 +148,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv2, 16);
   });
 
-  it('the libvirt hook refuses a stale definition while another host has the domain, unless forced', async () => {
+  it('the libvirt hook refuses to start a domain that belongs to another host, unless the start is forced', async () => {
     const ips = await boot(20);
     await define(hv2, 20);
     assert.match(await refused(hv2, 'virsh start vm20'), new RegExp(`ippool: .*hv1.*ippool force ${uuidOf(20)}`));
@@ -201,7 +201,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     });
   }
 
-  it('the hook refuses a definition left behind by a migration, even if the source was not told', async () => {
+  it('the libvirt hook refuses to start a domain that has migrated away, even if the agent was down during the migration', async () => {
     await define(hv2, 24);
     await hv2.run('virsh start --paused vm24');
     await crash(hv2, 'agent.pid');

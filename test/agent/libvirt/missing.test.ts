@@ -6,7 +6,7 @@ import { MissingDomains } from '../../../src/agent/libvirt/missing.ts';
 const vmOf = (id: string, ...images: object[]) => ({ id, images, needsCheck: false, vm: {} }) as unknown as KnownVm;
 
 describe('a missing domain', () => {
-  it('a missing domain is released after ten minutes, unless it has an image or most are missing', (t) => {
+  it('a vanished libvirt domain is released after ten minutes, unless it has saved state or most domains have vanished', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const missing = new MissingDomains('boot');
     const [plain, saved, flaky] = [vmOf('plain'), vmOf('saved', { kind: 'file' }), vmOf('flaky')];
@@ -20,13 +20,13 @@ describe('a missing domain', () => {
     assert.deepEqual(missing.judge([plain, saved, flaky], 5).due, []);
   });
 
-  it('the advice for a missing linked domain is forget, because vm delete would remove user input', (t) => {
+  it("for a vanished libvirt domain whose VM a user entered, the agent advises ippool forget, because vm delete would remove the user's data", (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const linked = { ...vmOf('uuid'), vm: { linked_uuid: 'uuid' } } as KnownVm;
     assert.match(new MissingDomains('boot').judge([linked], 6).kept[0]!.remedy, /ippool forget uuid$/);
   });
 
-  it("a deleted VM's missing domain is released after ten minutes, even if most domains are missing", (t) => {
+  it('a vanished libvirt domain whose VM was deleted is released after ten minutes, even if most domains have vanished', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const missing = new MissingDomains('boot');
     const all = [vmOf('plain'), vmOf('saved', { kind: 'saved' })].map((vm) => ({ ...vm, isReleased: true }));

@@ -80,7 +80,7 @@ describe('reconciling with libvirt', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('reconciliation links domains to imported VMs, but not two stopped domains with the same MAC', async () => {
+  it('the agent matches libvirt domains to imported VMs by MAC, unless two stopped domains have the same MAC', async () => {
     const ids = ['running', 'stopped', 'copied'];
     await client.import({
       allocations: ids.map((vm_id, index) => ({ network: 'default', vm_id, mac: macOf(71 + index), host: 'hv1' })),
@@ -186,7 +186,7 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await macsOf(6), [macOf(6), macOf(106)]);
   });
 
-  it('reconciliation neither ends nor completes a migration that libvirt does not show as finished', async () => {
+  it('the agent leaves a migration pending until libvirt shows that it has finished', async () => {
     await client.vms.set(uuidOf(7), { host: 'hv2', nics: [{ name: 'eth0', networks: ['default'], mac: macOf(7) }] });
     const placement = () => client.vms.get(uuidOf(7)).then(({ host, migrating_to }) => [host, migrating_to]);
     await hooks.migrate(domainOf(7));

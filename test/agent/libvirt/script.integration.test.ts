@@ -84,7 +84,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(received, [xml]);
   });
 
-  it('the libvirt hook starts unmanaged, forced, and accepted domains even if it may not run cat', async () => {
+  it('the libvirt hook still starts domains if a security policy forbids it to run cat', async () => {
     writeFileSync(join(folder, 'cat'), '', { mode: 0o644 });
     const curl = process.env
       .PATH!.split(':')
@@ -101,7 +101,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(received, [xml, xml]);
   });
 
-  it('lets a network start while resolvectl hangs, fails, or is missing', async () => {
+  it('the libvirt hook lets a network start while resolvectl hangs, fails, or is missing', async () => {
     writeFileSync(join(folder, 'resolved-lan.conf'), 'ippool0 10.20.0.1 vm.internal\n');
     const start = (path: string) => run(['lan', 'started', 'begin', '-'], '', path);
     assert.deepEqual(await start(folder), SILENT);
@@ -117,7 +117,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(await run(['register', 'lan'], '', path), { code: 1, stdout: '', stderr: 'refused\n' });
   });
 
-  it('the libvirt hook blames its confinement if it may not run curl', async () => {
+  it('the libvirt hook points to AppArmor if it is not allowed to run curl', async () => {
     writeFileSync(join(folder, 'curl'), '#!/bin/sh\nexit 126\n', { mode: 0o755 });
     assert.match((await call('prepare', BOUND, folder)).stderr, /may not run curl.*AppArmor/);
   });
@@ -128,7 +128,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(received, [BOUND, BOUND]);
   });
 
-  it('the libvirt hook states its version, and returns the domain XML with a migration ticket', async () => {
+  it('the libvirt hook tells the agent its version, and prints the domain XML that the agent has marked for a migration', async () => {
     await serve((xml, version) => `${xml}<!-- ${version} -->`);
     for (const xml of [BOUND, UNBOUND])
       assert.deepEqual(await call('migrate', xml), { ...SILENT, stdout: `${xml}<!-- 2 -->` });
@@ -182,7 +182,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.deepEqual(await call(operation!, xml!), SILENT, `${operation} ${xml}`);
   });
 
-  it('the libvirt hook leaves a marker only for a stop that the agent missed or could not save', async () => {
+  it("the libvirt hook records a VM's stop in a file only if the agent missed the stop or could not save it", async () => {
     const missed = missedStopsIn(state);
     const release = async (number: number) =>
       assert.deepEqual(await call('release', domainXml(uuidOf(number), 'web')), SILENT);
@@ -193,7 +193,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(missed.list(), [uuidOf(1), uuidOf(2)]);
   });
 
-  it('the libvirt hook leaves no marker for input without a UUID, or without a state folder', async () => {
+  it("the libvirt hook does not record a VM's stop if the XML has no valid UUID, or the state folder is missing", async () => {
     for (const xml of ['', '<domain/>', domainXml('../web', 'web')])
       assert.deepEqual(await call('release', xml), SILENT);
     assert.equal(existsSync(join(state, 'stopped')), false);
@@ -222,7 +222,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     const force = () => run(['force', uuidOf(1).toUpperCase()]);
     const codeOf = async (operation: string, xml = BOUND) => (await call(operation, xml)).code;
 
-    it('after force, the libvirt hook allows one start while the agent is down, and leaves a note', async () => {
+    it('after ippool force, the libvirt hook allows one start while the agent is down, and records that start for the agent', async () => {
       assert.match((await force()).stdout, /Warning: .* static or saved guest may still use its old address/);
       assert.equal(await codeOf('prepare', BOUND.replace(uuidOf(1), uuidOf(2))), 1);
       assert.equal(await codeOf('migrate'), 1);
@@ -240,7 +240,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.equal(await codeOf('prepare'), 1);
     });
 
-    it('a force permit ends with a failed start, but not with the stop of an earlier guest', async () => {
+    it('the permission from ippool force is used up by a failed start, but not by the stop of an earlier guest', async () => {
       await force();
       await call('release', BOUND);
       assert.equal(await codeOf('prepare'), 0);
@@ -248,7 +248,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.equal(await codeOf('prepare'), 1);
     });
 
-    it('force removes the marker of an earlier stop, which the agent would apply to the forced guest', async () => {
+    it("ippool force removes the hook's record of an earlier stop, so that the agent does not take the forced guest for stopped", async () => {
       await call('release', BOUND);
       await force();
       await call('prepare', BOUND);
@@ -261,7 +261,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       ['hangs', () => appendFileSync(join(folder, 'hook.conf'), 'curl() { return 28; }\n')],
       ['refuses', () => serve(() => Promise.reject(new Error('The disk is full')))],
     ] as const)
-      it(`force withdraws only that domain's temporary addresses while the agent ${trouble}`, async () => {
+      it(`while the agent ${trouble}, ippool force removes only the forced domain's short-lived addresses from dnsmasq`, async () => {
         await arrange();
         const dhcp = join(folder, 'my dnsmasq/dhcp');
         mkdirSync(dhcp, { recursive: true });
@@ -277,7 +277,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
         assert.deepEqual(readdirSync(dhcp), ['ippool-10.0.0.2', 'ippool-10.0.0.4']);
       });
 
-    it('the libvirt hook reports a force permit to an agent that has started since', async () => {
+    it('the libvirt hook tells the agent that a start is forced, even if the agent was down when ippool force ran', async () => {
       await force();
       await serve((_xml, _version, isForced) => String(isForced));
       assert.equal((await call('prepare', BOUND)).stdout, 'true');
@@ -299,7 +299,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.match((await call('prepare', BOUND)).stderr, /has a syntax error.*ippool force/);
     });
 
-    it('force tells the agent that the libvirt hook keeps the permit itself', async () => {
+    it('ippool force tells the agent that the libvirt hook itself keeps the permission for the forced start', async () => {
       await serve((_name, _version, isForced) => String(isForced), ['force']);
       assert.equal((await force()).stdout, 'true');
       await call('started', BOUND);

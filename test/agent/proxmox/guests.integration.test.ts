@@ -104,7 +104,7 @@ describe('with the hookscript alone', () => {
     assert.deepEqual([await ips(100), await count()], ['10.9.0.6', 1]);
   });
 
-  it('static Proxmox addresses stay protected when the guests and their problems exceed one report', async (t) => {
+  it("static addresses of Proxmox guests are not given to others even if the agent's full report would be too large", async (t) => {
     const { admin, pve1 } = await start(t, { all_guests: false });
     const { inventory } = pve1.hooks.guests;
     const vms = Array.from({ length: 3001 }, (_, index) => ({
@@ -158,7 +158,7 @@ describe('with the hookscript alone', () => {
     assert.equal(fullest.name, 'lan');
   });
 
-  it('an older service is told which static address it does not protect', async (t) => {
+  it("the Proxmox agent names a guest's static address that an older service cannot protect, and advises an upgrade", async (t) => {
     const { admin, pve1 } = await start(t, { all_guests: false });
     const { report } = HostsClient.prototype;
     const older = t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
@@ -177,7 +177,7 @@ describe('with the hookscript alone', () => {
     assert.equal(await problems(), '');
   });
 
-  it("a service that does not support skipped guests still gets Proxmox's static addresses", async (t) => {
+  it('the Proxmox agent still reports static addresses to an older service that rejects the field for skipped guests', async (t) => {
     const { admin, pve1 } = await start(t, { all_guests: false });
     const { report } = HostsClient.prototype;
     t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
@@ -268,7 +268,7 @@ describe('with the hookscript alone', () => {
 });
 
 describe('a guest without the hookscript', () => {
-  it('a guest without the hookscript gets an address once unlocked, and then follows its static one', async (t) => {
+  it('a Proxmox guest without the hookscript gets an address once it is unlocked, and later the static address in its configuration', async (t) => {
     const { pve1, ips, count, holds } = await start(t);
     pve1.root.define(100, vm(1, 'lock: clone\n'));
     await pve1.pass();
@@ -306,7 +306,7 @@ describe('a guest without the hookscript', () => {
     }
   });
 
-  it('Proxmox guests are released when all are destroyed at once, even if a restore delays that', async (t) => {
+  it("the addresses of Proxmox guests that are all destroyed at once are released, but only after another VM's restore has ended", async (t) => {
     const { pve1, count } = await start(t);
     for (const number of [1, 2, 3]) pve1.root.define(100 + number, vm(number));
     await pve1.pass();
@@ -356,7 +356,7 @@ describe('a guest without the hookscript', () => {
     assert.match((await admin.vms.why('101')).links[0].text, /has the tag ippool-ignore/);
   });
 
-  it('a guest without the hookscript keeps a hold on an address released before it was seen running', async (t) => {
+  it('the released address of a Proxmox guest without the hookscript stays blocked if the agent cannot tell whether the guest ran', async (t) => {
     const { admin, pve1, holds } = await start(t);
     pve1.root.define(100, vm(1));
     await pve1.pass();
@@ -382,7 +382,7 @@ describe('a guest without the hookscript', () => {
     assert.equal((await get(200)).host, 'pve2');
   });
 
-  it('a guest is taken from a host outside Proxmox only by force, and is not refused at every poll', async (t) => {
+  it('a Proxmox node takes a guest from a host outside its cluster only by force, and retries the refused request only occasionally', async (t) => {
     const { pve1, pve2, get } = await start(t);
     pve1.root.define(100, vm(1));
     await pve1.pass();
@@ -401,7 +401,7 @@ describe('a guest without the hookscript', () => {
     ['UUID', vm(1, 'name: copy\n')],
     ['MAC', vm(1, 'name: copy\n').replace(uuidOf(1), uuidOf(2))],
   ]) {
-    it(`a Proxmox guest is not displaced by a copy with the same ${mark}`, async (t) => {
+    it(`a Proxmox guest keeps its allocation when a copy with the same ${mark} appears, and the copy cannot start`, async (t) => {
       const { pve1, get, count, problems } = await start(t);
       pve1.root.define(105, vm(1, 'name: web\n'));
       await pve1.pass();
@@ -417,7 +417,7 @@ describe('a guest without the hookscript', () => {
 });
 
 describe('a guest that needs no address', () => {
-  it('a Proxmox guest that needs no address is explained by its VMID, and is not a problem', async (t) => {
+  it('ippool why explains why a Proxmox guest gets no address, and the agent does not report that guest as a problem', async (t) => {
     const { admin, pve1, get, problems } = await start(t);
     pve1.root.defineContainer(200, veth(2, 'ip=manual'));
     pve1.root.defineContainer(201, veth(3, 'ip=192.0.2.1/24'));
@@ -438,7 +438,7 @@ describe('a guest that needs no address', () => {
 });
 
 describe('a container', () => {
-  it('a container with tag 1 on a VLAN-aware bridge keeps its static address from VMs', async (t) => {
+  it('no VM gets the static address of a Proxmox container with VLAN tag 1 on a VLAN-aware bridge', async (t) => {
     const { pve1, ips } = await start(t);
     pve1.root.write('sys/class/net/br0/bridge/vlan_filtering', '1\n');
     pve1.root.defineContainer(200, veth(2, 'tag=1,ip=10.9.0.2/29'));
@@ -463,7 +463,7 @@ describe('a container', () => {
     assert.equal(await count(), 2);
   });
 
-  it('a container keeps its ID while one MAC stays, and its static address even with a new MAC', async (t) => {
+  it('a Proxmox container keeps its ID in ippool as long as one of its MACs is unchanged, and its static address even with a new MAC', async (t) => {
     const { pve1, get, ips } = await start(t);
     const ids: string[] = [];
     const second = veth(2, 'ip=10.9.0.5/29', 'net1');
@@ -490,7 +490,7 @@ describe('a container', () => {
     assert.equal(await count(), 0);
   });
 
-  it("a container's record has a version that older agents ignore, unlike a VM's record", async (t) => {
+  it('the agent stores a Proxmox container in a file version that older agents ignore, and a VM in one that they read', async (t) => {
     const { pve1, get } = await start(t);
     pve1.root.define(100, vm(1));
     pve1.root.defineContainer(200, veth(2));
@@ -501,7 +501,7 @@ describe('a container', () => {
     assert.deepEqual([await versionOf(100), await versionOf(200)], [2, 3]);
   });
 
-  it('a Proxmox container holds a released address until its cgroup is empty', async (t) => {
+  it("a Proxmox container's released address stays blocked until its cgroup has no processes", async (t) => {
     const { admin, pve1, get, holds, count } = await start(t, { all_guests: false });
     pve1.root.defineContainer(200, HOOK + veth(1));
     await pve1.preStart(200);

@@ -86,7 +86,7 @@ describe('a Proxmox VM with an image of its memory', () => {
     ['saved', null, configOf({ more: 'lock: suspended\nvmstate: local:state\n' })],
     ['snapshot', 'before', `${configOf()}\n[before]\n${configOf({ more: 'snaptime: 1\nvmstate: local:state\n' })}`],
   ] as const) {
-    it(`a Proxmox memory image holds a released address as "${by}", but a disk snapshot does not`, async (t) => {
+    it(`a Proxmox VM's released address stays blocked by a memory image (${by}), but not by a disk-only snapshot`, async (t) => {
       const { pve1, admin } = await start(t);
       pve1.root.define(100, config);
       await pve1.pass();
@@ -100,7 +100,7 @@ describe('a Proxmox VM with an image of its memory', () => {
       await eventually(async () => assert.equal((await admin.hosts.get('pve1')).held_addresses, 0));
     });
 
-    it(`a Proxmox VM needs force after the address in its "${by}" image has gone to another VM`, async (t) => {
+    it(`a Proxmox VM starts only by force after the address in its memory image (${by}) has gone to another VM`, async (t) => {
       const { pve1, admin } = await start(t);
       pve1.root.define(100, config);
       await pve1.pass();
@@ -119,7 +119,7 @@ describe('a Proxmox VM with an image of its memory', () => {
 });
 
 describe('a running Proxmox VM whose MAC was entered for another node', () => {
-  it("a running Proxmox VM whose MAC was entered for another node inherits that node's hold", async (t) => {
+  it("a deleted VM's address stays blocked while a Proxmox VM on another node runs with the same MAC", async (t) => {
     const { pve1, nodeOf, app, admin } = await start(t);
     const pve2 = await nodeOf('pve2');
     await admin.import({ allocations: [{ vm_id: 'web1', ip: '10.9.0.5', mac: macOf(2), host: 'pve2' }] });
@@ -138,7 +138,7 @@ describe('a running Proxmox VM whose MAC was entered for another node', () => {
 
 describe('a Proxmox VM that was imported by name', () => {
   for (const host of ['pve1', undefined]) {
-    it(`a Proxmox VM imported by name is linked ${host ? 'while it is stopped' : 'at its start'}, and keeps its address when destroyed`, async (t) => {
+    it(`a Proxmox VM is matched to an imported VM by MAC ${host ? 'while it is stopped' : 'at its start'}, and destroying it leaves the imported address allocated`, async (t) => {
       const { pve1, admin, addresses } = await start(t);
       await admin.import({ allocations: [{ vm_id: 'web1', ip: '10.9.0.5', mac: macOf(2), host }] });
       pve1.root.define(101, configOf({ uuid: 2, mac: 2 }));
@@ -195,7 +195,7 @@ describe('a Proxmox VM whose file has vanished', () => {
     }
   });
 
-  it('Proxmox VMs are kept and listed if most vanish at once, until they return or are deleted', async (t) => {
+  it('if most Proxmox VMs vanish at once, they stay allocated and are listed as missing until they return or a user deletes them', async (t) => {
     const { pve1, admin, addresses } = await startWithFour(t);
     const lists = (...uuids: number[]) =>
       eventually(async () => {
@@ -232,7 +232,7 @@ describe('a Proxmox VM whose file is blank', () => {
     });
   }
 
-  it('a Proxmox VM keeps its address during a restore although a copy on another bridge has its UUID', async (t) => {
+  it('a Proxmox VM keeps its address while Proxmox restores it, although a copy on another bridge has the same UUID', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(110, configOf({ link: 'isolated' }));
     pve1.root.define(100, 'memory: 128\nlock: create');
@@ -242,7 +242,7 @@ describe('a Proxmox VM whose file is blank', () => {
 });
 
 describe('a Proxmox VM with a new UUID', () => {
-  it('a Proxmox VM with a new UUID cannot use its MAC while a snapshot has the old UUID', async (t) => {
+  it('a Proxmox VM whose UUID has changed gets no address for its MAC while one of its snapshots has the old UUID', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(100, `${configOf({ uuid: 2 })}\n[before]\n${configOf()}`);
     await pve1.pass();
@@ -302,7 +302,7 @@ describe('a changed NIC of a Proxmox VM', () => {
     assert.deepEqual(await addresses(), [`${macOf(1)} 10.20.0.2`]);
   });
 
-  it('a Proxmox NIC uses only the address in its current VLAN while a snapshot has the former one', async (t) => {
+  it('a Proxmox NIC that moved to another VLAN is configured with its new address, although a snapshot still has the old one', async (t) => {
     const { pve1 } = await start(t);
     const moved = configOf({ link: 'br0,tag=20', more: `ipconfig0: ip=${IP}/29\n` });
     pve1.root.define(100, `${moved}\n[before]\n${configOf()}`);
@@ -319,7 +319,7 @@ describe('a Proxmox VM that has moved to another node', () => {
     assert.match(await ipconfig('100'), /ip=10\.9\.0\.2\//);
   });
 
-  it('a moved Proxmox VM needs force while a third node has a copy', async (t) => {
+  it('a Proxmox VM that moved to another node starts only by force while a third node has a VM with the same UUID', async (t) => {
     const { root, ipconfig } = await (await start(t)).nodeOf('pve2');
     root.define(100, configOf());
     root.define(110, configOf(), 'pve3');
@@ -335,7 +335,7 @@ describe('a Proxmox VM that has moved to another node', () => {
 });
 
 describe('a Proxmox VM that is forced to start', () => {
-  it('a forced Proxmox VM does not share its permit with a copy that has the same UUID', async (t) => {
+  it('ippool force for a Proxmox VM does not also let a copy with the same UUID start', async (t) => {
     const { host, root } = await (await start(t)).nodeOf('pve2');
     for (const vmid of [100, 110]) root.define(vmid, configOf());
     root.setMembers(['pve2', 'pve3']);
@@ -349,7 +349,7 @@ describe('a Proxmox VM that is forced to start', () => {
 });
 
 describe('a Proxmox VM that was resumed during its backup, without a hook', () => {
-  it('a Proxmox VM resumed without a hook during its backup is reported if its copy also runs', async (t) => {
+  it('two running Proxmox VMs with the same UUID are reported, but not while one of them is locked for a Proxmox backup', async (t) => {
     const { pve1 } = await start(t);
     pve1.root.define(110, configOf({ more: 'lock: backup\n' }));
     for (const vmid of [100, 110]) pve1.root.run(vmid, `uuid=${uuidOf(1)}`);
@@ -368,7 +368,7 @@ describe('a Proxmox VM that was resumed during its backup, without a hook', () =
 });
 
 describe('a destroyed Proxmox VM that a restored backup brings back', () => {
-  it('a destroyed Proxmox VM that a backup brings back is missing, and deleting it frees its address', async (t) => {
+  it('a destroyed Proxmox VM that reappears when ippool is restored is reported as missing, and deleting it frees its address', async (t) => {
     const { pve1, app, admin } = await start(t);
     const { host, root } = pve1;
     const backup = [...app.reducers.snapshot().events].filter(({ type }) => type === 'ip_allocated');

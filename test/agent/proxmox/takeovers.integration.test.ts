@@ -136,7 +136,7 @@ describe('a Proxmox node without the service', () => {
     ['UUID', UUID],
     ['MAC', OTHER_UUID],
   ]) {
-    it(`without the service, Proxmox starts only the recorded VMID if two files share a ${shared}`, async (t) => {
+    it(`if two Proxmox VMs share a ${shared} while the service is down, only the one with the recorded VMID starts`, async (t) => {
       const { pve2, pve3, admin, fail, place } = await startCluster(t);
       await fail();
       await pve3.restart('cutOff');
@@ -148,7 +148,7 @@ describe('a Proxmox node without the service', () => {
     });
   }
 
-  it('an offline takeover keeps a copy from starting on the node that the service still names', async (t) => {
+  it("a Proxmox VM's failover during a service outage keeps a copy of the VM from starting on the original node", async (t) => {
     const { pve1, pve2, fail, place } = await startCluster(t);
     await fail();
     await pve2.start();
@@ -157,7 +157,7 @@ describe('a Proxmox node without the service', () => {
     await assert.rejects(pve1.start(110), /VM 100 on pve2 has the same UUID/);
   });
 
-  it('a Proxmox takeover without the service never starts a VM with an expiring address', async (t) => {
+  it('a Proxmox VM with an expiring address does not fail over to another node while the service is down', async (t) => {
     const { pve1, pve2, admin, fail } = await startCluster(t);
     await admin.allocations.create({ network: 'lan', vm_id: UUID, nic: 'eth0', ttl: 3600 });
     await pve1.restart('reconnect');
@@ -165,7 +165,7 @@ describe('a Proxmox node without the service', () => {
     await assert.rejects(pve2.start(), NEEDS_SERVICE);
   });
 
-  it('a Proxmox takeover without the service omits a floating address', async (t) => {
+  it('a Proxmox VM that fails over while the service is down starts without its floating address', async (t) => {
     const { pve1, pve2, admin, fail } = await startCluster(t);
     await admin.allocations.create({
       network: 'lan',
@@ -182,14 +182,14 @@ describe('a Proxmox node without the service', () => {
     assert.deepEqual(await pve2.start(), [IP]);
   });
 
-  it('a Proxmox node ignores a damaged takeover offer', async (t) => {
+  it("a Proxmox node does not start a failed node's VM without the service if the VM's failover file in /etc/pve is damaged", async (t) => {
     const { pve2, fail } = await startCluster(t);
     await fail();
     pve2.root.write(`etc/pve/nodes/pve1/ippool/${UUID}.offer`, '{"version":1,"vmid":"100","view":{}}');
     await assert.rejects(pve2.start(), NEEDS_SERVICE);
   });
 
-  it('a Proxmox VM does not start from a takeover offer that is withdrawn just before the claim', async (t) => {
+  it("a Proxmox VM does not fail over if its original node removes the VM's failover file at the last moment", async (t) => {
     const { pve2, fail } = await startCluster(t);
     await fail();
     const { shared } = pve2.root.files;
@@ -202,7 +202,7 @@ describe('a Proxmox node without the service', () => {
 });
 
 describe('a Proxmox VM with a restored copy', () => {
-  it('a Proxmox VM is recovered while the service is up, but its restored copy is not', async (t) => {
+  it("while the service is up, a failed Proxmox node's VM starts on another node, but a copy with the same UUID does not", async (t) => {
     const { pve1, pve2, pve3, admin, place } = await startCluster(t);
     await pve1.host.stop();
     place('pve3', 110);
@@ -213,7 +213,7 @@ describe('a Proxmox VM with a restored copy', () => {
     assert.deepEqual([(await admin.vms.get(UUID)).host, await pve2.has('claim')], ['pve2', false]);
   });
 
-  it('a Proxmox node keeps a restored copy of a moved VM from starting from the outdated cache', async (t) => {
+  it("after a Proxmox VM has moved, its former node keeps a copy of the VM from starting from the agent's outdated cache", async (t) => {
     const { pve1, pve2, place } = await startCluster(t);
     pve1.root.stop(100);
     await pve1.restart('cutOff');
@@ -224,7 +224,7 @@ describe('a Proxmox VM with a restored copy', () => {
     assert.equal(await pve2.has('offer'), true);
   });
 
-  it('a Proxmox VM does not start from its takeover offer after its copy was forced to start', async (t) => {
+  it('a Proxmox VM does not fail over without the service after a copy of it was started by force', async (t) => {
     const { pve1, pve2, place } = await startCluster(t);
     pve1.root.stop(100);
     for (const node of [pve1, pve2]) await node.restart('cutOff');
@@ -239,7 +239,7 @@ describe('the shared files of version 1', () => {
   const copyFixture = ({ root }: Node, node: string) =>
     cpSync(`test/agent/proxmox/fixture-v1/${node}`, root.pathOf(`etc/pve/nodes/${node}`), { recursive: true });
 
-  it('a Proxmox VM starts from a takeover offer in file format version 1', async (t) => {
+  it('a Proxmox VM starts on another node from a failover file of format version 1', async (t) => {
     const { pve1, pve2, fail } = await startCluster(t);
     await fail();
     pve1.root.remove(`etc/pve/nodes/pve1/ippool/${UUID}.offer`);
@@ -247,7 +247,7 @@ describe('the shared files of version 1', () => {
     assert.deepEqual(await pve2.start(), [IP]);
   });
 
-  it('a takeover claim in file format version 1 keeps a copy of the Proxmox VM from starting', async (t) => {
+  it("a version 1 file that records a Proxmox VM's failover keeps a copy of that VM from starting", async (t) => {
     const { pve1, place } = await startCluster(t);
     pve1.root.stop(100);
     place('pve2');
@@ -258,7 +258,7 @@ describe('the shared files of version 1', () => {
 });
 
 describe('an offered address', () => {
-  it('an address stays offered for takeover if the first report about the peer nodes fails', async (t) => {
+  it("a Proxmox node keeps a VM's failover file in /etc/pve if its first reports to the service fail", async (t) => {
     const { pve1 } = await startCluster(t);
     await pve1.host.reconnect();
     pve1.hooks = new ProxmoxHookCalls(pve1.host.agent, pve1.root.files);
@@ -273,7 +273,7 @@ describe('an offered address', () => {
     assert.deepEqual([await pve1.has('offer'), failing.mock.callCount()], [true, 2]);
   });
 
-  it('a peer withdraws a takeover offer if the service is downgraded and no longer protects it', async (t) => {
+  it("a Proxmox node removes another node's failover file if the service is downgraded to a release without failover support", async (t) => {
     const { pve1, pve2 } = await startCluster(t);
     await pve1.host.stop();
     const { takeovers } = pve2.hooks;
@@ -283,13 +283,13 @@ describe('an offered address', () => {
     assert.equal(await pve1.has('offer'), false);
   });
 
-  it('an unreadable takeover offer does not keep its VM from starting', async (t) => {
+  it('an unreadable failover file in /etc/pve does not keep its Proxmox VM from starting', async (t) => {
     const { pve1 } = await startCluster(t);
     pve1.root.write(`etc/pve/nodes/pve3/ippool/${UUID}.offer/obstacle`, '');
     assert.deepEqual(await pve1.start(), [IP]);
   });
 
-  it('a takeover offer is not rewritten when its VM or its agent restarts', async (t) => {
+  it("a Proxmox VM's failover file in /etc/pve is not rewritten when the VM or the agent restarts", async (t) => {
     const { pve1 } = await startCluster(t);
     const write = t.mock.method(pve1.root.files.shared, 'write');
     pve1.root.stop(100);
@@ -299,7 +299,7 @@ describe('an offered address', () => {
     assert.deepEqual([await pve1.has('offer'), write.mock.callCount()], [true, 0]);
   });
 
-  it('a takeover offer that cannot be written is reported, and its VM still starts', async (t) => {
+  it('a Proxmox VM still starts if its failover file cannot be written, and the agent reports the failure', async (t) => {
     const { pve1 } = await startCluster(t);
     pve1.root.remove(`etc/pve/nodes/pve1/ippool/${UUID}.offer`);
     pve1.root.write(`etc/pve/nodes/pve1/ippool/${UUID}.offer.tmp/obstacle`, '');
@@ -307,7 +307,7 @@ describe('an offered address', () => {
     assert.deepEqual(await pve1.start(), [IP]);
   });
 
-  it('a takeover offer is withdrawn before the release of its address is confirmed', async (t) => {
+  it("a deleted Proxmox VM's failover file is removed before its address can go to another VM", async (t) => {
     const { pve1, admin, takeAddress } = await startCluster(t);
     pve1.root.stop(100);
     await pve1.pass();
@@ -316,7 +316,7 @@ describe('an offered address', () => {
     assert.equal(await pve1.has('offer'), false);
   });
 
-  it('an offered address stays held while another node runs its VM unknown to the service', async (t) => {
+  it("a deleted Proxmox VM's address stays blocked while the VM runs on another node after a failover that the service has not seen", async (t) => {
     const { pve1, pve2, admin, fail, takeAddress } = await startCluster(t);
     await fail();
     await pve2.start();
@@ -331,7 +331,7 @@ describe('an offered address', () => {
     await takeAddress();
   });
 
-  it('the advised command frees an offered address if the node that ran its VM is off for good', async (t) => {
+  it("the advised host declare-dead frees a deleted Proxmox VM's address if the node that it failed over to is off for good", async (t) => {
     const { app, url, pve1, pve2, admin, fail, takeAddress } = await startCluster(t);
     await fail();
     await pve2.start();
@@ -352,7 +352,7 @@ describe('an offered address', () => {
   });
 
   for (const when of ['before', 'after']) {
-    it(`an offered address stays held until withdrawn, if released ${when} its node is declared dead`, async (t) => {
+    it(`an address released ${when} its Proxmox node is declared dead stays blocked until the other nodes have removed the VM's failover file`, async (t) => {
       const { pve1, pve2, pve3, admin, fail, takeAddress } = await startCluster(t);
       await fail();
       if (when === 'before') await admin.vms.delete(UUID);
@@ -369,7 +369,7 @@ describe('an offered address', () => {
   }
 
   for (const isClaimed of [false, true]) {
-    it(`an offer that a backup lacks is ${isClaimed ? 'registered if it was claimed' : 'withdrawn'} before its dead node's addresses are freed`, async (t) => {
+    it(`after a restore, the failover file of a dead Proxmox node's VM is ${isClaimed ? 'registered if another node has used it' : 'removed'} before the node's addresses are freed`, async (t) => {
       const { pve1, pve2, pve3, admin, fail, takeAddress, restore } = await startCluster(t);
       await pve1.host.stop();
       // A release without an epoch leaves no hold, so the pool looks like an older backup.
@@ -399,7 +399,7 @@ describe('an offered address', () => {
     });
   }
 
-  it('a peer withdraws a takeover offer if the offering node is downgraded to an older agent', async (t) => {
+  it('a Proxmox node removes the failover files of another node whose agent was downgraded to an older release', async (t) => {
     const { pve1, pve2, admin } = await startCluster(t);
     await pve1.host.stop();
     await admin.hosts.report('pve1', { bindings: [{ networks: ['lan'] }] });

@@ -38,7 +38,7 @@ async function startOffice(t: TestContext) {
 }
 
 describe('an address outside the range', () => {
-  it('every host guards an out-of-range address: with keep_dhcp while its guest runs, else always', async (t) => {
+  it("port filters protect a VM's address outside ippool's range only while the guest runs if keep_dhcp is set, and otherwise always", async (t) => {
     const { addHost } = await startOffice(t);
     const kept = { filter: 'enforce', keep_dhcp: true } as const;
     const hosts = [await addHost('hv1', kept), await addHost('hv2', kept), await addHost('hv3', { filter: 'enforce' })];
@@ -55,7 +55,7 @@ describe('an address outside the range', () => {
     await untilGuarded(false, false, true);
   });
 
-  it('an out-of-range address keeps dnsmasq from offering its NIC a second address until released', async (t) => {
+  it("dnsmasq offers a NIC no address while that NIC also has an address that the router's DHCP serves", async (t) => {
     const { admin, addHost } = await startOffice(t);
     const hv = await addHost('hv1', { keep_dhcp: true });
     await admin.allocations.create({ network: 'office', vm_id: 'vm1', nic: 'second', host: 'hv1', mac: macOf(1) });
@@ -69,7 +69,7 @@ describe('an address outside the range', () => {
     assert.deepEqual(hv.lines('dhcp'), [`${macOf(1)},id:*,10.1.0.100`]);
   });
 
-  it('an out-of-range address is still served, with a notice, if the service does not send the range', () => {
+  it("with keep_dhcp, an agent serves every address and advises an upgrade if the service does not send the network's range", () => {
     const segment = new Segment({ keep_dhcp: true }, {}, {});
     segment.setNetworks({ networks: [{ cidr: OFFICE.cidr, gateway: null }], problems: [] });
     const entry = { vrf: 'default', ip: '10.1.0.37', mac: macOf(1) };

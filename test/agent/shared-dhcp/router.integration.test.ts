@@ -94,7 +94,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.equal(await site.lease(SKIPPED), '10.1.0.103');
   });
 
-  it('the agent reports an address outside the range, and leaves its lease to the router', async () => {
+  it("the agent resolves the name of a guest whose address is outside ippool's range, but leaves its DHCP lease to the router", async () => {
     await site.record(ADOPTED, '10.1.0.37');
     await site.start(ADOPTED);
     assert.deepEqual(await site.host.resolve('10.1.0.11', `vm${ADOPTED}.vm.test`), ['10.1.0.37']);
@@ -106,7 +106,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     );
   });
 
-  it('the agent guards an out-of-range address while its guest runs, but no other router address', async () => {
+  it("the port filter protects an address from the router's DHCP pool only while the VM that it is recorded for runs", async () => {
     await site.stopAgent('TERM');
     await site.startAgent({ keep_dhcp: true, filter: 'enforce' });
     for (const number of [1, ADOPTED]) await site.hook(number, 'start');
@@ -143,7 +143,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     await site.lan.run('visitor', 'ping -c 1 -W 30 10.1.0.11');
   });
 
-  it("a NIC that the router serves may use another guest's recorded address, which it may have leased", async () => {
+  it("the port filter lets a guest that the router's DHCP serves use another guest's recorded address, which the router may have reassigned", async () => {
     await site.record(9, '10.1.0.39', 'fd00:1::39');
     await site.start(9);
     const frames = [arp('10.1.0.39'), ipv4('10.1.0.39'), ipv4('10.1.0.100')];
@@ -153,7 +153,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.equal(await site.send([`vm${ADOPTED}`, macOf(ADOPTED)], 'laptop', ...frames), '110');
   });
 
-  it("an address's owner can correct the router's ARP entry, as the port filter guide says", async () => {
+  it("the arping command in the port filter guide corrects the router's ARP entry for a guest's address", async () => {
     const announce = /^arping .* eth0/m.exec(pageText('docs/guides/port-filter.md'))![0];
     await site.lan.run('router', `ip neighbor replace 10.1.0.100 lladdr ${macOf(2)} dev eth0 nud stale`);
     await site.lan.run('vm1', `busybox ${announce} 10.1.0.100`);

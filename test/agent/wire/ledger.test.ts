@@ -22,18 +22,18 @@ function play(ages: readonly (number | undefined)[], check: readonly Device[] = 
 }
 
 describe('the ledger of an observer', () => {
-  it('the network observer reports an unchanged sighting every 15 minutes', () => {
+  it('the agent reports a device that it keeps seeing on the network again every 15 minutes', () => {
     assert.deepEqual(
       play(Array(61).fill(1)).flatMap((did, round) => (did === '' ? [] : round)),
       [0, 30, 60],
     );
   });
 
-  it('the network observer probes an old neighbor entry once instead of reporting it', () => {
+  it('the agent probes a device with an old ARP entry once, instead of reporting the device as seen', () => {
     assert.deepEqual(play([5000, 5030, 20]), ['probed', '', 'seen']);
   });
 
-  it('the network observer counts a probe as answered only by a later sign of life', () => {
+  it('the agent counts its probe of a device as answered only if the kernel has heard from the device since', () => {
     assert.deepEqual(play([10, 40, 25], [PRINTER]), ['seen probed', 'probed', 'seen']);
   });
 
@@ -62,7 +62,7 @@ describe('the ledger of an observer', () => {
     assert.equal(ledger.toProbe(survey, 300_000)[0], gone[6]);
   });
 
-  it('the network observer counts no missed probe while the kernel sends none', () => {
+  it('the agent does not count a device as unresponsive while the kernel has sent no probe to it', () => {
     const ages = Array.from({ length: 62 }, (_, round) => 10 + 30 * round);
     assert.deepEqual(play(ages, [PRINTER], true).slice(60), ['probed', 'probed']);
   });

@@ -59,7 +59,7 @@ describe('an agent that observes', { skip: missingMachine() }, () => {
     );
   });
 
-  it('an observing agent keeps serving with a service of an earlier release', async (t) => {
+  it('an agent that watches the network for devices keeps serving VMs if the service is too old to accept its observations', async (t) => {
     const lan = await startLan(t, `${process.execPath} ${cached('release-568267cc')}/dist/main.js`);
     await startAgent(lan);
     await lan.machine.until('grep "earlier release" agent.log');
@@ -68,7 +68,7 @@ describe('an agent that observes', { skip: missingMachine() }, () => {
     assert.match((await lan.machine.run('ippool sweep -c agent.json')).stderr, /earlier release/);
   });
 
-  it('an agent tracks a conflict until the device is unplugged, and reports leases, IPv6, and guests', async (t) => {
+  it('an agent reports the devices that it sees on the network, and an address conflict until the device is unplugged', async (t) => {
     const lan = await startLan(t);
     const { machine } = lan;
     await lan.run(`

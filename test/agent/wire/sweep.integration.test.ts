@@ -10,7 +10,7 @@ async function sweeper(cidr: string): Promise<string> {
 }
 
 describe('a sweep', { skip: missingMachine(), concurrency: true }, () => {
-  it('a sweep finds the devices of a /23, and keeps the neighbor table below half of its limit', async (t) => {
+  it("ippool sweep finds the devices of a /23, and keeps the kernel's neighbor table below half of its limit", async (t) => {
     const lan = await Lan.make(t, '10.9.0.1/23');
     await lan.plug('first', '02:00:00:00:00:0a', '10.9.0.2/23');
     await lan.plug('last', '02:00:00:00:00:0b', '10.9.1.254/23');
