@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { Backlog } from '../../src/store/backlog.ts';
 
 describe('Backlog', () => {
-  it('an empty backlog runs short work at once', () => {
+  it("the store's work queue runs short work at once if the queue is empty", () => {
     const backlog = new Backlog();
     const done: string[] = [];
     backlog.after(() => done.push('short'));
     assert.deepEqual([done, backlog.pending], [['short'], undefined]);
   });
 
-  it('the backlog keeps the order of all work, including work added while it pauses', async () => {
+  it("the store's work queue keeps the order of all work, including work added while it pauses", async () => {
     const backlog = new Backlog();
     const done: string[] = [];
     function* long(name: string) {
@@ -28,7 +28,7 @@ describe('Backlog', () => {
     assert.equal(backlog.pending, undefined);
   });
 
-  it('the backlog drains even if more work arrives in each turn than one slice handles', async () => {
+  it("the store's work queue drains even if more work arrives in each event loop turn than one time slice handles", async () => {
     const backlog = new Backlog();
     backlog.add([Infinity][Symbol.iterator]());
     let [added, done] = [0, 0];

@@ -29,7 +29,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       assert.deepEqual(delivered, [event]);
     });
 
-    it('a store delivers nothing before commit() returns, so the caller can record what is in flight', async (t) => {
+    it("a store does not pass a commit's events to its listener before commit() returns", async (t) => {
       const { store, delivered } = await opened(await place(t));
       const commit = store.commit([allocated(1)]);
       assert.deepEqual(delivered, []);
@@ -83,7 +83,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       }
     });
 
-    it("the positions of a store's live deliveries strictly increase when compared as text", async (t) => {
+    it('each commit that a store delivers has a higher position than the previous one, even when compared as text', async (t) => {
       const { store, batches } = await opened(await place(t));
       const commits = Array.from({ length: 12 }, (_, n) => [allocated(3 * n), allocated(3 * n + 1)]);
       for (const events of commits.slice(0, 6)) await store.commit(events);
@@ -93,7 +93,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       for (const position of positions) assert.notEqual(parsePosition(position), undefined, position);
     });
 
-    it('a store marks the deliveries of its own commits with that source', async (t) => {
+    it('a store labels the commits that it made itself with the source "own" when it delivers them', async (t) => {
       const { store, batches } = await opened(await place(t));
       await Promise.all([store.commit([allocated(1)]), store.commit([allocated(2), allocated(3)])]);
       await store.commit([allocated(4)]);
@@ -109,7 +109,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       assert.deepEqual(found, [...delivered].reverse());
     });
 
-    it('a store has delivered all earlier commits when a barrier resolves', async (t) => {
+    it('store.barrier() resolves only after all earlier commits have been delivered', async (t) => {
       const { store, delivered } = await opened(await place(t));
       await store.barrier();
       for (let n = 1; n <= 3; n++) {
@@ -181,7 +181,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       }
     });
 
-    it('a store replays with source "replay" and non-decreasing positions, and continues after them', async (t) => {
+    it('a reopened store replays its commits in order with the source "replay", and gives new commits higher positions', async (t) => {
       const start = await place(t);
       const { store, batches: before } = await opened(start);
       for (let n = 0; n < 4; n++) await store.commit([allocated(2 * n), allocated(2 * n + 1)]);

@@ -236,7 +236,7 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it('the history can be read after any position, commit by commit, as it was delivered', async (t) => {
+    it('reading the history after any position returns the later commits exactly as the store first delivered them', async (t) => {
       const store = await place(t);
       const delivered: Delivered[] = [];
       await store.open((each) => delivered.push(each));

@@ -183,7 +183,7 @@ describe('stored hosts and their held addresses', () => {
   it('reads hosts from a v9 backup', async () => assertFormat9(await fromBackup('fixture-v9.gz')));
   it('reads hosts from a v10 journal', async (t) => assertFormat10(await fromJournal(t, 'fixture-v10')));
   it('reads hosts from a v10 backup', async () => assertFormat10(await fromBackup('fixture-v10.gz')));
-  it('stored hosts are read with the guests of a Proxmox node', async (t) => {
+  it("a stored host report is read back with the Proxmox node's list of guests", async (t) => {
     const { reducers } = await fromJournal(t, 'fixture-v9-inventory');
     const [guest] = [...reducers.snapshot().events].find(({ type }) => type === 'host_reported').inventory;
     assert.deepEqual([guest.vmid, guest.left_out, guest.addresses[0].ip], ['200', 'ignored', '10.9.0.2']);

@@ -54,7 +54,7 @@ describe('Families', () => {
     assert.throws(() => reducers.requireKnown(['pool', 'notes']), { code: 'data_mismatch' });
   });
 
-  it('a snapshot captures the moment of the call, and names the families that have events', () => {
+  it('a snapshot contains the state at the moment of the call, and names the subsystems that have events', () => {
     const pool = new AddressSpace();
     const reducers = new Reducers([new PoolReducer(pool), new NoteReducer()]);
     assert.deepEqual(reducers.snapshot().families, []);
@@ -78,7 +78,7 @@ describe('Families', () => {
     assert.deepEqual([...again.snapshot().events], [...reducers.snapshot().events]);
   });
 
-  it('an export has the sections of all event families', () => {
+  it('an export contains the data of every subsystem', () => {
     const reducers = new Reducers([new PoolReducer(), new NoteReducer()]);
     for (const event of [added, allocated(2), noted('a', 'first')]) reducers.apply(event);
     const sections = reducers

@@ -23,7 +23,7 @@ describe('an etcd that does not respond', { skip: missingEtcd() }, () => {
     proxy.cut();
   });
 
-  it('an unresponsive etcd member does not end a lease: the next member renews it', async (t) => {
+  it('an etcd lease is renewed through the next member if one member does not respond', async (t) => {
     const proxy = await Proxy.start(t, site.etcd.endpoints[0]!);
     // The two calls that must succeed also open their connections within this time.
     const client = new EtcdClient({ endpoints: [proxy.url, site.etcd.endpoints[0]!], timeoutMs: 5000, now: Date.now });

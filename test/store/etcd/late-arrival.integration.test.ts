@@ -89,7 +89,7 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
     return { late, again, agree, heldThere, give: (vm_id: string) => ask(there, vm_id) };
   }
 
-  it('a timed-out commit that arrives late takes effect: a retry gets the same address', async (t) => {
+  it('if an allocation times out but reaches etcd later, it takes effect, and a retry gets the same address', async (t) => {
     const { late, again, agree, heldThere, give } = await nodes(t);
     const { arrive, reconnect } = await late('a');
     await rejects(heldThere('a'), 'allocation_not_found');
@@ -102,7 +102,7 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
     await agree();
   });
 
-  it('a late commit has no effect if another was first: a retry gets a different address', async (t) => {
+  it('an allocation that reaches etcd late has no effect if another node took the address first, and a retry gets a different address', async (t) => {
     const { late, again, agree, heldThere, give } = await nodes(t);
     const { arrive, reconnect } = await late('a');
     const ip = await give('b');
@@ -113,7 +113,7 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
     await agree();
   });
 
-  it('a late commit of a range takes effect whole, and its node gives no part of it to others', async (t) => {
+  it('a range allocation that reaches etcd late takes effect whole, and the node that sent it gives no part of the range to others', async (t) => {
     const { late, again, agree, heldThere } = await nodes(t);
     const { arrive, reconnect } = await late('a', 4);
     await arrive();

@@ -35,7 +35,7 @@ describe('EtcdMembership', { skip: missingEtcd() }, () => {
     assert.deepEqual(await membership.nodes(), [{ node: 'n5', ...told, process: '' }]);
   });
 
-  it('an unstarted etcd member keeps the name of its accepted join, not that of a refused one', async (t) => {
+  it('an etcd member that has not started yet keeps the node name from its accepted join request, not one from a refused request', async (t) => {
     const site = await Site.start();
     t.after(() => site.stop());
     const { membership } = place(t, site);
@@ -59,7 +59,7 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
   });
   after(() => site.stop());
 
-  it('etcd members are unchanged and may still write when etcd rejects a removal', async (t) => {
+  it("if etcd rejects the removal of a member, the member list and that node's right to write are unchanged", async (t) => {
     const { membership, valueOf, write } = place(t, site);
     await write(escapedName(FENCE, 'm1'));
     const { members } = await membership.cluster();
@@ -100,7 +100,7 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
     assert.equal((await new MemberCalls(client).list()).members.length, 1);
   });
 
-  it('a fenced-off node can no longer write to etcd, and its registration is removed', async (t) => {
+  it("revoking a node's right to write to etcd also removes its registration and its join request", async (t) => {
     const { membership, valueOf, write } = place(t, site);
     const [fence, node, join] = [escapedName(FENCE, 'n3'), escapedName(NODE, 'n3'), escapedName(JOIN, 'n3')];
     for (const name of [fence, node, join]) {

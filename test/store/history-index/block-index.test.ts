@@ -16,7 +16,7 @@ describe('Places', () => {
   places.add({ type: 'a', network: 'x', vrf: 'blue' }, 4);
   places.add({ type: 'a', network: 'x' }, 4);
 
-  it('the history index finds each block of a network or VRF once, also after it was stored', () => {
+  it('the history index lists each file block with events of a network or VRF once, also after the index was saved and loaded', () => {
     const copy = new BlockIndex(JSON.parse(JSON.stringify(places.stored())) as StoredPlaces);
     for (const each of [places, copy]) {
       assert.equal(each.find({}), undefined, 'all');
@@ -29,7 +29,7 @@ describe('Places', () => {
     }
   });
 
-  it('the history index finds no blocks from before a tenant had the network', () => {
+  it("the history index skips a network's file blocks that are older than the tenant's ownership of that network", () => {
     assert.deepEqual(places.find(within({ x: 7 }, { blue: 8 }), 7), [0, 4]);
     assert.deepEqual(places.find(within({ x: 8 }, { blue: 8 }), 7), []);
   });

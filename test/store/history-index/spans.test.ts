@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { mayInclude, SpanCollector } from '../../../src/store/history-index/spans.ts';
 
 describe('history: the spans of an index', () => {
-  it('index spans of the same IP family are merged if they overlap or touch', () => {
+  it('the history index merges address ranges of the same IP family if they overlap or touch', () => {
     const spans = new SpanCollector();
     spans.add('10.0.0.16', '10.0.0.31');
     spans.add('fd00::10', 'fd00::1f');
@@ -15,7 +15,7 @@ describe('history: the spans of an index', () => {
     ]);
   });
 
-  it('index spans include exactly their addresses, with both ends', () => {
+  it('an address range in the history index matches exactly its addresses, including the first and the last', () => {
     const spans = new SpanCollector();
     spans.add('10.0.0.16', '10.0.0.31');
     spans.add('::a00:40', '::a00:4f');
@@ -27,7 +27,7 @@ describe('history: the spans of an index', () => {
     );
   });
 
-  it('an index drops its spans above a thousand distinct ones, however often each occurs', () => {
+  it('the history index omits its list of address ranges if there are more than 1,000 distinct ones', () => {
     const reported = (count: number) => {
       const spans = new SpanCollector();
       for (let i = 0; i < 10_000; i++) {
@@ -40,7 +40,7 @@ describe('history: the spans of an index', () => {
     assert.equal(reported(1001), undefined);
   });
 
-  it('an index drops all its spans if one cannot be parsed', () => {
+  it('the history index omits its list of address ranges if one range is invalid', () => {
     const spans = new SpanCollector();
     spans.add('10.0.0.1', '10.0.0.2');
     spans.add('10.0.0.9', 'fd00::1');

@@ -73,7 +73,7 @@ describe('journal: group commit', () => {
     );
   });
 
-  it("a journal record's field g has the start of its batch, up to which the file is synced", async (t) => {
+  it('each journal record stores the file offset at which its write batch begins', async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
     const lanes = Array.from({ length: 6 }, async (_, lane) => {

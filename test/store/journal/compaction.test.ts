@@ -56,7 +56,7 @@ describe('journal: compaction', () => {
     }
   });
 
-  it('compaction keeps the previous generation, and turns older journals into history', async (t) => {
+  it('compaction keeps the previous snapshot and journal, and turns older journals into history files', async (t) => {
     const place = await Place.make(t);
     const generations: string[][] = [];
     for (const event of [added, allocated(2), allocated(3), allocated(4)]) {

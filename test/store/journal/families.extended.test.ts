@@ -55,7 +55,7 @@ async function found(place: Place, query: object): Promise<string[]> {
 }
 
 describe('journal: two event families', () => {
-  it('the journal refuses a commit with an event of an unregistered family, and writes none of it', async (t) => {
+  it('the journal refuses a commit that contains an event of an unknown type, and writes none of it', async (t) => {
     const place = await Place.make(t);
     const { journal } = await open(place);
     await journal.commit([added]);
@@ -65,7 +65,7 @@ describe('journal: two event families', () => {
     assert.deepEqual(await found(place, {}), ['ip_allocated', 'network_added']);
   });
 
-  it('two event families are read back from the journal, and from a snapshot that names both', async (t) => {
+  it('events of two subsystems are read back from one journal, and from a snapshot that names both subsystems', async (t) => {
     const { place, files, state } = await written(t);
     assert.match(String(files.get('snapshot-3.json')), /^\{.*"families":\["pool","notes"\],"events"/);
     const { journal, reducers } = await open(place, { compact: true });
@@ -77,7 +77,7 @@ describe('journal: two event families', () => {
     await journal.close();
   });
 
-  it('two event families can share a commit, and nothing of either remains if it is torn', async (t) => {
+  it('a partly written commit with events of two subsystems is dropped as a whole', async (t) => {
     const { place, files } = await written(t);
     const whole = files.get('journal-3.jsonl')!;
     const before = whole.toString().split('\n', 1)[0]!.length + 1;
@@ -90,7 +90,7 @@ describe('journal: two event families', () => {
     }
   });
 
-  it('events of two families are found in the history, also through the index of a segment', async (t) => {
+  it("history searches find the events of two subsystems, also through a history file's index", async (t) => {
     const { place } = await written(t);
     for (let round = 0; round < 2; round++) {
       const { journal, compacted } = await open(place, { compact: true });
@@ -106,7 +106,7 @@ describe('journal: two event families', () => {
     assert.deepEqual(await found(place, { network: 'default', types: ['note_added'] }), ['note_added']);
   });
 
-  it('verify counts each event family, compares it with the snapshot, and checks its own rules', async (t) => {
+  it('journal verification counts the objects of each subsystem, and detects a changed snapshot', async (t) => {
     const { place, files } = await written(t);
     const { findings, counts } = await verifyFolder(place.dir, empty());
     assert.deepEqual([findings, counts.get('allocations'), counts.get('notes')], [[], 3, 2]);
@@ -118,7 +118,7 @@ describe('journal: two event families', () => {
     assert.deepEqual([wrong?.file, wrong?.rule], ['snapshot-3.json', 'crc']);
   });
 
-  it('a journal is refused if one of its event families finds a contradiction', async (t) => {
+  it('a journal is refused if the events of one subsystem contradict each other', async (t) => {
     const { place } = await written(t);
     const { journal } = await open(place);
     await journal.commit([noted('a', 'a second time')]);
@@ -128,7 +128,7 @@ describe('journal: two event families', () => {
     assert.deepEqual([wrong?.rule, wrong?.damage], ['event', true]);
   });
 
-  it('repair rebuilds a damaged snapshot of two event families from the previous generation', async (t) => {
+  it('a repair rebuilds a damaged snapshot of two subsystems from the previous snapshot and journal', async (t) => {
     const { place, files, state } = await written(t);
     const bytes = Buffer.from(files.get('snapshot-3.json')!);
     bytes.write('x', 200);
@@ -139,7 +139,7 @@ describe('journal: two event families', () => {
     await journal.close();
   });
 
-  it('a repair that accepts loss saves both event families, and trusts the later record', async (t) => {
+  it('a journal repair that may lose data resolves two contradictory records in favor of the later one', async (t) => {
     const { place } = await written(t);
     const { journal } = await open(place);
     await journal.commit([noted('a', 'a second time'), released(4)]);
@@ -164,7 +164,7 @@ describe('journal: a folder with a family that this program does not know', () =
     'in the journal only': (names) => names.filter((name) => name !== 'snapshot-3.json' && name !== 'journal-3.jsonl'),
   };
   for (const [where, keep] of Object.entries(without)) {
-    it(`a data folder with an unknown event family is refused and left unchanged: ${where}`, async (t) => {
+    it(`a data folder with events of an unknown subsystem is refused and left unchanged: ${where}`, async (t) => {
       const { place, files } = await written(t);
       const names = keep([...files.keys()]);
       const kept = new Map([...files].filter(([name]) => names.includes(name)));

@@ -80,7 +80,7 @@ describe('journal: a folder of format version 1', () => {
     for (const [ip, vm] of HELD) assert.match(state, new RegExp(`"${ip.replaceAll('.', '\\.')}".*"${vm}"`));
   });
 
-  it('a version 1 data folder yields the same state from its previous generation', async (t) => {
+  it('a version 1 data folder yields the same state if its newest snapshot is missing', async (t) => {
     const place = await fixture(t);
     const files = new Map(await place.files());
     files.delete('snapshot-13.json');

@@ -35,7 +35,7 @@ function without(files: Files, ...names: string[]): Files {
 }
 
 describe('journal: generations', () => {
-  it('a data folder has two generations: the newest and the previous one', async (t) => {
+  it('a data folder keeps two pairs of snapshot and journal: the newest and the previous one', async (t) => {
     const { files } = await written(t);
     assert.deepEqual(
       [...files.keys()].filter((name) => !name.startsWith('history-')),
@@ -53,7 +53,7 @@ describe('journal: generations', () => {
     assert.deepEqual((await place.open()).state(), session.state());
   });
 
-  it('old generations are not required to open a data folder', async (t) => {
+  it('a data folder opens without its previous snapshot and journal', async (t) => {
     const { place, files, state } = await written(t);
     await place.restore(without(files, 'snapshot-11.json', 'journal-11.jsonl'));
     assert.deepEqual((await place.open()).state(), state);
@@ -162,7 +162,7 @@ describe('journal: a history that contradicts itself', () => {
     'no network': [allocated(2)],
   };
   for (const [what, events] of Object.entries(histories)) {
-    it(`a contradictory journal is refused although its checksums are correct: ${what}`, async (t) => {
+    it(`a journal whose events contradict each other is refused although its checksums are correct: ${what}`, async (t) => {
       const place = await Place.make(t);
       await refused(place, new Map([['LOCK', Buffer.alloc(0)], journal(events)]), 'data_corrupt', 'journal-0.jsonl');
       await refused(

@@ -57,7 +57,7 @@ async function written(t: TestContext) {
 const stateIn = (reducers: Reducers) => Array.from(reducers.snapshot().events, (event) => JSON.stringify(event));
 
 describe('journal: setTime', () => {
-  it('the preview of setTime counts the entries dated in the future, and changes nothing', async (t) => {
+  it('a preview of journal set-time counts the entries dated in the future, and changes nothing', async (t) => {
     const place = await written(t);
     const files = await place.files();
     const { counts, isAny } = await later(place.dir, reducersOf(), RIGHT);
@@ -65,7 +65,7 @@ describe('journal: setTime', () => {
     assert.deepEqual([...(await place.files()).keys()], [...files.keys()]);
   });
 
-  it('setTime moves start times that lie in the future to now, and leaves the rest unchanged', async (t) => {
+  it('journal set-time moves start times that lie in the future to now, and leaves the rest unchanged', async (t) => {
     const place = await written(t);
     const { pool: before } = await place.open().then(async (session) => (await session.close(), session));
     await setTime(place.dir, reducersOf(), RIGHT);
@@ -93,7 +93,7 @@ describe('journal: setTime', () => {
     }
   });
 
-  it('setTime leaves a valid data folder with its history, and a backup that is a data folder too', async (t) => {
+  it('journal set-time leaves a valid data folder with its history, and a usable backup of the former state', async (t) => {
     const place = await written(t);
     const { state } = await read(place);
     const { backup = '' } = await setTime(place.dir, reducersOf(), RIGHT);
@@ -108,7 +108,7 @@ describe('journal: setTime', () => {
     assert.deepEqual(stateIn(await load(backup, reducersOf())), state);
   });
 
-  it('setTime changes nothing in a data folder whose times are correct', async (t) => {
+  it('journal set-time changes nothing in a data folder whose times are correct', async (t) => {
     const place = await written(t);
     const files = await place.files();
     assert.deepEqual(await setTime(place.dir, reducersOf(), AHEAD + 1), {
@@ -119,7 +119,7 @@ describe('journal: setTime', () => {
     assert.deepEqual([...(await place.files()).keys()], [...files.keys()]);
   });
 
-  it('setTime also replaces a snapshot after which nothing was recorded', async (t) => {
+  it('journal set-time also corrects the times in a snapshot that no journal record follows', async (t) => {
     const place = await Place.make(t);
     await place.compact(...BEFORE, ...WHILE_AHEAD);
     const { backup = '' } = await setTime(place.dir, reducersOf(), RIGHT);

@@ -46,7 +46,7 @@ async function writtenLarge(t: TestContext) {
 }
 
 describe('journal: a last batch that is cut off', () => {
-  it('recovery from a torn last batch keeps a copy and all earlier commits, and no partial commit', async (t) => {
+  it('after a crash during a journal write, startup keeps all complete commits, and moves the partial one to a separate file', async (t) => {
     const { place, text } = await written(t);
     // Cuts around every end of a line, and some in between: a start is slow, and the next test reads at every cut.
     const lineEnds = text.records.map(({ end }) => end);
@@ -97,7 +97,7 @@ describe('journal: a last batch that is cut off', () => {
 });
 
 describe('journal: blocks that never reached the disk', () => {
-  it('unwritten disk blocks in the last batch count as a torn tail, whatever follows them', async (t) => {
+  it("zeroed disk blocks in the journal's last write count as an interrupted write, whatever follows them", async (t) => {
     const { place, text } = await writtenLarge(t);
     const { bytes, lastBatch } = text;
     const starts = [lastBatch, ...boundaries(bytes.length).filter((at) => at > lastBatch)];
@@ -113,7 +113,7 @@ describe('journal: blocks that never reached the disk', () => {
     }
   });
 
-  it('unwritten disk blocks count as a torn tail if the file is longer than what was written', async (t) => {
+  it("zeros after the journal's last record count as an interrupted write, and are cut off", async (t) => {
     const { place, text } = await writtenLarge(t);
     for (const length of [1, 511, 512, 4096, 9000]) {
       await writeFile(place.path(NAME), Buffer.concat([text.bytes, Buffer.alloc(length)]));
@@ -124,7 +124,7 @@ describe('journal: blocks that never reached the disk', () => {
     }
   });
 
-  it('unwritten disk blocks count as corruption if they lie in or reach into an earlier batch', async (t) => {
+  it("zeroed disk blocks before the journal's last write count as corruption", async (t) => {
     const { place, text } = await writtenLarge(t);
     const blocks = boundaries(text.bytes.length).filter((at) => at < text.lastBatch);
     assert.ok(blocks.length >= 4);

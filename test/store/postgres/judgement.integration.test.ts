@@ -75,10 +75,11 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
     for (const [name, places] of expected) assert.deepEqual(admitted.get(name), places, name);
   };
   for (let format = 1; format <= FORMAT; format++) {
-    it(`PostgreSQL admits the same records as the format ${format} fixture`, () => comesToTheSame(format));
+    it(`PostgreSQL accepts and rejects the same records as the recorded cluster log of format ${format}`, () =>
+      comesToTheSame(format));
   }
 
-  it('PostgreSQL judges a counter without a limit, and an unknown space, as a node does', async () => {
+  it('like a node, PostgreSQL accepts a change that counts against no limit, and rejects one that needs an unknown uniqueness rule', async () => {
     const claims: Claim[] = [['count', 'x', 1], ['own', 'other/x', 'key']]; // prettier-ignore
     const units = claims.map((claim): CommitUnit => ({ on: 1024, claims: [claim], changes: [], events: [] }));
     const { admitted } = await judged([
@@ -89,7 +90,7 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
   });
 
   for (const seed of [1, 2, 3, 4, 5, 6]) {
-    it(`PostgreSQL reaches the same outcomes and state as a node for any log: seed ${seed}`, async () => {
+    it(`PostgreSQL accepts the same records of a random cluster log as a node, and reaches the same state: seed ${seed}`, async () => {
       const [log, reader] = [new RandomLog(seed), new Reader()];
       for (let step = 0; step < 80; step++) log.grow();
       for (const document of log.documents) reader.see(document);

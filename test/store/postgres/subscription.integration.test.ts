@@ -69,7 +69,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     return all;
   }
 
-  it("a PostgreSQL node gets other nodes' records with its own append, in one round trip", async (t) => {
+  it("a node that writes to PostgreSQL receives the other nodes' new records in the same round trip", async (t) => {
     const { a, b, news, sentBy } = await overtaken(t);
     for (const round of [1, 2]) {
       await append(b, `b${round}`);
@@ -81,7 +81,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     }
   });
 
-  it('a PostgreSQL node catches up and listens again when it stops writing', async (t) => {
+  it('a node that stops writing to PostgreSQL catches up, and listens for notifications again', async (t) => {
     const { b, news } = await overtaken(t);
     await append(b, 'b1');
     t.mock.timers.tick(PAUSE_MS);
@@ -90,7 +90,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['b2']);
   });
 
-  it('a PostgreSQL node does not listen again during a slow append', async (t) => {
+  it('a node does not resume listening for PostgreSQL notifications during a slow write', async (t) => {
     const { a, sentBy } = await overtaken(t);
     const sent = await sentBy(() => {
       const appended = append(a, 'a1');
@@ -107,7 +107,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['b1']);
   });
 
-  it('a PostgreSQL node gets more records than fit in a page, and those after other changes', async (t) => {
+  it('a node that writes to PostgreSQL receives all new records of other nodes, even more than one page of them', async (t) => {
     const { a, b, news } = await overtaken(t);
     const names = Array.from({ length: 40 }, (_, n) => `b${n}`);
     for (const name of names) await append(b, name);
@@ -163,7 +163,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     await assert.rejects(append(a, 'a1'), { message: restoredError().message });
   });
 
-  it('a PostgreSQL node sends only its appends while no other node writes in between', async (t) => {
+  it('a node sends PostgreSQL one statement for each write as long as no other node writes in between', async (t) => {
     const { a, b, news, sentBy } = await nodes(t);
     await append(b, 'b1');
     assert.deepEqual(await news(), ['b1']);

@@ -257,7 +257,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     await insert('10.0.0.77', '10.0.0.77', 'vm3');
   });
 
-  it('a node stops if its outcome for a record differs from that of the PostgreSQL tables', async (t) => {
+  it('a node stops if it would accept a change that the PostgreSQL tables reject, or the reverse', async (t) => {
     const { store, ends, sql } = await started(t);
     await sql(`SET ippool.writes = 'on'; DELETE FROM allocation WHERE vm_id = 'vm1'`);
     await assert.rejects(store.commit([allocated('10.0.0.1', 'vm3')]));

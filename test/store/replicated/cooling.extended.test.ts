@@ -78,7 +78,7 @@ describe('cooling and sticky addresses in a shared log', () => {
     return { pool, take, compare, allocations: app.allocations };
   }
 
-  it('a newly started node has the same cooling and sticky IPs as one that ran all the time', async (t) => {
+  it('a newly started node knows the same cool-downs and previous owners of addresses as a node that ran all the time', async (t) => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 40, size: 'max' }), async (steps) => {
         const { take, compare } = await service(t);
@@ -93,7 +93,7 @@ describe('cooling and sticky addresses in a shared log', () => {
     );
   });
 
-  it('a shared log preserves several previous owners of one address', async (t) => {
+  it("a cluster's log preserves several previous owners of one address", async (t) => {
     const { pool, take, compare } = await service(t);
     const base = { count: 1, at: undefined, seconds: 1, network: 'plain' } as const;
     for (const owner of [1, 2]) {
@@ -104,7 +104,7 @@ describe('cooling and sticky addresses in a shared log', () => {
     await compare();
   });
 
-  it('a shared log preserves the cool-down of the rest of a partly allocated range', async (t) => {
+  it("when part of a released range is allocated again, a cluster's log preserves the cool-down of the rest", async (t) => {
     const { pool, take, compare } = await service(t);
     const base = { at: 4, count: 1, seconds: 1, network: 'default' } as const;
     await take({ ...base, op: 'give', owner: 1, count: 4 });
@@ -116,7 +116,7 @@ describe('cooling and sticky addresses in a shared log', () => {
     await compare();
   });
 
-  it('a shrinking network forgets cooling and sticky IPs outside it, even when it grows again', async (t) => {
+  it('a network that shrinks forgets the cool-downs and previous owners of addresses outside it, even if it grows again', async (t) => {
     const { pool, take, compare } = await service(t);
     const base = { count: 1, seconds: 1, network: 'default', at: undefined } as const;
     // Below what is left in the end, above it, and across its end.

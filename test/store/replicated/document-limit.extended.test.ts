@@ -75,14 +75,14 @@ describe('an archive in a database that limits the size of a document', () => {
     for (const event of events) assert.deepEqual(await search({ network: event.network }), [event]);
   });
 
-  it("a log archive uses an earlier release's chunks while its segment has that release's format", async (t) => {
+  it("a cluster's log archive is split into chunks as in an earlier release while the log still has that release's format", async (t) => {
     const commits = times(2, (n) => [{ ...added(`n${n}`, `10.${n}.0.0/16`), description: 'x'.repeat(3000) }]);
     const older = await archive(t, commits, { format: FORMATS.kinds.log });
     const current = await archive(t, commits);
     assert.deepEqual([older.chunks, current.chunks], [1, 2]);
   });
 
-  it('a log archive answers searches and reports although its index cannot list all networks', async (t) => {
+  it("a cluster's log archive can be searched and used for usage reports even if its index has no room to list all networks", async (t) => {
     const events = times(100, (n) => allocated(`vm${n}`, `10.${n}.0.2`, { network: String(n).padStart(60, 'n') }));
     const { history, search, parts } = await archive(t, inCommitsOf(10, events));
     assert.deepEqual(parts, ['bloom']);

@@ -19,7 +19,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
   const textOf = (documents: readonly (Document | undefined)[]) => documents.map((each) => each?.value.toString());
 
   describe(`engine: ${name}`, () => {
-    it('a storage engine makes a change only if all conditions hold, and says why it did not', async (t) => {
+    it('a storage engine applies a conditional write only if all conditions hold, and otherwise returns the values that it found', async (t) => {
       const engine = await opened(place(t).engine());
       await engine.change({ put: [['a', '1'], ['c', '']] }); // prettier-ignore
       const isDone = async (...when: [string, string | undefined][]) => (await engine.change({ when })).isDone;
@@ -37,7 +37,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.deepEqual(textOf([await (await engine.view()).get('b')]), [undefined]);
     });
 
-    it("a storage engine stores a maximum-size document beside conditions and an archive's head", async (t) => {
+    it('a storage engine accepts a document of the maximum size in a write that also has conditions and a second document', async (t) => {
       const engine = await opened(place(t).engine());
       const large = Buffer.alloc(engine.maxDocumentBytes ?? 100_000, 'x');
       const when = ['fence', 'segment', 'index'].map((each) => [each.padEnd(300, '-'), undefined] as const);
@@ -45,7 +45,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.equal((await (await engine.view()).get('large'))?.value.length, large.length);
     });
 
-    it('a storage engine gives every change a higher position, which its documents carry', async (t) => {
+    it('a storage engine gives every write a higher position, and stores that position with the written documents', async (t) => {
       const engine = await opened(place(t).engine());
       const first = await engine.change({ put: [['a', '1'], ['b', '1']] }); // prettier-ignore
       const second = await engine.change({ put: [['a', '2']] });
@@ -86,7 +86,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.deepEqual(await view.list('b/'), []);
     });
 
-    it('a storage engine appends a record once, to the open segment, for the process with the fence', async (t) => {
+    it('a storage engine appends a log record only once, only to the open segment, and only for a process with the current fencing token', async (t) => {
       const engine = await opened(place(t).engine());
       await engine.change({ put: [['log/fence/n', 'w']] });
       const record = (n: number, word = 'w') =>
@@ -145,7 +145,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       );
     });
 
-    it('a storage engine overwrites a document that is announced repeatedly', async (t) => {
+    it("a storage engine replaces a node's registration each time the node announces itself", async (t) => {
       const engine = await opened(place(t).engine());
       for (const value of ['1', '2']) await engine.announce('node/a', value);
       assert.deepEqual(textOf(await (await engine.view()).list('node/')), ['2']);

@@ -11,7 +11,7 @@ describe('Fence', () => {
     return new Fence(new MemoryEngine(shelf, { pass }), 'a', () => `${process}${++words}`);
   };
 
-  it("a retry acquires the node's fence if the response to the first attempt was lost", async () => {
+  it('a node acquires its fencing token on a retry if the response to the first attempt was lost', async () => {
     const shelf = new Shelf();
     let lost = 1;
     const fence = fenceOn(shelf, (what) =>
@@ -22,7 +22,7 @@ describe('Fence', () => {
     assert.equal(shelf.documents.get(fence.name)?.value.toString(), fence.word);
   });
 
-  it("a retry acquires the node's fence even if the first attempt overtakes it", async () => {
+  it('a node acquires its fencing token on a retry even if the delayed first attempt arrives in the middle of the retry', async () => {
     const shelf = new Shelf();
     let changes = 0;
     const fence = fenceOn(shelf, async (what) => {
@@ -39,7 +39,7 @@ describe('Fence', () => {
     assert.equal(shelf.documents.get(fence.name)?.value.toString(), fence.word);
   });
 
-  it('a node loses its fence to another process, and when it is removed', async () => {
+  it('a node loses its right to write when another process takes its ID, or when it is removed from the cluster', async () => {
     const shelf = new Shelf();
     const [first, second] = [fenceOn(shelf), fenceOn(shelf, undefined, 'q')];
     await first.take();
@@ -51,7 +51,7 @@ describe('Fence', () => {
     await assert.rejects(second.confirm(), { code: 'node_removed' });
   });
 
-  it('a fence recognizes its own earlier tokens', async () => {
+  it('a node recognizes its own earlier fencing tokens', async () => {
     const fence = fenceOn(new Shelf());
     await fence.take();
     const before = fence.word;
@@ -62,7 +62,7 @@ describe('Fence', () => {
     );
   });
 
-  it("a retry moves the node's fence if the response to the first attempt was lost", async () => {
+  it('a node replaces its fencing token on a retry if the response to the first attempt was lost', async () => {
     const shelf = new Shelf();
     let isLost = false;
     const fence = fenceOn(shelf, (what) =>

@@ -46,7 +46,7 @@ for (let format = 1; format <= FORMAT; format++) {
       .split('\n')
       .map((line) => JSON.parse(line) as Line);
 
-    it('every record of the log fixture has the same outcome as when it was written', () => {
+    it('every record of the recorded cluster log is accepted or rejected just as when it was written', () => {
       const reader = new Reader();
       for (const { name, position, text, digest, units = [], admitted } of lines) {
         const document = {
@@ -63,7 +63,7 @@ for (let format = 1; format <= FORMAT; format++) {
     const unitsOf = (isAdmitted: boolean) =>
       lines.flatMap(({ units = [], admitted = [] }) => units.filter((_, i) => admitted.includes(i) === isAdmitted));
 
-    it('the log fixture has every kind of claim, both admitted and refused', () => {
+    it('the recorded cluster log has an accepted and a refused change for every kind of precondition', () => {
       const kinds = (isAdmitted: boolean) =>
         [...new Set(unitsOf(isAdmitted).flatMap(({ claims }) => claims.map(([kind]) => kind)))].sort();
       const all = ['clear', 'hold', 'own', 'same', 'take'];
@@ -71,7 +71,7 @@ for (let format = 1; format <= FORMAT; format++) {
     });
 
     if (format === 10) {
-      it('the log fixture has a reservation with a kind, and a retired address', () => {
+      it('the recorded cluster log has a reservation with a kind, and an event that retires an address', () => {
         const events = unitsOf(true).flatMap((unit) => unit.events);
         assert.ok(events.some((event) => event.type === 'reservation_added' && event.kind === 'user'));
         assert.ok(events.some((event) => 'retired' in event));

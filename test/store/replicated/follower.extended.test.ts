@@ -88,7 +88,7 @@ describe('Follower', () => {
     assert.deepEqual([delivered, deaths], [['log/1'], []]);
   });
 
-  it('a log follower misses nothing when other documents were compacted in a quiet hour', async (t) => {
+  it("a node that follows the cluster's log need not reload when the store compacts only documents outside the log", async (t) => {
     const { shelf, state, events, follower, delivered, put } = place(t);
     follower.open(put('log/0'));
     for (const name of ['a', 'b', 'c']) put(name);
@@ -165,7 +165,7 @@ describe('Follower', () => {
     assert.match(deaths[0]?.message ?? '', /reverted to an older copy/);
   });
 
-  it('a log follower rereads and compares the data when its newest record is gone', async (t) => {
+  it("a node that follows the cluster's log reloads the data when the newest record that it has read is gone", async (t) => {
     const { shelf, state, events, follower, delivered, put } = place(t);
     follower.open(put('log/0'));
     put('log/1');

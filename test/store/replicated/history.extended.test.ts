@@ -45,7 +45,7 @@ describe('the history of a shared log: a search by host name, by MAC, or without
   });
 
   for (const [index, events] of PARTS.entries()) {
-    it(`a history search reads all of archive ${index + 1} if an older node has written it`, async (t) => {
+    it(`a history search reads log archive ${index + 1} in full if a node of an older release wrote its index`, async (t) => {
       const { shelf, search } = await archived(t);
       const name = numbered(FILTER, index + 1);
       shelf.change({ put: [[name, await earlierIndex(shelf.documents.get(name)!.value.toString(), events)]] });

@@ -41,7 +41,7 @@ describe('two nodes with one log', () => {
     return { a: a.store, b: b.store, eventsOf: { a: a.events, b: b.events }, race, open };
   }
 
-  it('two nodes name the source of a delivered commit, and give it the same position', async (t) => {
+  it("two nodes agree on each commit's position, and each knows whether the commit was its own", async (t) => {
     const shelf = new Shelf();
     const [a, b] = [await nodeOn(t, shelf, { node: 'a' }), await nodeOn(t, shelf, { node: 'b' })];
     await a.store.commit([added('default', '10.0.0.0/24')]);
@@ -157,7 +157,7 @@ describe('two nodes with one log', () => {
     );
   });
 
-  it('a node allocates an address that another has just released only once it knows of the release', async (t) => {
+  it('a node can allocate an address that another node has just released only after it has learned of the release', async (t) => {
     const { a, b } = await nodes(t, ONE_OWNER);
     const stale = b.commit([allocated('vm2', '10.0.0.5')]);
     await assert.rejects(stale, { code: 'conflict' });
@@ -166,7 +166,7 @@ describe('two nodes with one log', () => {
     await b.commit([allocated('vm2', '10.0.0.5')]);
   });
 
-  it('a node does not commit an address that was allocated and released since its decision', async (t) => {
+  it("a node's allocation is rejected if another node allocated and released the same address in the meantime", async (t) => {
     const { a, b } = await nodes(t, [NETWORK]);
     // Given and taken back, both unknown to the other node, whose own commit is decided before.
     await a.commit([allocated('vm1', '10.0.0.5')]);
@@ -202,7 +202,7 @@ describe('two nodes with one log', () => {
     assert.equal(eventsOf.a().length, 251);
   });
 
-  it('a newly started node sees the new owner of an adopted address, who can release it', async (t) => {
+  it('after an address changes owner, a newly started node sees the new owner, who can release the address', async (t) => {
     const { a, open } = await nodes(t, ONE_OWNER);
     await a.commit([adopted('vm2', '10.0.0.5')]);
     const owners = (await open()).flatMap((event) => (event.type === 'ip_allocated' ? [event.vm_id] : []));
@@ -250,7 +250,7 @@ describe('two nodes with one log', () => {
     );
   });
 
-  it('the shared log keeps owners apart, whatever their names contain', async (t) => {
+  it("a cluster's log keeps VM IDs distinct, whatever characters they contain", async (t) => {
     const { a, open } = await nodes(t, [NETWORK]);
     const ids = ['a/b', 'a', 'a%', '../x', '\ud800', '\udfff', 'ä', 'a\0b', '%002f', '/'];
     for (const [n, id] of ids.entries()) await a.commit([allocated(id, `10.0.0.${n + 10}`)]);

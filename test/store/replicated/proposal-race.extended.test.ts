@@ -41,7 +41,7 @@ async function start(t: TestContext) {
 }
 
 describe('when two nodes decide at the same time', () => {
-  it('one person who approves on two nodes at once counts once', async (t) => {
+  it('a person who approves a proposal on two nodes at the same time counts as one approval', async (t) => {
     const { id, race } = await start(t);
     const approve = ({ reviews }: Node) => reviews.approve(BEA, id);
     assert.equal(proposalEventsOf(await race(approve, approve), 'proposal_approved').length, 1);
@@ -56,7 +56,7 @@ describe('when two nodes decide at the same time', () => {
     await assert.rejects(approving, { code: 'proposal_conflict' });
   });
 
-  it('equal requests on two nodes at once make one proposal', async (t) => {
+  it('identical requests on two nodes at the same time create only one proposal', async (t) => {
     const { b, race } = await start(t);
     const { made } = await race(
       (node) => propose(node, 't'),
@@ -71,7 +71,7 @@ describe('when two nodes decide at the same time', () => {
     );
   });
 
-  it('no proposal slips past a stricter policy that another node sets at the same time', async (t) => {
+  it('a stricter approval policy also applies to a proposal that another node creates at the same time', async (t) => {
     const { b, race } = await start(t);
     const strict = (name: string) => (node: Node) => node.policies.set(SCOPE, { name, approvals: 'two' });
     await race((node) => propose(node, 't'), strict('first'));

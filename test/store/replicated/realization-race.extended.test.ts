@@ -52,13 +52,13 @@ async function start(t: TestContext) {
 }
 
 describe('a realized network on two nodes', () => {
-  it('a node does not delete a network whose cloud subnet it has not heard of yet', async (t) => {
+  it('a node does not delete a network for which another node has just requested a cloud subnet', async (t) => {
     const { a, b } = await start(t);
     a.overtake(b.realize);
     await rejects(a.networks.remove(SCOPE, 'web', false), 'network_realized');
   });
 
-  it('a network is deleted after its cloud subnet if another node has just created that subnet', async (t) => {
+  it('decommissioning a network waits for the deletion of a cloud subnet that another node has just created', async (t) => {
     const { a, b, subnets } = await start(t);
     await a.realize();
     a.overtake(() => b.execute().then(() => b.follower.run()));
@@ -66,7 +66,7 @@ describe('a realized network on two nodes', () => {
     assert.deepEqual([subnets().length, a.realizations.find(SCOPE, { id: 'web' })?.phase], [1, 'deleting']);
   });
 
-  it('a network is linked to its cloud subnet once when two nodes follow its proposal', async (t) => {
+  it("a network is linked to its new cloud subnet only once when two nodes notice the subnet's creation at the same time", async (t) => {
     const { a, b } = await start(t);
     await a.realize();
     await b.execute();

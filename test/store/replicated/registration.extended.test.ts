@@ -42,7 +42,7 @@ async function place(t: TestContext) {
 }
 
 describe('Registration', () => {
-  it("a node extrapolates another node's published clock until it is published again", async (t) => {
+  it("a node estimates another node's clock from the time that it last published, plus the time since", async (t) => {
     const { beside, pass, publish } = await place(t);
     await pass(60_000);
     assert.deepEqual(beside(), [0, 0]);
@@ -51,7 +51,7 @@ describe('Registration', () => {
     assert.deepEqual(beside(), [-60_000 - RENEW_MS, -60_000 - RENEW_MS]);
   });
 
-  it("a node's registration does not follow a clock that is set forward, not even for a moment", async (t) => {
+  it("a node's estimate of other nodes' clocks does not jump when its own clock is set forward", async (t) => {
     const { beside, pass, machine } = await place(t);
     await pass(RENEW_MS);
     machine.now += 86_400_000;

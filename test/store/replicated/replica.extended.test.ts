@@ -12,7 +12,7 @@ import { checkUnique } from './unit-log.ts';
 const ROUNDS = sized(12, 60);
 
 describe(`replica, seed ${SEED}`, () => {
-  it('a replica reaches the same state and digest from records, archives, or a snapshot', () => {
+  it("a node reaches the same state and checksum whether it loads the cluster's log from records, archives, or a snapshot", () => {
     let refused = 0;
     for (let round = 0; round < ROUNDS; round++) {
       const [log, random] = [new RandomLog(SEED + round), new Random(SEED + round)];

@@ -48,7 +48,7 @@ describe('rule', () => {
     assert.deepEqual(allAdmitted(allocate('vm-a', '10.0.0.5'), allocate('vm-r', '10.0.0.8', 4)), [true, true]);
   });
 
-  it('admitting a commit scans its claims equally often for one cleared span and for many', (t) => {
+  it("checking a commit's preconditions takes no more passes for 50 ranges that must be empty than for one", (t) => {
     const ip = place('10.0.0.5');
     const walksFor = (spans: number) => {
       const claims = Array.from({ length: 1 + spans }, (): Claim => ['clear', 'n', ip, ip]);
@@ -61,7 +61,7 @@ describe('rule', () => {
     assert.equal(walksFor(50), walksFor(1));
   });
 
-  it('a "take" claim requires that nothing is allocated there, or has changed or ended there since', () => {
+  it('a commit\'s "take" precondition holds only if the addresses are free, and have not changed since the commit was prepared', () => {
     const before = log.position;
     assert.ok(holds(['take', 'n', place('10.0.0.6')]));
     assert.ok(holds(['take', 'n', place('10.0.0.6'), place('10.0.0.7')]));
@@ -77,7 +77,7 @@ describe('rule', () => {
     assert.ok(holds(['take', 'n', place('10.0.0.6')], before));
   });
 
-  it('an "own" claim requires that no allocation has the same owner key in its space', () => {
+  it('a commit\'s "own" precondition holds only if its unique key, such as a VM\'s NIC in a network, is not in use', () => {
     assert.ok(holds(['own', 'owner/n', 'vm-b']));
     assert.ok(!holds(['own', 'owner/n', 'vm-a']));
     assert.ok(holds(['own', 'owner/n', 'vm-a\0eth1']), 'another NIC');
@@ -87,12 +87,12 @@ describe('rule', () => {
     assert.ok(!holds(['own', 'tokens', 't']), 'a space that nobody knows');
   });
 
-  it('an "own" claim treats a UUID in upper and lower case as one owner', () => {
+  it('a commit\'s "own" precondition treats a UUID in upper and lower case as one owner', () => {
     const [lower, upper] = [allocate(UUID), allocate(UUID.toUpperCase(), '10.0.0.7')];
     assert.deepEqual(allAdmitted(lower, upper), [true, false]);
   });
 
-  it('a "hold" claim requires that the same allocation is still there, unchanged', () => {
+  it('a commit\'s "hold" precondition requires that the allocation still exists, unchanged', () => {
     const [first, last] = [place('10.0.0.8'), place('10.0.0.11')];
     assert.ok(holds(['hold', 'n', first, last]));
     assert.ok(!holds(['hold', 'n', first]), 'its first address alone');
@@ -104,7 +104,7 @@ describe('rule', () => {
     assert.ok(holds(['hold', 'n', first, last]));
   });
 
-  it('a "clear" claim requires that its span has only the allocations that the change names', () => {
+  it('a commit\'s "clear" precondition holds only if a range has no allocations besides those that the commit names', () => {
     const clear = ['clear', 'n', place('10.0.0.1'), place('10.0.0.9')] as const;
     const both: Claim[] = [
       ['hold', 'n', place('10.0.0.5')],
@@ -118,7 +118,7 @@ describe('rule', () => {
     assert.ok(!isClear([['clear', 'other', 1, 2]]));
   });
 
-  it('a "same" claim requires that an aspect of the state has not changed since the decision', () => {
+  it('a commit\'s "same" precondition fails if the network\'s settings have changed since the commit was prepared', () => {
     const before = log.position;
     assert.ok(holds(['same', 'shape/n'], before));
     const busy = allocate('vm-b');
@@ -128,7 +128,7 @@ describe('rule', () => {
     assert.ok(log.admit(allocate('vm-b')));
   });
 
-  it('a "count" claim requires that a counter stays within its limit', () => {
+  it('a commit\'s "count" precondition holds only if a counter stays within its limit', () => {
     const left = (n: number | undefined, wanted: number) =>
       isAdmissible(
         { on: 1, claims: [['count', 'tenant/t', wanted]], changes: [], events: [] },
@@ -138,7 +138,7 @@ describe('rule', () => {
     assert.deepEqual([left(2, 2), left(2, 3), left(undefined, 1e9), left(0, 0)], [true, false, true, true]);
   });
 
-  it('the log refuses a change decided in an earlier segment, and stops at a claim of a later version', () => {
+  it("the cluster's log refuses a change prepared in an earlier log segment, and fails on a precondition from a later release", () => {
     const state = log.reducer.claimed;
     assert.ok(!isAdmissible({ on: 6, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));
     assert.ok(isAdmissible({ on: 7, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));
@@ -148,13 +148,13 @@ describe('rule', () => {
     });
   });
 
-  it('the log refuses an address that was allocated and released between decision and commit', () => {
+  it("the cluster's log refuses to allocate an address that was allocated and released after the commit was prepared", () => {
     const late = allocate('vm-b', '10.0.0.6');
     const first = log.admit(allocate('vm-c', '10.0.0.6'));
     assert.deepEqual([first, ...allAdmitted(release('10.0.0.6'), late)], [true, true, false]);
   });
 
-  it('the log refuses an expiry decided before a renewal, and the second of two updates from one state', () => {
+  it("the cluster's log refuses to expire or update an allocation that was updated after the commit was prepared", () => {
     const [expiry, renewal, other] = [release('10.0.0.5'), update('10.0.0.5', 'renewed'), update('10.0.0.5', 'other')];
     assert.deepEqual(allAdmitted(renewal, expiry, other), [true, false, false]);
     assert.equal(at('10.0.0.5').attributes.hostname, 'renewed');
@@ -190,7 +190,7 @@ describe('rule', () => {
     assert.deepEqual(allAdmitted(adopt('vm-b'), adopt('vm-c')), [true, false]);
   });
 
-  it('the log admits only one address for an owner whose network is selected, on whichever node', () => {
+  it("the cluster's log accepts only one address for a VM whose network is chosen automatically, even in two different networks", () => {
     const { pool } = log.reducer;
     admit(decideAddNetwork(pool, 'm', { cidr: parseCidr('10.0.1.0/28')! }, origin));
     const selected = (id: string, vm_id: string) => {

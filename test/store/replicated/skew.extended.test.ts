@@ -10,7 +10,7 @@ describe('skewOf', () => {
     assert.equal(skewOf(NOON, [NOON - 5_000, NOON + 14_000, NOON - 14_000]), 0);
   });
 
-  it('clock skew corrects the one node whose clock is wrong, and leaves the others', () => {
+  it('a node corrects its time only if its own clock disagrees with the majority of nodes', () => {
     assert.equal(skewOf(NOON + DAY, [NOON, NOON]), -DAY);
     assert.equal(skewOf(NOON - DAY, [NOON, NOON]), DAY);
     assert.equal(skewOf(NOON, [NOON, NOON + DAY]), 0);

@@ -121,7 +121,7 @@ describe('journal.FastDecoder', () => {
     assert.ok(known > sized(75, 1500), `${known} known`);
   });
 
-  it('the fast decoder decodes a record like the general decoder, or declines', () => {
+  it("the journal's fast decoder either returns the same record as the general decoder, or leaves the record to it", () => {
     const form = new FastDecoder();
     let known = 0;
     const crc = fc.nat();

@@ -47,7 +47,7 @@ const ofAnotherFamily = fc.record(
 const event: fc.Arbitrary<DomainEvent> = fc.oneof(allocation, withOptional, incomplete, ofNetwork, ofAnotherFamily);
 
 describe('journal: an event that is written and read back', () => {
-  it('an event of any family survives a round trip through a journal record, with vrf and id', () => {
+  it('an event of any kind is read back unchanged from a journal record, including its vrf and id', () => {
     let [fast, general] = [0, 0];
     fc.assert(
       fc.property(fc.array(event, { maxLength: 8 }), (events) => {

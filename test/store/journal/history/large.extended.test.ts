@@ -22,7 +22,7 @@ describe('history: a large file', () => {
     return { place, past: journal.history };
   }
 
-  it('a large history file gives the same results in chunks, whole, by text, and from any cursor', async (t) => {
+  it('searches of a large history file find the right events by VM, by address, and from any cursor', async (t) => {
     const { past } = await large(t);
     assert.deepEqual(await found(past, {}), range(1, COUNT).reverse());
     assert.deepEqual(

@@ -41,7 +41,7 @@ describe('history: a search by host name, by MAC, or without some types', () => 
     await assertOpensOnlyMatches(place, await stillHistory(place));
   });
 
-  it('a search by name parses little more than its results in the current journal, even after a restart', async (t) => {
+  it('a history search by host name parses few records of the current journal besides its matches, even after a restart', async (t) => {
     const place = await Place.make(t);
     const journal = place.journal({});
     await journal.open(() => undefined);
@@ -59,7 +59,7 @@ describe('history: a search by host name, by MAC, or without some types', () => 
     }
   });
 
-  it('a search by name finds everything with old indexes, and reads less once they are replaced', async (t) => {
+  it("a history search by name finds everything with an earlier release's index files, and opens fewer files once they are rebuilt", async (t) => {
     const place = await written(t);
     const history = await stillHistory(place);
     const current = await place.files();
@@ -73,7 +73,7 @@ describe('history: a search by host name, by MAC, or without some types', () => 
     await assertOpensOnlyMatches(place, history);
   });
 
-  it("keeps an earlier release's index if its history segment has been truncated", async (t) => {
+  it("the store keeps an earlier release's index file if its history file is truncated and cannot be indexed again", async (t) => {
     const place = await written(t);
     await makeEarlier(place);
     const before = await place.files();

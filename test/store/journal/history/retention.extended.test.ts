@@ -129,7 +129,7 @@ describe('history: a segment', () => {
     assert.deepEqual(logs, ['deleted history older than the retention period', 'cannot maintain the history files']);
   });
 
-  it('a live journal has no index file: an existing one is treated as foreign', async (t) => {
+  it('an index file for the journal that is still being written is deleted as stale', async (t) => {
     const place = await written(t);
     const stale = (await place.files()).get('history-4.index.json')!;
     for (const base of [6, 8]) await writeFile(place.path(`history-${base}.index.json`), stale);

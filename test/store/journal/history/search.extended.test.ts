@@ -113,7 +113,7 @@ describe('history: a search', () => {
     }
   });
 
-  it('a history search finds a split, merge, or move by each network, even if the index lacks them', async (t) => {
+  it('a history search finds a split, merge, or move under each network involved, even if the index does not list that network', async (t) => {
     const place = await Place.make(t);
     const parts = [{ network: 'part', cidr: '10.9.0.0/25' }];
     const reshaped = {

@@ -120,7 +120,7 @@ async function assertReadsKept(history: History): Promise<void> {
 }
 
 describe('history: thinning', () => {
-  it('thinning the history keeps every change, and the first and last of equal reports, with their IDs', async (t) => {
+  it('dropping repeated host reports from the history keeps every change, and the first and last of equal reports, with their IDs', async (t) => {
     const place = await written(t);
     assert.equal(await thin(place), REPEATS.size);
     await assertReadsKept(historyOf(place.dir));
@@ -129,7 +129,7 @@ describe('history: thinning', () => {
     assert.equal(await thin(place), 0);
   });
 
-  it('after thinning, an event list can continue at any record, even one that was dropped', async (t) => {
+  it('after repeated host reports are dropped from the history, a listing can continue from any record, even a dropped one', async (t) => {
     const place = await written(t);
     await thin(place);
     const history = historyOf(place.dir);
@@ -142,7 +142,7 @@ describe('history: thinning', () => {
     }
   });
 
-  it('thinning a history file does not mislead a search that saw the file before', async (t) => {
+  it('a history search stays correct if repeated host reports are dropped from a file whose index it has already read', async (t) => {
     const place = await written(t);
     const { bytes, places } = (await readIndex(place.dir, segmentOf(place)))!;
     const began = new JournalHistory(place.dir, () => ({ base: 0, bytes, places: new Map([[0, places]]) }));
@@ -153,7 +153,7 @@ describe('history: thinning', () => {
     for (const history of [began, ...cached]) await assertReadsKept(history);
   });
 
-  it('thinning the history survives a crash before the new index is written', async (t) => {
+  it('the history survives a crash between dropping repeated host reports from a file and writing its new index', async (t) => {
     const place = await written(t);
     const index = await readFile(place.path('history-0.index.json'));
     await thin(place);
@@ -164,7 +164,7 @@ describe('history: thinning', () => {
     assert.deepEqual(await place.files(), whole);
   });
 
-  it('thinning the history does not hide a later loss of records', async (t) => {
+  it('a lost record is still detected in a history file from which repeated host reports were dropped', async (t) => {
     const place = await written(t);
     await thin(place);
     const lines = (await readFile(place.path(SEGMENT), 'utf8')).split(/(?<=\n)/);
@@ -175,7 +175,7 @@ describe('history: thinning', () => {
     }
   });
 
-  it('thinning leaves a segment unchanged if it is damaged or from an earlier release, or on abort', async (t) => {
+  it('repeated host reports are not dropped from a history file that is damaged or from an earlier release, or after an abort', async (t) => {
     const place = await written(t);
     const text = await readFile(place.path(SEGMENT), 'utf8');
     const unchangedBy = async (content: string, work: () => Promise<unknown>) => {
@@ -192,7 +192,7 @@ describe('history: thinning', () => {
     await unchangedBy(text, () => assert.rejects(thin(place, AbortSignal.abort()), { name: 'AbortError' }));
   });
 
-  it("a journal is thinned when it becomes history, and each host's latest report survives a restart", async (t) => {
+  it("repeated host reports are dropped when a journal becomes history, and each host's latest report survives a restart", async (t) => {
     const place = await Place.make(t);
     const first = await place.open();
     await Promise.all(COMMITS.map((events) => first.journal.commit(events)));
@@ -216,7 +216,7 @@ describe('history: thinning', () => {
     assert.deepEqual(await notesOf(place.dir), []);
   });
 
-  it('thinning the history logs the name of a damaged file', async (t) => {
+  it('the log names a damaged history file from which repeated host reports cannot be dropped', async (t) => {
     const place = await written(t);
     await place.compact(allocated(4));
     const text = await readFile(place.path(SEGMENT), 'utf8');
@@ -229,7 +229,7 @@ describe('history: thinning', () => {
     assert.deepEqual(logs, [['warn', SEGMENT]]);
   });
 
-  it('reads a history segment that version 0.4.0 has thinned', async () => {
+  it('a history file from which version 0.4.0 has dropped repeated host reports is still readable', async () => {
     await assertReadsKept(historyOf(FIXTURE));
     assert.deepEqual(await notesOf(FIXTURE), []);
   });

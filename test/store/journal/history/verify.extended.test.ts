@@ -76,7 +76,7 @@ describe('journal verify and repair: the history', () => {
     assert.deepEqual((await verifyFolder(place.dir, reducersOf())).findings, []);
   });
 
-  it('a repair of other files leaves the history intact, and adds their records to it', async (t) => {
+  it('repairing a damaged snapshot leaves the history files unchanged, and all events searchable', async (t) => {
     const place = await sound(t);
     const before = await place.files();
     const snapshot = [...before.keys()].filter((name) => name.startsWith('snapshot-')).at(-1)!;
