@@ -38,7 +38,7 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
   });
   after(() => host.stop());
 
-  it("adoption refuses a hook that does more than call vm-hook.sh, and another VM's address", async () => {
+  it("adopting a libvirt network is refused if an existing hook does more than call vm-hook.sh, or a guest uses another VM's address", async () => {
     await host.run(`printf 'logger start\\n/opt/vm-hook.sh "$@"\\n' > /etc/libvirt/hooks/qemu.d/mixed`);
     await assertRefused(host, '--adopt default', 1, /qemu\.d\/mixed calls vm-hook\.sh among other things/);
     await host.run('rm /etc/libvirt/hooks/qemu.d/mixed; ippool allocate --vm other --ip 192.168.122.20');
@@ -46,7 +46,7 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     await host.run('ippool release --vm other');
   });
 
-  it('adoption leaves the network running with its own DHCP if dnsmasq refuses the new configuration', async () => {
+  it("if dnsmasq refuses ippool's configuration while a libvirt network is adopted, the network keeps running with its own DHCP", async () => {
     // A dnsmasq that fails only with the agent's files, as under a security policy that hides them.
     await host.run(`mv /usr/sbin/dnsmasq /usr/libexec/dnsmasq
       printf '%s\\n' '#!/bin/sh' 'if grep -qs -- ippool.conf "\${1#*=}"; then echo denied >&2; exit 1; fi' 'exec /usr/libexec/dnsmasq "$@"' > /usr/sbin/dnsmasq
@@ -80,12 +80,12 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     assert.deepEqual(await brokenLinks(host), []);
   });
 
-  it('adoption replaces the earlier hook, which would release an address when a VM stops', async () => {
+  it('adopting a libvirt network replaces the old vm-hook.sh hook, which would release an address when a VM stops', async () => {
     assert.equal(await host.run('cd /etc/libvirt/hooks; echo qemu* qemu.d/*'), 'qemu.d qemu.d/ippool qemu.d/own\n');
     assert.match(await host.run('virsh destroy stopped; ippool list'), /192\.168\.122\.20 /);
   });
 
-  it('undoing an adoption restores the libvirt network and the earlier hook', async () => {
+  it('setup libvirt --undo restores an adopted libvirt network and the hook that was installed before', async () => {
     await host.run('touch /var/lib/ippool-agent/notes; ippool setup libvirt --undo; rm /var/lib/ippool-agent/notes');
     assert.equal(await stateOf(host), untouched);
     assert.match(await host.run('ip -o link show master virbr0'), /vnet/);

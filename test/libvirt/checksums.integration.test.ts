@@ -3,35 +3,39 @@ import { it } from 'node:test';
 import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
 import { brokenLinks } from './checks.ts';
 
-it('setup keeps the checksum rule out of a saved ruleset of nftables', { skip: missingHypervisor() }, async (t) => {
-  const host = await Hypervisor.make();
-  t.after(() => host.stop());
-  await host.run(`ln -sf iptables-nft /usr/sbin/iptables
+it(
+  'setup keeps its firewall rule for DHCP checksums out of a saved nftables ruleset',
+  { skip: missingHypervisor() },
+  async (t) => {
+    const host = await Hypervisor.make();
+    t.after(() => host.stop());
+    await host.run(`ln -sf iptables-nft /usr/sbin/iptables
     ip link add br0 up type bridge; ip link add eth0 up master br0 type veth peer name far0; ip link set far0 up
     ip address add 10.1.0.11/24 dev br0
     ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1 --keep-dhcp`);
-  const assertLoads = async () => {
-    await host.run('(echo flush ruleset; nft list ruleset) > saved.nft; nft -f saved.nft');
-    assert.equal(await host.run('iptables-legacy -t mangle -S | grep -c "br0 .*CHECKSUM"'), '1\n');
-  };
-  await assertLoads();
+    const assertLoads = async () => {
+      await host.run('(echo flush ruleset; nft list ruleset) > saved.nft; nft -f saved.nft');
+      assert.equal(await host.run('iptables-legacy -t mangle -S | grep -c "br0 .*CHECKSUM"'), '1\n');
+    };
+    await assertLoads();
 
-  // The unit of release 0.3.0.
-  const unit = 'ippool-checksum@br0.service';
-  await host.run(`systemctl stop ${unit}; sed -i s/=-iptables-legacy/=-iptables/ /etc/systemd/system/ippool-checksum@.service
+    // The unit of release 0.3.0.
+    const unit = 'ippool-checksum@br0.service';
+    await host.run(`systemctl stop ${unit}; sed -i s/=-iptables-legacy/=-iptables/ /etc/systemd/system/ippool-checksum@.service
     systemctl start ${unit}; nft list ruleset > saved.nft`);
-  assert.match((await host.machine.run('nft --check -f saved.nft')).stderr, /xtables/);
-  await host.run('ippool setup upgrade');
-  await assertLoads();
-  assert.deepEqual(await brokenLinks(host), []);
+    assert.match((await host.machine.run('nft --check -f saved.nft')).stderr, /xtables/);
+    await host.run('ippool setup upgrade');
+    await assertLoads();
+    assert.deepEqual(await brokenLinks(host), []);
 
-  // A user has turned the unit off, and added the rule by hand.
-  const rule = 'POSTROUTING -t mangle -o br0 -p udp --dport 68 -j CHECKSUM --checksum-fill';
-  await host.run(`systemctl stop ${unit}; iptables-nft -A ${rule}; ippool setup upgrade; iptables-nft -C ${rule}`);
+    // A user has turned the unit off, and added the rule by hand.
+    const rule = 'POSTROUTING -t mangle -o br0 -p udp --dport 68 -j CHECKSUM --checksum-fill';
+    await host.run(`systemctl stop ${unit}; iptables-nft -A ${rule}; ippool setup upgrade; iptables-nft -C ${rule}`);
 
-  // The unit runs, but its rule never appears, as on a kernel without the legacy tables.
-  await host.run(`systemctl start ${unit}; iptables-legacy -D ${rule}
+    // The unit runs, but its rule never appears, as on a kernel without the legacy tables.
+    await host.run(`systemctl start ${unit}; iptables-legacy -D ${rule}
     printf '#!/bin/sh\\n[ "$4" != --check ]\\n' > failing; chmod +x failing
     rm /usr/sbin/iptables-legacy; cp failing /usr/sbin/iptables-legacy
     ippool setup upgrade; iptables-nft -C ${rule}`);
-});
+  },
+);

@@ -146,7 +146,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       );
     });
 
-    it('why and doctor find nothing wrong once the address from the router is recorded', async () => {
+    it('ippool why and doctor find nothing wrong once the address that a guest got from the router is recorded in ippool', async () => {
       const { vm_id } = JSON.parse(await host.run('ippool vm show web1 --json'));
       await host.run(`ippool vm set ${vm_id} --ip 10.1.0.97 --replace`);
       await host.machine.until(`sleep 1; ippool why web1 | grep 'The DHCP server 10.1.0.1 has leased 10.1.0.97'`);

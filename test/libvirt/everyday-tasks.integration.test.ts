@@ -64,7 +64,7 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.150');
   });
 
-  it('the everyday tasks guide restores a VM', async () => {
+  it('the commands in the everyday tasks guide bring back a deleted VM with its address', async () => {
     await followThrough('vm restore');
     await resolves('10.1.0.150');
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.150');

@@ -35,19 +35,19 @@ describe('a VM of a fenced group', { skip }, () => {
   });
   after(() => (isFenced ? site.hv1.stop() : site.stop()));
 
-  it('doctor reports a VM of a fenced group that has autostart', async () => {
+  it("doctor reports a VM that is in a fenced failover group and also has libvirt's autostart enabled", async () => {
     await site.hv2.run('virsh autostart vm1');
     assert.match((await brokenLinks(site.hv2)).join('\n'), /^Failover: vm1 is in a fenced group and has autostart/m);
     await site.hv2.run('virsh autostart --disable vm1');
   });
 
   for (const release of ['0.4.0', '0.3.0', '0.2.0'] as const)
-    it(`a fenced VM does not start a second time, even if its host's agent is of release ${EARLIER[release]}`, async () => {
+    it(`a running VM in a fenced failover group does not start a second time, even if its host's agent is of release ${EARLIER[release]}`, async () => {
       await switchTo(site.hv1, { agent: release, hook: 'new' });
       assert.match(await refusal(site.hv2, virtualDomain('start')), /host hv1, where it is still running/);
     });
 
-  it('a fenced VM keeps its address while the cluster manager has stopped it, and starts elsewhere', async () => {
+  it('a VM in a fenced failover group keeps its address when the cluster manager stops it and starts it on another host', async () => {
     await site.hv1.run(virtualDomain('stop'));
     await site.until(`vms/${uuidOf(1)}`, '.host == null');
     assert.deepEqual(await site.addressesOf(1), [IP]);

@@ -112,7 +112,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     }
   });
 
-  it("a forced start's report does not stay queued if the service is of an earlier release", async () => {
+  it('an agent does not keep retrying the report of a forced start if the service is of an earlier release', async () => {
     await site.stopService();
     await hv1.run('ippool force vm1; virsh start --paused vm1; grep -r forcedStarts /var/lib/ippool-agent/vms');
     await site.serve({ release: folderOf('0.2.0'), flags: '--data previous' });

@@ -84,7 +84,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     );
   });
 
-  it('a host keeps starting new VMs after a second join has failed, and then adopts a NAT network', async () => {
+  it('a host keeps starting new VMs after setup --join has failed for a second network, and a retry adopts that NAT network', async () => {
     const dhcp = `<dhcp><range start="10.60.0.100" end="10.60.0.199"/><host mac="${macOf(8)}" ip="10.60.0.100"/></dhcp>`;
     hv2.write(
       'nat.xml',

@@ -157,7 +157,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       assert.deepEqual(await site.addressesOf(1), [kept, THIRD]);
     });
 
-    it('a snapshot does not replace a saved guest, which outlives a revert and keeps its NICs', async () => {
+    it("a VM keeps the addresses of its managed save's NICs when it is reverted to an earlier snapshot", async () => {
       await hv1.run(`virsh snapshot-create-as vm1 earlier`);
       await hv1.run(`virsh attach-interface vm1 bridge br0 --model virtio --mac ${macOf(12)} --live`);
       await site.until(VM, '.nics | length == 3');

@@ -105,7 +105,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     assert.match(await refusal(hv1, 'virsh restore /var/lib/vm3.save'), /ippool: This guest would resume with/);
   });
 
-  it('a vanished domain keeps its address if it stopped while the agent was down, until forgotten', async () => {
+  it('a libvirt domain that vanished while the agent was down keeps its address until an operator runs ippool forget', async () => {
     const ips = await create(4);
     await hv1.run('systemctl stop ippool-agent; virsh destroy vm4');
     assert.equal(await hv1.run(`ls ${MARKERS}`), `${uuidOf(4)}\n`);
@@ -137,7 +137,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await addressesOf(5), ips);
   });
 
-  it('the search for a missing domain does not block a hook, for which libvirt may be waiting', async () => {
+  it('a hanging virsh query about a vanished libvirt domain does not block the hooks of other VMs', async () => {
     await start(7);
     await hv1.define(domainOf(8));
     // The agent finds this virsh first. It hangs until it is removed.

@@ -88,7 +88,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await site.addressesOf(3), []);
   });
 
-  it('moving a site links the running guests, and renews their leases once the old server is off', async () => {
+  it('when a site moves to ippool, running guests are matched to the imported VMs, and renew their leases once the old DHCP server is off', async () => {
     const block = blocks.shift();
     for (const host of site.hosts.toReversed()) await runBlock(host, block);
     await site.settledOn(1, 'hv1');
@@ -107,7 +107,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     await assertKept();
   });
 
-  it('a moved site keeps every address through a VM migration, which the old sheet does not undo', async () => {
+  it('after a site has moved to ippool, a migrated VM keeps its address and its new host, even if the old spreadsheet is imported again', async () => {
     const migrate = (name: string, to: string) =>
       `virsh migrate --live --persistent --undefinesource ${name} qemu+tcp://${to}/system tcp://${to}`;
     await hv1.run(migrate('web1', HV2));
@@ -122,7 +122,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     assert.deepEqual([labels.owner, host, linked_uuid], ['shop', 'hv2', uuidOf(1)]);
   });
 
-  it("a moved site fills its range with new VMs, none of which gets an unknown device's address", async () => {
+  it('after a site has moved to ippool, new VMs fill the range, but none gets the address of an unknown device', async () => {
     for (const number of [4, 5, 6, 7]) await hv1.define(domainOf(number));
     await hv1.run('for name in vm4 vm5 vm6; do virsh start --paused $name; done');
     const addresses = await Promise.all([4, 5, 6].map((number) => site.addressesOf(number)));

@@ -49,7 +49,7 @@ describe('a bridge with another DHCP server', { skip: missingHypervisor() }, () 
     assert.match(await diagnoses(), /^ok: br0: the DHCP server 10\.1\.0\.1 serves the other devices → $/);
   });
 
-  it("doctor warns if the range grows into another DHCP server's pool, unless that part is reserved", async () => {
+  it("doctor warns if ippool's range is extended into another DHCP server's pool, unless the overlap is reserved", async () => {
     await ippool('network update br0 --range 10.1.0.20-10.1.0.199');
     assert.match(await diagnoses(), /^warning: .* inside ippool's range 10\.1\.0\.20-10\.1\.0\.199/m);
     await ippool('reservation add 10.1.0.20-10.1.0.99 --network br0');

@@ -30,30 +30,30 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
   });
   after(() => host.stop());
 
-  it('an address pinned in libvirt goes to the VM with its MAC, and to no other', async () => {
+  it("an address in a static DHCP entry of a libvirt network goes to the VM with that entry's MAC, and to no other", async () => {
     await host.run(`${pin(1, 3)}; ${start(1)}; ${pin(9, 2)}; ${start(2)}`);
     assert.deepEqual([await leaseOf(1), await leaseOf(2)], [ip(3), ip(4)]);
     assert.deepEqual(await host.resolve(ip(1), 'vm1.vm.test'), [ip(3)]);
   });
 
-  it("an address pinned in libvirt leaves the network's DHCP options unchanged", async () => {
+  it('a static DHCP entry in libvirt does not change the DHCP options that the guest with that address gets', async () => {
     await host.run(`ippool network update ${ip(0)}/29 --dns-servers 192.0.2.53`);
     for (const number of [1, 2])
       await eventually(async () => assert.equal(await host.lease(bridge, mac(number), 20, '$dns'), '192.0.2.53'));
   });
 
-  it('the allocate call skips an address pinned in libvirt as soon as virsh returns', async () => {
+  it('the allocate API skips an address as soon as virsh has added a static DHCP entry for it', async () => {
     const allocate = `curl --silent --json '{"vm_id":"script","network":"${ip(0)}/29"}' http://127.0.0.1:8080/api/v1/ip/allocate`;
     assert.equal(JSON.parse(await host.run(`${pin(8, 5)} >&2; ${allocate}`)).ip, ip(6));
   });
 
-  it('ippool address explains a pinned address, which is given on request with a warning', async () => {
+  it('ippool address explains an address in a static DHCP entry of libvirt, and allocating it explicitly succeeds with a warning', async () => {
     assert.match((await host.machine.run(`ippool address ${ip(5)}`)).stdout, /pinned to a client .* on hv1/);
     const demand = `ippool allocate -n ${ip(0)}/29 --vm other --ip ${ip(5)} 2>&1; ippool release ${ip(5)}`;
     assert.match(await host.run(demand), /Warning: .* is pinned to/);
   });
 
-  it('an address pinned in libvirt is no problem for doctor or setup, and survives a repair', async () => {
+  it('doctor and setup accept an address in a static DHCP entry of libvirt, and a repair by setup leaves the entry in place', async () => {
     assert.deepEqual(await brokenLinks(host), []);
     assert.match(await host.run('ippool setup libvirt'), /^Nothing to do\./);
     await host.run(`virsh net-update ippool add ip-dhcp-range "<range start='${ip(2)}' end='${ip(6)}'/>" --config`);
@@ -61,7 +61,7 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     assert.deepEqual((await host.run('virsh net-dumpxml ippool')).match(/<(host|range) /g), Array(3).fill('<host '));
   });
 
-  it("a pinned address that fills the network is named, and doctor's command frees it", async () => {
+  it("if libvirt's static DHCP entries use up a network, the error says so, and the command that doctor suggests frees an address", async () => {
     const refused = await refusal(host, start(3));
     assert.match(refused, /is full .* pinned .* virsh net-update NETWORK delete ip-dhcp-host/);
     await host.run(pin(7, 6, 'add-last', '--config'));
@@ -72,7 +72,7 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     assert.equal(await leaseOf(3), ip(2));
   });
 
-  it('pinning does not take an address from another VM, but gets it once that VM is deleted', async () => {
+  it('a new static DHCP entry in libvirt does not take an address from another VM, and takes effect once that VM is deleted', async () => {
     await host.run(`${pin(8, 5, 'delete')}; ${pin(1, 3, 'delete')}; ${pin(4, 3)}`);
     assert.match(await refusal(host, start(4)), /static host \S+04,10\.77\.0\.3, but/);
     await host.run('virsh destroy vm1; virsh undefine vm1');
@@ -80,7 +80,7 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     assert.equal(await leaseOf(4), ip(3));
   });
 
-  it('pinning another address renumbers no NIC, and the VM is refused until the entry is removed', async () => {
+  it('a VM whose static DHCP entry in libvirt differs from its address in ippool is refused until the entry is removed', async () => {
     await host.run(`virsh destroy vm2; ${pin(2, 5)}`);
     assert.match(await refusal(host, start(2)), /static host .* but ippool gives 10\.77\.0\.4/);
     assert.match((await brokenLinks(host)).join(), /static host/);
@@ -88,7 +88,7 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     assert.equal(await leaseOf(2), ip(4));
   });
 
-  it('an address pinned in libvirt survives a restart of the service while the agent is down', async () => {
+  it('an address in a static DHCP entry of libvirt stays unavailable after the service restarts while the agent is down', async () => {
     await host.run(`${pin(8, 5)}; systemctl stop ippool-agent; kill $(cat service.pid)`);
     await host.machine.until('! kill -0 $(cat service.pid)');
     await serve();

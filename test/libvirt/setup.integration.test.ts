@@ -49,7 +49,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     await assertRefused(host, '--name lab --cidr 10.31.0.0/24', 2, /--cidr differs/);
   });
 
-  it('setup libvirt observes a new segment, and an existing one only on request', async () => {
+  it('setup libvirt turns on device detection for a new network, but for an existing one only with --observe', async () => {
     const isObserving = async () => JSON.parse(await host.run('cat /etc/ippool/agent.json')).bindings[0].observe;
     assert.equal(await isObserving(), true);
     await host.run(
@@ -60,7 +60,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     assert.equal(await isObserving(), true);
   });
 
-  it('setup libvirt keeps dnsmasq from searching all names for the short name of each lease', async () => {
+  it('setup libvirt sets dhcp-fqdn, so that dnsmasq does not scan all names for each lease', async () => {
     await host.run('grep -x dhcp-fqdn /var/lib/libvirt/dnsmasq/lab.conf');
   });
 

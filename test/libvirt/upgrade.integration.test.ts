@@ -31,7 +31,7 @@ describe('an upgrade in place', { skip: missingUpgrade() }, () => {
 
   const versions = async () => (await site.api('GET', 'hosts')).map(({ agent_version }) => agent_version);
 
-  it('an in-place upgrade of the service keeps a stored hold', async () => {
+  it('a released address that is blocked for a running guest stays blocked when the service is upgraded in place', async () => {
     await site.stopService();
     await site.serve();
     assert.ok(await isHeld(site, ips[DELETED]));
@@ -52,7 +52,7 @@ describe('an upgrade in place', { skip: missingUpgrade() }, () => {
     assert.equal(await hv1.lease('br0', macOf(RUNNING)), ips[RUNNING]);
   });
 
-  it('an in-place upgrade keeps the hold until the guest stops', async () => {
+  it("after a host's in-place upgrade, a deleted VM's address stays blocked until its guest stops", async () => {
     await site.until('hosts/hv1', '[.holds[].kept_by] == ["running"]');
     assert.ok(await isHeld(site, ips[DELETED]));
     await hv1.run(`virsh destroy vm${DELETED}`);

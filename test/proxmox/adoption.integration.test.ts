@@ -44,7 +44,7 @@ describe('a Proxmox node with existing VMs', { skip: missingHypervisor() }, () =
     );
   });
 
-  it('Proxmox adoption asks once about a match by name, and keeps every address', async () => {
+  it('setup proxmox asks once before it matches existing VMs to leases by name, and keeps every address', async () => {
     const output = await node.run(`echo y | script -qec '${SETUP}' /dev/null`);
     assert.equal(output.match(/web103\. Use them\?/g)?.length, 1);
     assert.equal(await node.lease('vmbr0', macOf(101)), '10.1.0.21');

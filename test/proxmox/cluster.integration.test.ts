@@ -75,7 +75,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(await pve2.lease('vmbr0', macOf(100)), FIRST);
   });
 
-  it('a restored copy of a Proxmox VM is refused on either node while the original may be running', async () => {
+  it('a Proxmox VM restored under a new VMID is refused on either node while the original with the same UUID may be running', async () => {
     for (const node of [pve1, pve2]) {
       await node.run(`cp /etc/pve/nodes/pve2/qemu-server/100.conf ${fileOf(110)}; qm list`);
       await assertFails(node, 'qm start 110', /VM 100 on pve2 has the same UUID as VM 110/);
@@ -106,7 +106,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     await settled('pve1');
   });
 
-  it('the Proxmox agent releases nothing that it cannot be sure about', async () => {
+  it('the Proxmox agent releases no VM while /etc/pve is unreadable, the node has no quorum, or a VM is being restored', async () => {
     await pve1.run(`qm stop 100; cp ${fileOf(100)} backup.conf`);
     const restore = `cp backup.conf ${fileOf(100)}; qm list`;
     for (const [damage, complaint, repair] of [
@@ -138,7 +138,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(await pve2.lease('vmbr0', macOf(103)), SECOND);
   });
 
-  it("a new Proxmox template's address passes to a running VM that gets the hookscript", async () => {
+  it('the address of a Proxmox VM that becomes a template is freed, and goes to a running VM once that VM gets the hookscript', async () => {
     await pve2.run(`qm stop 103; qm set 103 --template 1; ${create(104)} --delete hookscript; qm start 104`);
     await reconciled(pve2);
     assert.equal(await pve2.run('cat /var/lib/ippool-dnsmasq/*/dhcp/* 2>/dev/null || true'), '');

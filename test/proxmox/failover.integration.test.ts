@@ -45,7 +45,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
   });
   after(() => Promise.all([pve1.stop(), pve2.stop()]));
 
-  it('Proxmox nodes work with an older service, and offer addresses for takeover once it is upgraded', async () => {
+  it("Proxmox nodes work with an older service, and write their VMs' addresses to failover files once the service is upgraded", async () => {
     await pve2.run(`${create(100)} --smbios1 uuid=${UUID}; qm start 100; qm stop 100; qm migrate 100 pve1`);
     await pve1.run('qm start 100');
     assert.equal(await reconciled(pve1), null);
@@ -75,7 +75,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     await offeredBy('pve2');
   });
 
-  it('a Proxmox VM moves to and from a node with an older agent, and leaves no outdated offer', async () => {
+  it('a Proxmox VM moves to and from a node with an older agent, and leaves no outdated failover file', async () => {
     await pve1.run(`${IPPOOL} setup proxmox --filter off`);
     await pve1.install(earlier());
     await pve1.run('systemctl restart ippool-agent');

@@ -39,7 +39,7 @@ describe('ippool force on Proxmox', { skip: missingHypervisor() }, () => {
     await refused(100);
   });
 
-  it('a force permit ends with a Proxmox start that fails after the hookscript', async () => {
+  it('the permission from ippool force is used up by a Proxmox start that fails after the hookscript has run', async () => {
     await node.run('ippool force 100; /var/lib/vz/snippets/ippool 100 pre-start');
     await refused(100);
   });

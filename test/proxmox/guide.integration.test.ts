@@ -68,7 +68,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await assertFails(node, 'ippool setup libvirt', /has been set up for proxmox/);
   });
 
-  it("a Proxmox node tells a script a VM's address, and the hookscript makes a start wait", async () => {
+  it('the commands in the Proxmox guide give a script the address of a VM', async () => {
     await runNextBlock();
     node.write('program', /<<-END\n(.*)/.exec(pageText('docs/guides/proxmox.md'))?.[1] ?? '');
     assert.deepEqual(JSON.parse(await node.run('sh -c "$(cat program)" 100')), { ip: '10.1.0.100' });
@@ -91,7 +91,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.match(await node.run(`${HOOK} 102 ipconfig; qm start 102; qm stop 102`), /has 10\.1\.0\.102/);
   });
 
-  it('ippool warns of settings that ipconfig0 cannot hold, and sends an older hookscript only arguments', async () => {
+  it('the Proxmox hookscript warns of settings that ipconfig0 cannot hold, and an older hookscript is sent no such warning', async () => {
     await node.run(`ippool network update 10.20.0.0/24 --mtu 1400
       sed "s/--header 'X-Hook-Version: 2'//" ${HOOK} > older-hook`);
     assert.match(await node.run(`${HOOK} 120 ipconfig 2>&1 >/dev/null`), /^ippool: warning: .* the MTU$/m);
@@ -137,7 +137,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await node.run('iptables -D INPUT -i vmbr0 -j PVEFW-HOST-IN');
   });
 
-  it('a known Proxmox VM starts without the service, but without the agent only for a backup', async () => {
+  it('a known Proxmox VM starts while the service is down, but while the agent is down it starts only for a Proxmox backup', async () => {
     await node.run('qm stop 100; systemctl stop ippool; qm start 100');
     assert.equal(await node.lease('vmbr0', macOf(100)), '10.1.0.100');
     await node.run('qm stop 100; systemctl stop ippool-agent');

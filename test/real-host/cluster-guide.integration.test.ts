@@ -197,7 +197,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     assert.match(await hv1.run(recovery), /^Nothing to do/);
   });
 
-  it('no address is given twice when nodes return with a late link, and a VM that lost one is named', async () => {
+  it('when the old nodes return after a recovery and their network comes up late, no address is given twice, and a VM that lost one is named', async () => {
     const [kept, renumbered] = lateVms;
     const lost = addresses.get(renumbered)!;
     // The same happens if the surviving node lacks a VM.

@@ -65,7 +65,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     await hv1.run(`${ALLOCATE} meanwhile; ${SHOW_ETCD}`);
   });
 
-  it('converting a server to a cluster node keeps data, history, and tokens, and hosts see no restore', async () => {
+  it('converting a server to a cluster node keeps data, history, and tokens, and does not block allocation as a restore would', async () => {
     const [address, history] = [await lease(hv1, 1, 'br0'), await allocations(hv1)];
     assert.match(history, /meanwhile[^]*gone/);
     // With a stopped agent, a restore would block the network.
@@ -100,7 +100,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     await hv1.run('ip address delete 10.9.0.1/32 dev br0');
   });
 
-  it('a node that needs no other node is ready when systemctl restart returns', async () => {
+  it('the node of a one-node cluster is ready when systemctl restart returns', async () => {
     await hv1.run(`systemctl restart ippool; ${READY}`);
   });
 

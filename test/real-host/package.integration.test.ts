@@ -140,7 +140,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     await host.until('ippool status --check --ignore address_conflict');
   });
 
-  it('the installed package fills in the checksums of replies on each kind of bridge', async () => {
+  it('the installed package fills in the UDP checksums of DHCP replies on each kind of bridge', async () => {
     await lease(host, 1, 'virbr0');
     const rules = await host.run('iptables-legacy --table mangle --list POSTROUTING --verbose --numeric');
     for (const bridge of ['ippool0', 'virbr0', 'br0'])

@@ -104,13 +104,13 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     await hv1.run('virsh destroy db1');
   });
 
-  it("commands on a second hypervisor use the agent's settings only to read, and say so", async () => {
+  it("on a second hypervisor, read-only commands use the agent's settings and token, and say so", async () => {
     assert.match(await hv2.run('ippool status 2>&1'), /\/etc\/ippool\/agent\.json[^]*ippool is ready/);
     assert.doesNotMatch(await hv1.run('ippool status 2>&1'), /agent\.json/);
     assert.match(await failure(hv2, `${AS_NOBODY} ippool why db1`), /Cannot read \/etc\/ippool\/agent\.token/);
   });
 
-  it('other commands on a second hypervisor advise a login, which needs only a token', async () => {
+  it('on a second hypervisor, a command that changes data advises ippool login, which needs only a token', async () => {
     const advice = await failure(hv2, 'ippool release --vm db1');
     const [login] = /ippool login \S+$/m.exec(advice) ?? assert.fail(advice);
     const token = await hv1.run('ippool token create reader --role viewer --quiet');

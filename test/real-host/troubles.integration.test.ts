@@ -68,7 +68,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.equal(await unitsInUse(host), '');
   });
 
-  it('setup warns of a trial server, and a running VM keeps its name when a permanent server takes over', async () => {
+  it('setup warns of a server that was started by hand, and a running VM keeps its DNS name when the systemd service replaces that server', async () => {
     await host.run('systemd-run --unit trial --slice user ippool serve --memory');
     await host.until('ippool status');
     assert.match(await host.run(SETUP), /started by hand/);
@@ -155,7 +155,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     );
   });
 
-  it('a pinned address goes to its VM, and to no other VM', async () => {
+  it("on an installed host, an address in a static DHCP entry of libvirt goes to the VM with that entry's MAC, and to no other", async () => {
     await host.run(`virsh net-start default; virsh net-autostart default; ${SETUP} --adopt default`);
     await addStaticHost(3, '192.168.122.2');
     for (const number of [2, 3]) await define(host, number, 'network', 'default');
