@@ -165,7 +165,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     }
   });
 
-  it('an older agent serves host names from a feed with aliases, and an upgrade adds the aliases', async () => {
+  it('an older agent serves host names and ignores DNS aliases, and serves the aliases too after an upgrade', async () => {
     const resolves = (name: string) => `busybox nslookup -type=A ${name}.vm.test 10.88.0.2 | grep 10.88.0.11`;
     await kill('hv2.pid', 'TERM');
     await startAgent('hv2', `node ${quoted(cached('release-568267cc'))}/src/bin.cjs`);

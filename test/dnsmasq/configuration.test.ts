@@ -80,7 +80,7 @@ describe('the families for which a configuration names resolvers', () => {
     ['--dhcp-option=23,6', []],
     ['--dhcp-option=vendor:PXEClient,6,2b', []],
   ] as const) {
-    it(`dnsmasq names resolvers for the families [${expected.join()}] with ${argument}`, () => {
+    it(`a dnsmasq started with ${argument} counts as announcing its own DNS servers for the IP families [${expected.join()}]`, () => {
       assert.deepEqual(resolverFamiliesOf(parseConfiguration(['-C/dev/null', argument])), expected);
     });
   }
@@ -90,7 +90,7 @@ describe('needsUntaggedOptions', () => {
   const [ours, libvirts] = ['set:a,10.0.0.0,static,255.255.255.0,1h', '10.0.0.1,static'];
   const needs = (cidr: string, ...ranges: string[]) => needsUntaggedOptions(parseCidr(cidr)!, ranges);
 
-  it("untagged DHCP options are needed only if libvirt's range hides the family's only subnet", () => {
+  it("dnsmasq needs untagged DHCP options only if libvirt's own range overlaps the only subnet of that IP family", () => {
     const dualStack = [libvirts, ours, 'set:b,fd00::,static,64,1h'];
     assert.deepEqual([needs('10.0.0.0/24', ...dualStack), needs('fd00::/64', ...dualStack)], [true, false]);
     assert.equal(needs('10.0.0.0/24', ours), false);

@@ -14,5 +14,6 @@ describe('isReloadCheaper', () => {
     ['a hundred addresses among 20,000 DHCP lines', { names: 20_000, leases: 0, dhcpLines: 20_000, files: 110 }, false],
   ] as const;
   for (const [name, load, expected] of cases)
-    it(`isReloadCheaper is ${String(expected)} for ${name}`, () => assert.equal(isReloadCheaper(load), expected));
+    it(`reloading dnsmasq is cheaper than letting it read each changed file: ${String(expected)} for ${name}`, () =>
+      assert.equal(isReloadCheaper(load), expected));
 });

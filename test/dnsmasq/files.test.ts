@@ -84,7 +84,7 @@ describe('several changed files of names', () => {
     ['reach a dnsmasq with few names together', { others: [], count: 90, answers: true }, []],
   ] as const;
   for (const [title, { others, count, answers, ...first }, expected] of cases)
-    it(`changed name files ${title}`, async (t) => {
+    it(`changed files with DNS names ${title}`, async (t) => {
       const { dir, open, write } = setUp(t);
       const countFiles = () => readdirSync(join(dir, 'hosts')).length;
       const filesAtEachWait: number[] = [];
@@ -101,14 +101,14 @@ describe('several changed files of names', () => {
 });
 
 describe('a name that two tenants ask for', () => {
-  it('a name that two tenants want stays with its earlier owner after a restart, in any entry order', async (t) => {
+  it('a DNS name that two tenants want stays with the tenant that had it first after a restart, in any order of the entries', async (t) => {
     const { open, write } = setUp(t);
     await write(open([WEB_OF_B]));
     assert.equal(await write(open([WEB_OF_A, WEB_OF_B])), '10.2.0.2 web\n');
     assert.equal(await write(open([WEB_OF_B, WEB_OF_A])), '10.2.0.2 web\n');
   });
 
-  it('a name that two tenants want goes to the other tenant when a full sync drops its holder', async (t) => {
+  it("a DNS name that two tenants want goes to the second tenant when a full sync drops the name's holder", async (t) => {
     const { open, write } = setUp(t);
     const files = open([WEB_OF_A, WEB_OF_B]);
     assert.equal(await write(files), '10.1.0.2 web\n');
@@ -116,7 +116,7 @@ describe('a name that two tenants ask for', () => {
     assert.equal(await write(files), '10.2.0.2 web\n');
   });
 
-  it('a name that another tenant has is not given to an address that asks for it during a write', async (t) => {
+  it("an address does not get another tenant's DNS name by asking for it while dnsmasq's files are being written", async (t) => {
     const { open, write } = setUp(t);
     const files = open([WEB_OF_A, { ...WEB_OF_B, name: 'db' }]);
     const before = await write(files);
@@ -145,7 +145,7 @@ describe('an alias', () => {
     assert.equal(await write(files), '10.1.0.99 db web\n');
   });
 
-  it("an alias neither takes another tenant's name, nor is displaced by that name", async (t) => {
+  it("when one tenant's DNS alias equals another tenant's host name, the one that was served first stays", async (t) => {
     const { open, write } = setUp(t);
     assert.equal(await write(open([ALIAS_OF_A, WEB_OF_B])), '10.1.0.99 db\n10.2.0.2 web\n');
     await write(open([ALIAS_OF_A]));

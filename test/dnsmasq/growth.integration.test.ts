@@ -120,7 +120,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
     assert.equal(await lan.isReserved(), true);
   });
 
-  it('a grown subnet keeps its leases and router until the hosts follow, even across an agent restart', async () => {
+  it('after a subnet is enlarged, guests renew their leases with the old settings until the hosts are reconfigured, even across an agent restart', async () => {
     await lan.stop('hv2.pid');
     await lan.startAgent('hv2');
     for (const name of NAMES) await reports(name, 'but the bridge has not.*has changed since dnsmasq started');
@@ -128,7 +128,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
     await assertRenewals(OLD_MASK, OLD_MASK);
   });
 
-  it('a grown subnet waits for both the new netmask and the dnsmasq restart on every host', async () => {
+  it('the added range of an enlarged subnet stays reserved until every host has the new netmask and has restarted dnsmasq', async () => {
     await lan.widenBridge('hv1');
     await lan.restartDnsmasq('hv2');
     await reports('hv1', 'until dnsmasq is restarted');
@@ -152,7 +152,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
 describe('a subnet of serve --dnsmasq', { skip: missingHost() }, () => {
   const lan = site('--dnsmasq /var/lib/hv1');
 
-  it('a grown subnet of serve --dnsmasq opens its added range once the server has followed', async () => {
+  it('with serve --dnsmasq, the added range of an enlarged subnet is used once the bridge has the new netmask and dnsmasq has restarted', async () => {
     await lan.startDnsmasq('hv1');
     await lan.boot(1, 'hv1', '10.88.1.11');
     assert.match(await lan.resize(), /On the server of ippool, change/);
@@ -165,7 +165,7 @@ describe('a subnet of serve --dnsmasq', { skip: missingHost() }, () => {
     assert.equal(await lan.boot(2, 'hv1', '10.88.3.5'), `bound 10.88.3.5 ${NEW_MASK} ${ROUTER}`);
   });
 
-  it('a grown IPv6 subnet of serve --dnsmasq opens its added range once the server has followed', async () => {
+  it('with serve --dnsmasq, the added range of an enlarged IPv6 subnet is used once the server has been reconfigured', async () => {
     await lan.run('ip address add fd88::1/120 dev br0 nodad');
     await lan.run(lan.api('POST', 'networks', { name: 'v6', cidr: 'fd88::/120', unique_mac: true }));
     const resize = lan.api('POST', 'networks/v6/resize', { cidr: 'fd88::/64' });

@@ -50,7 +50,7 @@ function setUp(t: TestContext) {
 }
 
 describe('lease labels', () => {
-  it('lease labels start at a size threshold without releasing leases, and stay if the site shrinks', async (t) => {
+  it('dnsmasq gets placeholder lease names from a certain number of addresses on, releases no lease for that, and keeps the names if the site shrinks', async (t) => {
     const { open, write, text } = setUp(t);
     const files = open([WEB, ...OTHERS.slice(1)], true);
     await write(files);
@@ -62,7 +62,7 @@ describe('lease labels', () => {
     assert.equal(text(), LABELED);
   });
 
-  it('lease labels are neither added nor removed until a running dnsmasq has been seen', async (t) => {
+  it("placeholder lease names are neither added to nor removed from dnsmasq's files until a running dnsmasq has been seen", async (t) => {
     const { open, write, text } = setUp(t);
     for (const [isAllowed, expected] of [
       [undefined, PLAIN],
@@ -75,7 +75,7 @@ describe('lease labels', () => {
     }
   });
 
-  it('with lease labels, a new address needs a reload only if it already has a lease', async (t) => {
+  it('with placeholder lease names, dnsmasq is reloaded for a new address only if that address already has a lease', async (t) => {
     const { open, write } = setUp(t);
     const files = open([WEB, ...OTHERS], true);
     const leases = parseLeases(`0 ${MAC} 10.1.0.5 ippool_10_1_0_5 *\n0 52:54:00:00:00:07 10.1.0.7 former *\n`);
@@ -92,7 +92,7 @@ describe('lease labels', () => {
     }
   });
 
-  it("lease labels are used only if dnsmasq has no lease settings besides ippool's", (t) => {
+  it("placeholder lease names are used only if dnsmasq has no lease settings besides ippool's", (t) => {
     const { dir } = setUp(t);
     const [config, tags] = [join(dir, 'ippool.conf'), join(dir, 'tags.conf')];
     const allows = (...flags: string[]) =>

@@ -53,7 +53,7 @@ function setUp(t: TestContext, pair: readonly DnsmasqEntry[]) {
 for (const [family, pair] of Object.entries(PAIRS)) {
   const [first, second] = pair;
   describe(`a MAC with two ${family} addresses`, () => {
-    it('a MAC with two addresses is served the lower-ranked one, and the other once that is removed', async (t) => {
+    it("dnsmasq serves only the preferred one of a MAC's two addresses, and the other once the preferred one is removed", async (t) => {
       const { open, write } = setUp(t, pair);
       const files = open(second, first);
       assert.deepEqual(await write(files), [first.ip]);
@@ -73,7 +73,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       assert.deepEqual(await write(open(first, second)), [second.ip]);
     });
 
-    it('a MAC with two addresses keeps the one with the newest lease if the files list both, or neither', async (t) => {
+    it("if dnsmasq's files list both or neither of a MAC's two addresses, the address with the newest lease is served", async (t) => {
       for (const lines of [pair, []]) {
         const { host, open, write, addLine } = setUp(t, pair);
         await write(open());
@@ -83,7 +83,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       }
     });
 
-    it('a MAC gets both of its addresses if their subnets are on two bridges, a conflict only in IPv4', async (t) => {
+    it('a MAC gets both of its addresses if their subnets are on two bridges, which is reported as a conflict only for IPv4', async (t) => {
       const { host, open, write } = setUp(t, pair);
       const files = open(first, second);
       host.bridges = ['br0', undefined];

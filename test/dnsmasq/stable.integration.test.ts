@@ -102,7 +102,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
     });
     after(() => host.machine.stop());
 
-    it('a guest keeps the address that the earlier release has leased to its NIC in two networks', async () => {
+    it('a guest whose NIC is in two networks keeps its leased address after an upgrade', async () => {
       // Of two lines, dnsmasq prefers the one that it has read last, so each guest leases its newer address.
       for (const number of GUESTS) {
         const order = number % 2 === 0 ? ['default', 'a6', 'b', 'b6'] : ['b', 'b6', 'default', 'a6'];
@@ -139,7 +139,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       assert.equal(await lease6(5), ipv6);
     });
 
-    it('a guest keeps its address when its second is released, and gets the second when the first is', async () => {
+    it('a guest with two addresses keeps the one in use when the other is released, and switches when the one in use is released', async () => {
       await declare(5, ['b']);
       await hasLines(5, 1);
       await assertUnchanged();
@@ -162,7 +162,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       else assert.doesNotMatch(await declare(7, ['default', 'a6']), /^Warning/m);
     });
 
-    it('a guest keeps its address if another VM on the bridge gets its MAC elsewhere, which is reported', async () => {
+    it('a guest keeps its address if another VM on its bridge gets the same MAC in another network, and the conflict is reported', async () => {
       const ip = await lease(7);
       await declare(18, ['b'], macOf(7));
       await reported(`VMs on one bridge share the MAC ${macOf(7)}: 10.91.* of vm7 on br0, 10.92.* of vm18 on br0`);

@@ -50,7 +50,7 @@ describe('a guest configuration', () => {
     assert.equal(textOf(FULL_VM, 'networkd', { nic: 'no' }), expected);
   });
 
-  it("a guest's kernel parameter refuses to drop an address, and warns about other settings", () => {
+  it('the generated kernel ip= parameter is refused if it would omit an address, and comes with a warning if it omits other settings', () => {
     refuses('family', FULL_VM, 'kernel-ip', { nic: 'eth0' });
     refuses('format', withAddresses(address('10.1.0.2', 24), address('10.2.0.2', 24)), 'kernel-ip');
     assert.deepEqual(renderConfig(FULL_VM, 'kernel-ip', { nic: 'eth0', family: 4 }), {
@@ -147,7 +147,7 @@ describe('a guest configuration', () => {
     assert.match(warnings.join(), /"eth1" has the number 0/);
   });
 
-  it('the kernel parameter names no device for a single undeclared NIC, whatever its name is', () => {
+  it("the generated kernel ip= parameter names no device for a VM with a single NIC whose position is unknown, whatever the NIC's name", () => {
     for (const name of ['net1', 'eth1']) {
       const { text, warnings } = renderConfig(simpleVm(null, name), 'kernel-ip');
       assert.equal(text.split(':')[5], '');
@@ -155,7 +155,7 @@ describe('a guest configuration', () => {
     }
   });
 
-  it('a guest configuration warns if the number of an undeclared NIC is a guess', () => {
+  it("a generated guest configuration warns if it has to guess a NIC's position in the VM", () => {
     for (const format of ['proxmox', 'firecracker'] as const) {
       const guessesFor = (...names: string[]) => {
         const nics = names.flatMap((name, index) => simpleVm(null, name, MACS[index]).nics);
@@ -239,7 +239,7 @@ describe("a user's text", () => {
     refuses('nic', vm, 'kernel-ip', { nic: 'a:b', family: 4 });
   });
 
-  it("a user's text stays text in shell variables", () => {
+  it('host names and NIC names with shell metacharacters stay plain text in the generated shell variables', () => {
     const print = String.raw`printf '%s|%s|%s\0' "$VM_HOSTNAME" "$VM_NIC0_NAME" "$VM_NIC0_NETMASK"`;
     const script = HOSTILE.map((name) => `${textOf(simpleVm(name, name), 'env')}${print}\n`).join('');
     const printed = execFileSync('/bin/sh', ['-euc', script], { encoding: 'utf8' });

@@ -71,7 +71,7 @@ async function open(t: TestContext) {
 }
 
 describe('DnsmasqSync', () => {
-  it("DHCP omits a NIC's router while its VM has a primary NIC elsewhere, but not for a namesake VM", async (t) => {
+  it("DHCP gives a NIC no default gateway while another NIC of the same VM is primary, but ignores another tenant's VM with the same ID", async (t) => {
     const { dir, sync, commit, delegate } = await open(t);
     await sync.start();
     const isWithheld = async (...events: PoolEvent[]) => {
@@ -106,7 +106,7 @@ describe('DnsmasqSync', () => {
   });
 
   for (const domain of ['vm.test', undefined]) {
-    it(`the dnsmasq sync leaves a name with the tenant that has it, in ${domain ?? 'networks without a domain'}`, async (t) => {
+    it(`dnsmasq keeps serving a name for the tenant that had it first, in ${domain ?? 'networks without a domain'}`, async (t) => {
       const { sync, delegate, names } = await open(t);
       await sync.start();
       const web = domain === undefined ? 'web' : `web.${domain}`;
@@ -125,7 +125,7 @@ describe('DnsmasqSync', () => {
     });
   }
 
-  it("the dnsmasq sync keeps a name that is another tenant's domain, but serves others no name below it", async (t) => {
+  it("dnsmasq keeps serving a VM's name that equals another tenant's DNS domain, but serves names inside that domain only for that tenant", async (t) => {
     const { sync, delegate, names } = await open(t);
     await sync.start();
     const before = await names(

@@ -174,7 +174,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.expect(FORWARD, marked('c', 'A', '10.88.0.4'));
   });
 
-  it('DNS updates remove nothing after a start with empty data, but everything if the domain is cleared', async (t) => {
+  it("DNS updates remove no records after a start with an empty data folder, but all of them when a network's DNS domain is cleared", async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD);
     await site.call('PATCH /networks/default', DOMAIN);

@@ -103,7 +103,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.sent, []);
   });
 
-  it('the DNS updater does not undo the updates of a node that was ahead of this one', async () => {
+  it('the DNS updater catches up with the cluster first, so that it does not delete records that another node has just added', async () => {
     const { dns, state } = setUp();
     state.zone = [1, 2].flatMap(recordsOf);
     state.atBarrier = [allocated(1)];
@@ -187,7 +187,7 @@ describe('SiteDns', () => {
     'a misspelled VRF': { vrf: 'defautl' },
   };
   for (const [name, options] of Object.entries(WRONG_POOLS)) {
-    it(`the DNS updater keeps the records of a zone, and says why, with ${name}`, async () => {
+    it(`the DNS updater keeps a zone's records instead of deleting them all, and says why, if it runs with ${name}`, async () => {
       const { dns, state } = setUp(options);
       state.zone = [1, 2].flatMap(recordsOf);
       await dns.sync();
@@ -196,7 +196,7 @@ describe('SiteDns', () => {
     });
   }
 
-  it('the DNS updater removes the records that it has kept once a network has the domain', async () => {
+  it('the DNS updater removes leftover records from a zone once a network has a DNS domain in that zone', async () => {
     const { dns, state, apply } = setUp({ meta: {} });
     state.zone = recordsOf(1);
     await dns.sync();
@@ -223,7 +223,7 @@ describe('SiteDns', () => {
     });
   }
 
-  it('the DNS updater keeps a name for its tenant, across a restart and a new address, until released', async () => {
+  it('the DNS updater keeps a name for the tenant that has it, across a restart and a change of address, until the tenant releases it', async () => {
     const { dns, state, apply, tenants } = setUp();
     apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm.test' }));
     tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [], networks: [['lab', 0]], ...COMMON });
@@ -245,7 +245,7 @@ describe('SiteDns', () => {
     assert.deepEqual([state.changes, dns.status.zones[0]?.problems], [['-10.1.0.6', '+10.0.0.1'], []]);
   });
 
-  it("the DNS updater keeps a name that is another tenant's domain, but adds no name below it for others", async () => {
+  it("the DNS updater publishes a VM's name that equals another tenant's DNS domain, but keeps other tenants' names out of that domain", async () => {
     const { dns, state, apply, tenants } = setUp();
     apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm1.vm.test' }));
     apply(allocated(1), { ...allocated(2), hostname: 'db.vm1.vm.test' } as PoolEvent);
