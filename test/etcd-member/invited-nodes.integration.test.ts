@@ -93,7 +93,7 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     discard(folder);
   });
 
-  it('an invited node that never starts leaves no member, and only the same machine can try again', async () => {
+  it('a node that is invited to a cluster but never starts leaves no etcd member behind, and only the same machine can reuse the invitation', async () => {
     const secret = await secretFor('hv2');
     const { invitation } = await admit(secret, 'first');
     assert.deepEqual(readdirSync(pathOf('hv1', 'invitations')), []);

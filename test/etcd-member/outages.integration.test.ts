@@ -167,7 +167,7 @@ describe('a cluster that setup has made', { skip }, () => {
     await eventually(() => clientOf(3).ip.allocate({ vm_id: 'after-defrag' }));
   });
 
-  it("no node promises to survive the loss of a node while a node's address has changed", async () => {
+  it('cluster status does not claim that the cluster survives a node failure while one node is unreachable at its registered address', async () => {
     const survivalOn = async (id: number) => survivalOf(await clientOf(id).cluster.status());
     const file = JSON.parse(readFileSync(configOf(3), 'utf8'));
     const restartAt = async (raft_addr: string) => {
@@ -211,7 +211,7 @@ describe('a cluster that setup has made', { skip }, () => {
     await nodes.start(id);
   });
 
-  it('a cluster reports the removal of the node that received the request', async () => {
+  it('cluster remove-node reports success even if it removes the node that handles the request', async () => {
     await isComplete();
     const { code, text } = await ippool('cluster', 'remove-node', 'hv2');
     assert.deepEqual([code, text], [0, 'Node hv2 removed\n']);

@@ -84,7 +84,7 @@ async function eventsIn(history: Pick<History, 'after'>): Promise<DomainEvent[]>
 // One of each kind of correction: none, a new NIC name, an allocation, and a dispute.
 for (const name of ['two-takeovers', 'import-of-one-uuid', 'takeover-beside-delete', 'takeover-given-away']) {
   describe(`the log of a cluster with the contradiction ${name}`, () => {
-    it('a contradictory cluster log is migrated to the same state with which a data folder starts', async (t) => {
+    it('a cluster log with conflicting allocations from an earlier release is corrected in a migration just as a data folder is at startup', async (t) => {
       const { commits, expected } = await folderOf(t, name);
       const cluster = await logOf(t, commits);
       const [{ dir }, engine] = [await Place.make(t), new MemoryEngine()];
@@ -94,7 +94,7 @@ for (const name of ['two-takeovers', 'import-of-one-uuid', 'takeover-beside-dele
       assert.deepEqual(stateSummaryOf(await startOn(t, engine)), expected);
     });
 
-    it('a contradictory cluster log is backed up and restored with the corrections in its history', async (t) => {
+    it('a cluster log with conflicting allocations from an earlier release is backed up and restored with the corrections in its history', async (t) => {
       const { commits, expected, corrections } = await folderOf(t, name);
       const backup = await backupOf(t, await logOf(t, commits));
       const [{ dir }, engine] = [await Place.make(t), new MemoryEngine()];
@@ -122,7 +122,7 @@ describe('a cluster with a contradiction', () => {
     assert.deepEqual(await fromCluster(cluster, (await Place.make(t)).dir, allReducers(), 0), expected);
   });
 
-  it('a cluster with a contradiction that no release could have written is not backed up or migrated', async (t) => {
+  it('a cluster is neither backed up nor migrated if its log has a conflict that no earlier release could have written', async (t) => {
     const { commits } = await folderOf(t, 'two-takeovers');
     const cluster = await logOf(t, [...commits, [{ ...commits.at(-1)![0], vm_id: 'second-owner' }]]);
     const { dir } = await Place.make(t);

@@ -115,7 +115,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     }
   });
 
-  it('the legacy etcd conversion is taken over again from a node that took it over and died', async (t) => {
+  it("a node finishes converting etcd's legacy layout after a second node has taken over the conversion and died", async (t) => {
     const prefix = await legacyPrefix();
     const dying = intercepted(t, (nth) => assert.ok(nth < 3));
     const first = intercepted(t, (nth) => (nth === 3 ? assert.rejects(convert(dying, prefix)) : undefined));
@@ -123,7 +123,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await contentOf(prefix), WHOLE);
   });
 
-  it('the legacy etcd conversion fences old nodes, and includes what they committed just before', async (t) => {
+  it("converting etcd's legacy layout locks out old nodes, and includes what they committed just before", async (t) => {
     const prefix = await legacyPrefix();
     const at = (EVENTS.at(-1)?.at ?? 0) + 1;
     const event = {
@@ -160,7 +160,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await contentOf(prefix), { allocations: 0, events });
   });
 
-  it('the legacy etcd conversion converts the keys of a node that has only started', async (t) => {
+  it("converting etcd's legacy layout works if an old node had only started, and had written no data", async (t) => {
     const prefix = await legacyPrefix([['fence/a', 'x']]);
     await convert(site.client(t), prefix);
     assert.deepEqual(await contentOf(prefix), { allocations: 0, events: [] });
@@ -180,7 +180,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     });
   }
 
-  it('a node neither converts nor starts on an unfinished migration of the legacy release', async (t) => {
+  it('a node neither converts nor starts on etcd data that an earlier release left in the middle of a migration', async (t) => {
     const prefix = await legacyPrefix([...KEYS, ['moving', '0123456789abcdef']]);
     const keys = await keysAt(prefix);
     await convert(site.client(t), prefix);
@@ -196,7 +196,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     await assert.rejects(new ClusterState(engine, prefix, 'word').write([]), { code: 'data_mismatch' });
   });
 
-  it('a new etcd log is marked with the key that keeps legacy nodes away', async (t) => {
+  it('a new cluster writes a marker key to etcd that keeps nodes of the legacy layout from starting', async (t) => {
     const prefix = site.prefix();
     const engine = site.engine(prefix);
     t.after(() => engine.close());

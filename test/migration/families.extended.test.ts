@@ -17,7 +17,7 @@ import { NoteReducer, noted } from '../store/note-reducer.ts';
 import { MemoryEngine } from '../store/replicated/memory-engine.ts';
 
 describe('a migration of several event families', () => {
-  it('a migration moves all event families to a cluster, and back', async (t) => {
+  it('a migration moves the data of every subsystem to a cluster, and back', async (t) => {
     const [from, to] = [await Place.make(t), await Place.make(t)];
     const registry = new Reducers([new PoolReducer(), new NoteReducer()]);
     const events = [added, allocated(2), noted('a', 'first')];
@@ -30,7 +30,7 @@ describe('a migration of several event families', () => {
     assert.ok([...after.snapshot().events].some(({ type }) => type === 'note_added'));
   });
 
-  it('a migration moves proposals with their approvals, and with terms that a policy has tightened', async (t) => {
+  it('a migration to a cluster and back keeps proposals with their approvals, and with the stricter requirements of a later policy', async (t) => {
     const [from, to, table] = [await Place.make(t), await Place.make(t), new ProposalTable()];
     propose(table, ['p']);
     table.apply({ type: 'proposal_approved', proposal: 'p', person: 'bea', ...originAt(1) });
@@ -42,7 +42,7 @@ describe('a migration of several event families', () => {
     assert.deepEqual([...(await load(to.dir, allReducers())).snapshot().events], table.snapshot());
   });
 
-  it('a build that does not know an event family refuses the migration, and changes nothing', async (t) => {
+  it('a release that does not know one kind of stored data refuses to migrate it, and changes nothing', async (t) => {
     const [from, to] = [await Place.make(t), await Place.make(t)];
     const registry = new Reducers([new PoolReducer(), new NoteReducer()]);
     await createDataFolder(

@@ -39,7 +39,7 @@ describe('an agent after a recovery', () => {
     await startAgent().networks.list();
   });
 
-  it('an agent moves on to a later successor service, and to a plain restore of its successor', async (t) => {
+  it('an agent follows the service to another machine after an ordinary restore of the recovered service, and after a second recovery', async (t) => {
     const { site, startAgent } = await recovered(t, 2, 3, 4);
     const agent = startAgent();
     await agent.networks.list();
@@ -53,7 +53,7 @@ describe('an agent after a recovery', () => {
     assert.equal(agent.server, site.url(4));
   });
 
-  it('an agent follows a service that has stepped down to its successor, once that is ready', async (t) => {
+  it("an agent follows a replaced service's pointer to the recovered service, once the recovered service is ready", async (t) => {
     const { site, settings, startAgent } = await recovered(t, 1);
     await site.start(1);
     await site.stop(2);

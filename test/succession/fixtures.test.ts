@@ -23,7 +23,7 @@ function serviceWithRank(rank: number): Fetch {
 }
 
 describe('the files of version 1', () => {
-  it('a version 1 succession file tells a service its rank, its successor, and whom to ask', () => {
+  it("a version 1 succession.json yields the service's recovery rank, the service that replaced it, and the URLs to check for a replacement", () => {
     const { ca = '', ...rest } = readSuccession(FOLDER);
     assert.equal(new X509Certificate(ca).ca, true);
     assert.deepEqual(rest, {
@@ -33,7 +33,7 @@ describe('the files of version 1', () => {
     });
   });
 
-  it('a version 1 succession file keeps an agent away from a service with a lower rank', async () => {
+  it('a version 1 succession.json keeps an agent from using a service that a recovery has replaced', async () => {
     const server = 'https://hv2:8080';
     const settings = withDefaults({ server, host: 'hv3', state_dir: FOLDER, bindings: [{ dnsmasq: FOLDER }] });
     const { ca } = readSuccession(FOLDER);

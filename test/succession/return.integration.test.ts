@@ -99,7 +99,7 @@ class Hosts {
 }
 
 describe('after a recovery', { skip: missingMachine() || missingEtcd() }, () => {
-  it('a replaced server that boots again gives out no address, and its agent uses the successor', async (t) => {
+  it('a server that boots again after a recovery has replaced it gives out no address, and its agent uses the recovered service', async (t) => {
     const hosts = await Hosts.make(t);
     const local = 'https://127.0.0.1:8080';
     await hosts.serve(1);
@@ -129,7 +129,7 @@ describe('after a recovery', { skip: missingMachine() || missingEtcd() }, () => 
     );
   });
 
-  it('after a recovery, two old nodes give out no address, and the successor can become a cluster', async (t) => {
+  it('after a recovery on another machine, two returning old nodes give out no address, and the recovered service can become a cluster', async (t) => {
     const hosts = await Hosts.make(t);
     const members = HOSTS.map((host) => `${host}:192.0.2.${host}:7380`).join(',');
     const node = (folder: string) => `--cluster --config ${folder}/cluster.json`;

@@ -11,7 +11,7 @@ function dueIn(rounds: SuccessionRounds, ticks: number): number[] {
 
 describe('the rounds in which a service asks for a successor', () => {
   for (const address of ['10.1.0.12', 'fd00::13'])
-    it(`a service polls often for a successor until the host ${address} is heard, then backs off anew`, () => {
+    it(`a service often checks whether a recovery has replaced it until the host ${address} makes contact, and then checks less often`, () => {
       const rounds = new SuccessionRounds(() => CANDIDATES);
       dueIn(rounds, 1000);
       rounds.hear('10.1.0.1');
@@ -22,7 +22,7 @@ describe('the rounds in which a service asks for a successor', () => {
       assert.deepEqual(dueIn(rounds, 120), [60, 120]);
     });
 
-  it('a service polls less often for a successor on a site without other machines', () => {
+  it('a service checks less often whether a recovery has replaced it if the site has no other machines', () => {
     assert.deepEqual(dueIn(new SuccessionRounds(() => []), 120), USUAL);
   });
 });

@@ -53,7 +53,7 @@ function ask(command: string, site: Site, host: number) {
 }
 
 describe('a service that a recovery has replaced', () => {
-  it('a replaced service steps down before it is ready, and stays down without successor or TLS', async (t) => {
+  it('a service that a recovery has replaced refuses requests from its start on, even later with the new service off or without TLS', async (t) => {
     const { site } = await recovered(t);
     await site.start(1);
     const refusal = { code: 'service_replaced', status: 503, details: { successor: site.url(2) } };
@@ -76,7 +76,7 @@ describe('a service that a recovery has replaced', () => {
     assert.deepEqual(contents(), before);
   });
 
-  it('a replaced service works and keeps polling while it hears no host, until its successor appears', async (t) => {
+  it('a replaced service that no host contacts keeps working and searching for the recovered service, and steps down when it finds it', async (t) => {
     const { site } = await recovered(t);
     await site.stop(2);
     const challenges = await serveWithCertificate(t, site, 3);
@@ -91,7 +91,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(await site.stateOf(1), site.url(2));
   });
 
-  it('a service seeks a successor only at addresses that hosts connected from, not reported ones', async (t) => {
+  it('a service looks for its replacement only at addresses that hosts have connected from, not at those that they report', async (t) => {
     const site = await Site.make(t);
     await site.report(2, 1, { bindings: [{ networks: ['default'] }], addresses: ['10.1.0.2'] });
     await site.report(1, 1);
@@ -100,7 +100,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(statSync(join(site.dir(1), 'succession.json')).mode & 0o777, 0o600, 'doctor warns about other modes');
   });
 
-  it('a service polls again for a successor only while a host is silent', async (t) => {
+  it('a running service checks again whether a recovery has replaced it only while one of its hosts is silent', async (t) => {
     const site = await Site.make(t);
     const challenges = await serveWithCertificate(t, site, 2);
     const options = { dir: site.dir(4), file: { candidates: [] }, ca: readFileSync(site.caFile, 'utf8') };
@@ -116,7 +116,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(challenges.length, 1);
   });
 
-  it('a service ignores a successor with a certificate but no CA key, even if it replays a real proof', async (t) => {
+  it("a service does not step down for a supposed replacement that has a certificate but not the CA's key, even if it replays a real proof", async (t) => {
     const { site } = await recovered(t);
     const fetch = nodeFetch(undefined, { ca: readFileSync(site.caFile) });
     const real = await fetch(`${site.url(2)}/livez`, {
@@ -137,7 +137,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(await site.stateOf(1), 'healthy');
   });
 
-  it('a service ignores the successor of another site', async (t) => {
+  it('a service does not step down for a recovered service of another site, which has a different CA', async (t) => {
     const site = await Site.make(t);
     const otherCa = join(site.folder, 'other');
     await openAuthority(otherCa);
@@ -147,7 +147,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(await site.stateOf(1), 'healthy');
   });
 
-  it('a successor reports the service that it has replaced', async (t) => {
+  it('a recovered service reports that the old service which it replaced is running again', async (t) => {
     const { site } = await recovered(t);
     const reported = async () => (await site.client(2).health()).replaced_services?.[0];
     assert.equal(await reported(), undefined);
@@ -159,7 +159,7 @@ describe('a service that a recovery has replaced', () => {
     assert.match((await ask('doctor --memory', site, 2)).stdout, /Old service.*has stepped down, but still runs/);
   });
 
-  it('a replaced service is reported as a danger if its release cannot step down', async (t) => {
+  it("a recovered service warns that the old service may give out addresses if the old one's release cannot step down", async (t) => {
     const { site } = await recovered(t);
     await serveWithCertificate(t, site, 1);
     await until('it is reported', async () => (await site.client(2).health()).replaced_services);
@@ -167,7 +167,7 @@ describe('a service that a recovery has replaced', () => {
     assert.match((await ask('status', site, 2)).stdout, /The replaced service at \S+ still answers, and may/);
   });
 
-  it('a service does not start with a damaged succession file, which might say that it stepped down', async (t) => {
+  it('a service does not start with a damaged succession.json, because the file might say that a recovery has replaced the service', async (t) => {
     const site = await Site.make(t);
     await site.stop(1);
     for (const [text, code] of [
@@ -182,7 +182,7 @@ describe('a service that a recovery has replaced', () => {
 });
 
 describe('a plain restore', () => {
-  it('a plain restore stops no other service, even from the backup of a successor', async (t) => {
+  it('unlike a recovery, an ordinary restore makes no other service step down, even if the backup is from a recovered service', async (t) => {
     const { site, backup } = await recovered(t);
     await site.report(3, 2);
     await site.restore(await site.backUp(2), 3);
@@ -198,7 +198,7 @@ describe('a plain restore', () => {
     assert.equal(await site.stateOf(1), 'healthy');
   });
 
-  it('a successor keeps its role after a plain restore, even of a backup from before the recovery', async (t) => {
+  it('a recovered service keeps precedence over the old one after an ordinary restore, even of a backup from before the recovery', async (t) => {
     const { site, backup } = await recovered(t);
     await site.stop(2);
     await site.restore(backup, 2);
@@ -208,7 +208,7 @@ describe('a plain restore', () => {
 });
 
 describe('several recoveries', () => {
-  it('a second recovery replaces the successor too, even with a wrong clock', async (t) => {
+  it("a second recovery also replaces the service from the first recovery, even if the new machine's clock is wrong", async (t) => {
     const { site } = await recovered(t);
     await site.start(1);
     await site.report(3, 2);
@@ -247,7 +247,7 @@ describe('several recoveries', () => {
 describe('ippool reinstate', () => {
   const reinstate = (dir: string) => runCli(['reinstate', '--data', dir]);
 
-  it('ippool reinstate is refused while the successor answers', async (t) => {
+  it('ippool reinstate refuses to reactivate a replaced service while the recovered service still answers', async (t) => {
     const { site } = await recovered(t);
     await site.start(1);
     const { code, stderr } = await reinstate(site.dir(1));
@@ -259,7 +259,7 @@ describe('ippool reinstate', () => {
     assert.equal((await reinstate(site.dir(4))).code, 2);
   });
 
-  it('a reinstated service waits for its hosts, and outranks its successor but no later one', async (t) => {
+  it('after ippool reinstate, the old service waits for its hosts and makes its replacement step down, but yields to a later recovery', async (t) => {
     const site = await Site.make(t);
     await site.client(1).networks.update('default', { unique_mac: true });
     await site.report(2, 1, { bindings: [{ networks: ['default'] }] });
