@@ -71,12 +71,12 @@ const CHANGES: readonly (readonly [string, object, object, request: string | nul
 
 describe('apiBreaks', () => {
   for (const [name, old, now, request, response] of CHANGES) {
-    it(`the API comparison ${request === null ? 'accepts' : 'reports'} in a request: ${name}`, () => {
+    it(`the API compatibility check ${request === null ? 'accepts' : 'reports'} this change to a request: ${name}`, () => {
       const breaks = breaksOf({ requestBody: json(old) }, { requestBody: json(now) });
       assert.deepEqual(breaks, request === null ? [] : [`body > application/json${request}`]);
     });
 
-    it(`the API comparison ${response === null ? 'accepts' : 'reports'} in a response: ${name}`, () => {
+    it(`the API compatibility check ${response === null ? 'accepts' : 'reports'} this change to a response: ${name}`, () => {
       const breaks = breaksOf({ responses: { 200: json(old) } }, { responses: { 200: json(now) } });
       assert.deepEqual(breaks, response === null ? [] : [`200 application/json${response}`]);
     });

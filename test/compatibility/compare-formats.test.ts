@@ -19,7 +19,7 @@ describe('a released format', () => {
     'a field in a new format': { ...withRow(3, 4), ...withField('next') },
     'a field in a new version of a file': withFile(3, 'server', 'token'),
   }))
-    it(`a released format allows ${what}`, () =>
+    it(`the compatibility check of stored formats allows ${what}`, () =>
       assert.deepEqual(formatBreaks(RELEASED, { ...RELEASED, ...change }), []));
 
   for (const [what, change] of Object.entries({
@@ -33,6 +33,6 @@ describe('a released format', () => {
     'a file that loses a field': withFile(2),
     'a lower version of a file': withFile(1, 'server'),
   }))
-    it(`a released format forbids ${what}`, () =>
+    it(`the compatibility check of stored formats forbids ${what}`, () =>
       assert.equal(formatBreaks(RELEASED, { ...RELEASED, ...change }).length, 1));
 });

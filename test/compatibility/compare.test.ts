@@ -11,12 +11,13 @@ describe('missingFrom', () => {
     assert.deepEqual(after({ labels: [], flags: ['--tag', '--nic', '--vm'], columns: ['IP', 'VM', 'NIC'] }), []);
   });
 
-  it('missingFrom reports a missing key', () => assert.deepEqual(missingFrom(recorded, {}), ['list is gone']));
+  it('the compatibility check of CLI output reports a missing key', () =>
+    assert.deepEqual(missingFrom(recorded, {}), ['list is gone']));
 
-  it('missingFrom reports a missing item', () =>
+  it('the compatibility check of CLI output reports a missing list item', () =>
     assert.deepEqual(after({ flags: ['--vm'] }), ['list > flags > --tag is gone']));
 
-  it('missingFrom reports a changed value', () =>
+  it('the compatibility check of CLI output reports a changed value', () =>
     assert.deepEqual(after({ exit: 1 }), ['list > exit changed from 0 to 1']));
 
   it('the output comparison reports a list that became something else', () => {
@@ -24,7 +25,7 @@ describe('missingFrom', () => {
   });
 
   for (const columns of [['IP'], ['VM', 'IP'], ['IP', 'NIC', 'VM'], ['IP', 'Owner']]) {
-    it(`the output comparison reports the columns ${columns.join(', ')}`, () => {
+    it(`the compatibility check of CLI output reports that the columns IP, VM have changed to ${columns.join(', ')}`, () => {
       assert.deepEqual(after({ columns }), [`list > columns changed from ["IP","VM"] to ${JSON.stringify(columns)}`]);
     });
   }
@@ -34,7 +35,7 @@ describe('newTypes', () => {
   const between = (recorded: unknown, current: unknown) =>
     newTypes({ report: typesOf(recorded) }, { report: typesOf(current) });
 
-  it('the type comparison reports a type that only one item of a list has, at any depth', () => {
+  it('the compatibility check of JSON types reports a new type even if only one item of a list has it, at any depth', () => {
     assert.deepEqual(between([{ use: { total: 1 } }], [{ use: { total: 1 } }, { use: { total: '2' } }]), [
       'types > report > [].use.total may now be string',
     ]);

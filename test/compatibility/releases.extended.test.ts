@@ -13,11 +13,12 @@ describe('programs written against an earlier release keep working', () => {
 
   it('at least one release is recorded for the compatibility tests', () => assert.notDeepEqual(releases(), []));
 
-  it('every recorded command still runs', () => assert.deepEqual(current.warnings.match(/^ippool .*/gm), null));
+  it('every CLI command that the compatibility tests record still runs', () =>
+    assert.deepEqual(current.warnings.match(/^ippool .*/gm), null));
 
   for (const release of releases()) {
     for (const part of PARTS) {
-      it(`the behavior recorded in ${release}/${part}.yaml is unbroken`, () => {
+      it(`the current release still behaves as recorded in ${release}/${part}.yaml`, () => {
         assert.deepEqual(breaksOf(release, part, current.surface[part]), []);
       });
     }

@@ -58,7 +58,7 @@ describe('a change through the API', () => {
     assert.deepEqual(site.start({}), { ...changed, log: [] });
   });
 
-  it('a changed flag overrides an API change, and the log says so, but another gateway is refused', () => {
+  it('at a restart, a changed serve flag overrides a network setting made through the API, but a different gateway is refused', () => {
     const site = restarts();
     site.start(flags);
     site.change(change);
@@ -93,7 +93,7 @@ describe('--network at a later start', () => {
     });
   }
 
-  it('--network is recorded, with a warning, if the data does not contain its earlier value', () => {
+  it('if the stored data lacks the earlier value of --network, serve records the new value and warns that it has no effect', () => {
     const site = restarts();
     site.start(flag('10.1.0.0/24'));
     site.change({ flags: {} });
@@ -124,13 +124,13 @@ describe('the network of serve', () => {
     }
   });
 
-  it('a new default network is sticky for a day, and an existing one is left unchanged', () => {
+  it('a new default network keeps released addresses for their previous owners for a day, and an existing one is left unchanged', () => {
     const [added] = start(undefined, undefined).settle(ORIGIN, true);
     assert.equal(added?.type === 'network_added' && added.sticky_seconds, 86_400);
     assert.deepEqual(start('10.0.0.0/24', undefined).settle(ORIGIN, false), []);
   });
 
-  it('serve adds the default network to an empty folder, but after its removal only with --network', () => {
+  it('serve creates the default network in an empty data folder, but recreates a removed one only if --network is given', () => {
     assert.equal(start(undefined, undefined).settle(ORIGIN, true).length, 1);
     assert.equal(start(undefined, undefined).settle(ORIGIN, false).length, 0);
     assert.equal(start(undefined, '10.0.0.0/24').settle(ORIGIN, false).length, 1);

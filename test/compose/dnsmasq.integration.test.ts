@@ -119,7 +119,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(dhcp(), [`${A} 10.1.0.2`]);
   });
 
-  it('serve --dnsmasq waits and warns only after a change or repeated allocation in a served network', async (t) => {
+  it('serve --dnsmasq warns that dnsmasq is not running only for requests that allocate in a network that it serves', async (t) => {
     const { send, allocate } = await serve(t);
     const warns = async (sent: request.Test) => {
       const { ok, text, headers } = await sent;

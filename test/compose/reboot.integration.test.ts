@@ -83,7 +83,7 @@ describe('a VM that stops and starts again', () => {
     assert.equal((await call('POST', 'ip/allocate', { vm_id: 'vm-4' })).status, 503);
   });
 
-  it('a restarted VM gets any address with --sticky 0, and only it gets its old one with --cooldown', async (t) => {
+  it("--sticky 0 gives a restarted VM a different address, and --cooldown reserves a stopped VM's address for that VM", async (t) => {
     const off = await serve(t, '--memory', '--sticky', '0');
     const [first] = await off.start(['a']);
     await off.stop(['a']);

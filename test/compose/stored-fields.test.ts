@@ -26,6 +26,6 @@ describe('formatOfEvent', () => {
     [9, { type: 'network_removed', kept: { events: [ROUTED] } }],
     [10, { type: 'reservation_added', kind: 'user' }],
   ] as const)
-    it(`the stored format is ${format} for the event ${JSON.stringify(event)}`, () =>
+    it(`storing the event ${JSON.stringify(event)} requires format ${format}`, () =>
       assert.equal(formatOfEvent(event), format));
 });

@@ -9,7 +9,7 @@ import { type Server, startServer } from '../support/server.ts';
 
 const allocate = ({ url }: Server, vm_id: string) => call(url, 'POST', '/ip/allocate', { vm_id });
 
-it('a server whose folder was deleted confirms no change, is not ready, and gives a backup that restores its state', async (t) => {
+it('a server whose data folder was deleted stops accepting changes, but still provides a backup that restores its state', async (t) => {
   const root = mkdtempSync(join(tmpdir(), 'ippool-deleted-'));
   const [data, file] = [join(root, 'd'), join(root, 'rescue.gz')];
   let server = await startServer({ args: ['--data', data], skipReplay: 'the test deletes the folder' });

@@ -95,7 +95,7 @@ const DISTINCT = ALL.filter((fixture) => ALL.find(({ records }) => records === f
 
 for (const fixture of sized(DISTINCT, ALL)) {
   describe(`the folder that ${fixture.release} wrote for ${fixture.name}`, () => {
-    it('a contradictory old data folder starts with what clients were told, and keeps that afterwards', async (t) => {
+    it('an old data folder with conflicting records opens with the allocations that clients were told, and keeps them over restarts', async (t) => {
       const { data } = copyOf(t, fixture);
       // Without timers, neither start continues a renumbering, which would add records.
       t.mock.timers.enable({ apis: ['setInterval'] });
@@ -109,7 +109,7 @@ for (const fixture of sized(DISTINCT, ALL)) {
       assert.doesNotMatch(await succeeds('journal', 'verify', data), /\[contradiction\]/);
     });
 
-    it('verify, repair, export, and backup read a contradictory old data folder in the same way', async (t) => {
+    it('verify, repair, export, and backup all resolve the conflicting records of an old data folder in the same way', async (t) => {
       const { root, data } = copyOf(t, fixture);
       const verified = await succeeds('journal', 'verify', data);
       assert.match(verified, /^note .*\[contradiction\]/m);
@@ -130,7 +130,7 @@ for (const fixture of sized(DISTINCT, ALL)) {
       assertKept(fixture, await serving(join(root, 'restored'), stateOf));
     });
 
-    it('a contradictory old folder keeps its state after set-time, or the repair of another file', async (t) => {
+    it('an old data folder with conflicting records keeps its state after journal set-time, or after the repair of a damaged file', async (t) => {
       const set = copyOf(t, fixture).data;
       assert.match(await succeeds('journal', 'set-time', set, '--to', '2026-06-01T00:00:00Z'), /^done/m);
       assertKept(fixture, await serving(set, stateOf));
@@ -147,7 +147,7 @@ for (const fixture of sized(DISTINCT, ALL)) {
 const named = (name: string) => ALL.find((each) => each.name === name)!;
 
 describe('a folder with a contradiction of an earlier release', () => {
-  it('the server logs a warning with each contradictory old record and its correction', async (t) => {
+  it("the server logs a warning that lists an earlier release's conflicting records and their corrections", async (t) => {
     const server = await startServer({ args: ['--data', copyOf(t, named('takeover-beside-delete')).data] });
     await server.stop();
     const lines = server
@@ -161,7 +161,7 @@ describe('a folder with a contradiction of an earlier release', () => {
     assert.match(corrections.join(), /^ip_allocated 10\.1\.0\.5 for lb2 /);
   });
 
-  it('an old contradiction is corrected again if the first start crashed before storing the correction', async (t) => {
+  it('conflicting records of an earlier release are corrected again if the first start crashed before it stored the correction', async (t) => {
     const fixture = named('takeover-beside-delete');
     const { data } = copyOf(t, fixture);
     const before = readdirSync(data);
@@ -172,7 +172,7 @@ describe('a folder with a contradiction of an earlier release', () => {
     assertKept(fixture, await serving(data, stateOf));
   });
 
-  it('the history shows an old contradictory takeover and its correction', async (t) => {
+  it('the history of an address shows a change of owner that an earlier release recorded in conflict with another change', async (t) => {
     const { data } = copyOf(t, named('takeover-beside-delete'));
     const text = await serving(data, (url) => succeeds('history', '10.1.0.5', '--server', url));
     assert.match(text, /lb2/);
@@ -190,7 +190,7 @@ describe('a folder with a contradiction of an earlier release', () => {
 describe('an address that was promised to two VMs', () => {
   const settled = { conflicts: [], findings: [] };
 
-  it('the command that ippool check suggests settles an address that was promised to two VMs', async (t) => {
+  it('the command that ippool check suggests resolves the conflict over an address that an earlier release gave to two VMs', async (t) => {
     const { data } = copyOf(t, named('takeover-given-away'));
     await serving(data, async (url) => {
       const { code, stdout } = await ippool(['check', '--json', '--severity', 'error', '--server', url]);
@@ -202,7 +202,7 @@ describe('an address that was promised to two VMs', () => {
     assert.ok(allocations.includes('10.1.0.5 other'));
   });
 
-  it('an address promised to two VMs goes to no third VM, and is settled when the promised VM gets it', async (t) => {
+  it('an address that an earlier release gave to two VMs goes to no third VM, and the conflict ends when the second VM gets it', async (t) => {
     const { data } = copyOf(t, named('takeover-given-away'));
     await serving(data, async (url) => {
       const allocate = (body: object) => call(url, 'POST', '/allocations', { network: 'web', ...body });

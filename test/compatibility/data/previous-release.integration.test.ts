@@ -153,7 +153,7 @@ for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9, '8
 
 // Once there is a newer format, this release belongs in the list above instead.
 describe('release b32a0571, which has the current formats', { skip: missingProgram(() => mainOf('b32a0571')) }, () => {
-  it("release b32a0571 gives the same answers on the current server's folder, and on its backup", async (t) => {
+  it("release b32a0571 can open the current server's data folder and its backup, and gives the same API responses", async (t) => {
     const dir = folder(t);
     const [data, backup, restored] = [join(dir, 'data'), join(dir, 'backup.gz'), join(dir, 'restored')];
     const current = await startServer({ args: ['--data', data] });
@@ -172,16 +172,24 @@ describe('release b32a0571, which has the current formats', { skip: missingProgr
 
 for (const commit of ['568267cc', '8ca1b2e1', '82748a21', 'b32a0571']) {
   describe(`a node of release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {
-    it('an older node honors what a current node writes to their shared etcd', { skip: missingEtcd() }, async (t) => {
-      const etcd = await startEtcd();
-      t.after(() => etcd.stop());
-      await assertWorksBeside(commit, ['--etcd', etcd.endpoints.join()]);
-    });
+    it(
+      'a node of an earlier release works with the data that a current node writes to their shared etcd',
+      { skip: missingEtcd() },
+      async (t) => {
+        const etcd = await startEtcd();
+        t.after(() => etcd.stop());
+        await assertWorksBeside(commit, ['--etcd', etcd.endpoints.join()]);
+      },
+    );
 
-    it("an older node honors a current node's writes to shared PostgreSQL", { skip: missingPostgres() }, async (t) => {
-      const postgres = await Postgres.start();
-      t.after(() => postgres.stop());
-      await assertWorksBeside(commit, ['--postgres', postgres.url]);
-    });
+    it(
+      'a node of an earlier release works with the data that a current node writes to their shared PostgreSQL',
+      { skip: missingPostgres() },
+      async (t) => {
+        const postgres = await Postgres.start();
+        t.after(() => postgres.stop());
+        await assertWorksBeside(commit, ['--postgres', postgres.url]);
+      },
+    );
   });
 }

@@ -40,20 +40,20 @@ describe('the data of an earlier release opens with the same answers', { skip: m
   for (const release of releases()) {
     const has = (file: string) => existsSync(join(FOLDER, release, file));
 
-    it(`a data folder of release ${release} opens with the same answers`, async (t) => {
+    it(`a data folder of release ${release} gives the same API responses as it did in that release`, async (t) => {
       const dir = folder(t);
       unpack(release, 'folder.tar.gz', dir);
       await assertSameAnswers(recordedOf(release, 'folder'), ['--data', dir]);
     });
 
     if (has('etcd.json.gz')) {
-      it(`an external etcd of release ${release} opens with the same answers`, async () => {
+      it(`an external etcd of release ${release} gives the same API responses as it did in that release`, async () => {
         const { url, prefix } = await filledEtcd(release);
         await assertSameAnswers(recordedOf(release, 'etcd'), ['--etcd', url, '--etcd-prefix', prefix]);
       });
     }
 
-    it(`a cluster node's folder of release ${release}, and its backup, open with the same answers`, async (t) => {
+    it(`a cluster node's folder of release ${release}, and its backup, give the same API responses as they did in that release`, async (t) => {
       const [dir, other, [port = 0]] = [folder(t), folder(t), await freePorts(1)];
       unpack(release, 'node.tar.gz', dir);
       await succeeds('backup', join(other, 'backup.gz'), '--node-data', dir, '--etcd-binary', etcdBinary());
@@ -63,7 +63,7 @@ describe('the data of an earlier release opens with the same answers', { skip: m
     });
 
     if (has('backup.gz')) {
-      it(`a backup of release ${release} opens with the same answers`, async (t) => {
+      it(`a backup of release ${release} gives the same API responses as it did in that release`, async (t) => {
         const dir = join(folder(t), 'data');
         await succeeds('restore', join(FOLDER, release, 'backup.gz'), '--db', dir);
         await assertSameAnswersInProcess(recordedOf(release, 'folder'), { data: dir });
@@ -71,15 +71,19 @@ describe('the data of an earlier release opens with the same answers', { skip: m
     }
 
     if (has('postgres.sql.gz')) {
-      it(`PostgreSQL data of ${release} gives the same answers`, { skip: missingPostgres() }, async (t) => {
-        const postgres = await Postgres.start();
-        t.after(() => postgres.stop());
-        // Without the commands for psql, and the names of multiranges, which PostgreSQL 13 lacks.
-        await postgres.sql(
-          unzipped(release, 'postgres.sql.gz').replaceAll(/^\\.*|,\s+multirange_type_name = [\w.]+/gm, ''),
-        );
-        await assertSameAnswersInProcess(recordedOf(release, 'postgres'), { postgres: postgres.url });
-      });
+      it(
+        `PostgreSQL data of release ${release} gives the same API responses as it did in that release`,
+        { skip: missingPostgres() },
+        async (t) => {
+          const postgres = await Postgres.start();
+          t.after(() => postgres.stop());
+          // Without the commands for psql, and the names of multiranges, which PostgreSQL 13 lacks.
+          await postgres.sql(
+            unzipped(release, 'postgres.sql.gz').replaceAll(/^\\.*|,\s+multirange_type_name = [\w.]+/gm, ''),
+          );
+          await assertSameAnswersInProcess(recordedOf(release, 'postgres'), { postgres: postgres.url });
+        },
+      );
     }
   }
 

@@ -17,38 +17,42 @@ const RELEASES = ['8ca1b2e1', '82748a21', 'b32a0571'];
 const SHEETS = Number(process.env.IPPOOL_ROUNDS ?? sized(60, 2000));
 const roots = () => RELEASES.map((commit) => cached(`release-${commit}`));
 
-it('import reads all that a release has read, and misreads nothing', { skip: missingProgram(roots) }, async (t) => {
-  const site = await startSite(t);
-  const importWith = async ({ text, held, added }: Sheet, run?: Run) => {
-    await site.client.networks.add({ cidr: LAN, gateway: '10.0.1.1' });
-    const { code, stdout, stderr } = await ippool(['import', site.write(text), '--server', site.client.server], {
-      run,
-    });
-    const networks = (await site.added('name', 'vlan')).filter((network) => network !== LAN);
-    const found = [await site.held('vm_id', 'hostname', 'mac', 'host'), networks];
-    await site.clear();
-    const isRight = code === 0 && isDeepStrictEqual(found, [held, added]);
-    return { code, stderr, isRight, report: `${text}\n${stderr}${stdout}${found.flat().join('\n')}` };
-  };
-  const faults: string[] = [];
-  const counts = { right: 0, warned: 0, refused: 0 };
-  const random = new Random(SEED);
-  const programs: Run[] = [];
-  for (const root of roots()) programs.push((await import(pathToFileURL(join(root, 'src/cli/cli.ts')).href)).run);
-  for (let round = 0; round < SHEETS; round++) {
-    const sheet = sheetOf(random);
-    const { code, stderr, isRight, report } = await importWith(sheet);
-    counts[isRight ? 'right' : code === 0 ? 'warned' : 'refused']++;
-    // The list of unknown columns does not tell the user that something went wrong.
-    if (!isRight && code === 0 && !stderr.includes('--map')) faults.push(`Misread silently:\n${report}`);
-    // The first sheets also prove that the releases run. Later, they matter only if the current code fails.
-    if (isRight && round >= 10) continue;
-    for (const [at, run] of programs.entries()) {
-      const earlier = await importWith(sheet, run);
-      assert.ok(earlier.code === 0 || earlier.code === 1, earlier.report);
-      if (earlier.isRight && !isRight) faults.push(`Release ${RELEASES[at]} reads this correctly:\n${report}`);
+it(
+  'ippool import reads every random spreadsheet that an earlier release reads correctly, and misreads none without a warning',
+  { skip: missingProgram(roots) },
+  async (t) => {
+    const site = await startSite(t);
+    const importWith = async ({ text, held, added }: Sheet, run?: Run) => {
+      await site.client.networks.add({ cidr: LAN, gateway: '10.0.1.1' });
+      const { code, stdout, stderr } = await ippool(['import', site.write(text), '--server', site.client.server], {
+        run,
+      });
+      const networks = (await site.added('name', 'vlan')).filter((network) => network !== LAN);
+      const found = [await site.held('vm_id', 'hostname', 'mac', 'host'), networks];
+      await site.clear();
+      const isRight = code === 0 && isDeepStrictEqual(found, [held, added]);
+      return { code, stderr, isRight, report: `${text}\n${stderr}${stdout}${found.flat().join('\n')}` };
+    };
+    const faults: string[] = [];
+    const counts = { right: 0, warned: 0, refused: 0 };
+    const random = new Random(SEED);
+    const programs: Run[] = [];
+    for (const root of roots()) programs.push((await import(pathToFileURL(join(root, 'src/cli/cli.ts')).href)).run);
+    for (let round = 0; round < SHEETS; round++) {
+      const sheet = sheetOf(random);
+      const { code, stderr, isRight, report } = await importWith(sheet);
+      counts[isRight ? 'right' : code === 0 ? 'warned' : 'refused']++;
+      // The list of unknown columns does not tell the user that something went wrong.
+      if (!isRight && code === 0 && !stderr.includes('--map')) faults.push(`Misread silently:\n${report}`);
+      // The first sheets also prove that the releases run. Later, they matter only if the current code fails.
+      if (isRight && round >= 10) continue;
+      for (const [at, run] of programs.entries()) {
+        const earlier = await importWith(sheet, run);
+        assert.ok(earlier.code === 0 || earlier.code === 1, earlier.report);
+        if (earlier.isRight && !isRight) faults.push(`Release ${RELEASES[at]} reads this correctly:\n${report}`);
+      }
     }
-  }
-  t.diagnostic(JSON.stringify(counts));
-  assert.equal(faults.length, 0, faults.slice(0, 12).join('\n\n'));
-});
+    t.diagnostic(JSON.stringify(counts));
+    assert.equal(faults.length, 0, faults.slice(0, 12).join('\n\n'));
+  },
+);

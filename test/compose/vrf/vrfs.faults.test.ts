@@ -17,7 +17,7 @@ const STORES = [
 
 describe('a service with two VRFs that have the same CIDRs', () => {
   for (const { name, open, restarts, skip } of STORES) {
-    it(`VRFs with equal CIDRs agree with the model in ${RUNS} runs on ${name}`, { skip }, async () => {
+    it(`VRFs with equal CIDRs behave like a reference model in ${RUNS} random runs on ${name}`, { skip }, async () => {
       const all = Math.ceil(RUNS / RUNS_PER_SEED);
       for (let done = 0; done < all; done += SEEDS_PER_SERVICE)
         await checkVrfs({ open, restarts, seed: SEED + done, seeds: Math.min(SEEDS_PER_SERVICE, all - done) });

@@ -5,11 +5,11 @@ import { Routes } from './service/routes.ts';
 import { assertSeedsPass, format } from './suite.ts';
 
 describe('the simulation of agents', () => {
-  it('simulated agents keep a served address from other VMs in a few seeds', async () => {
+  it('in a few random simulations, agents keep an address that they serve from going to another VM', async () => {
     await assertSeedsPass(1, 3);
   });
 
-  it('the agent simulation repeats a seed exactly', async () => {
+  it('the agent simulation produces exactly the same run for the same random seed', async () => {
     const routes = new Routes();
     const traceOf = async () => (await runSeed(4, routes)).lines.map(format);
     const first = await traceOf();

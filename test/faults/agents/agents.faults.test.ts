@@ -7,7 +7,7 @@ import { assertSeedsPass } from './suite.ts';
 
 const SEEDS = sized(100, 1000);
 
-it(`simulated agents keep a served address from other VMs in ${SEEDS} seeds with every kind of step`, async (t) => {
+it(`in ${SEEDS} random simulations with every kind of step, agents keep an address that they serve from going to another VM`, async (t) => {
   const counts = await assertSeedsPass(1, SEEDS);
   for (const line of summaryOf(counts)) t.diagnostic(line);
   assert.ok(counts.has('link: made') && counts.has('link: ended'));

@@ -177,9 +177,11 @@ const RIGHT: readonly Omit<Case, 'wrong'>[] = [
 
 describe('checker.check', () => {
   for (const { name, lines, lists, wrong } of WRONG) {
-    it(`the history checker finds ${name}`, () => assert.deepEqual(verdict(lines, lists), wrong));
+    it(`the fault tests' checker of recorded requests finds ${name}`, () =>
+      assert.deepEqual(verdict(lines, lists), wrong));
   }
   for (const { name, lines, lists } of RIGHT) {
-    it(`the history checker accepts ${name}`, () => assert.deepEqual(verdict(lines, lists), []));
+    it(`the fault tests' checker of recorded requests accepts ${name}`, () =>
+      assert.deepEqual(verdict(lines, lists), []));
   }
 });

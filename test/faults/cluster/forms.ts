@@ -40,11 +40,15 @@ export function flawedForms(
 ): void {
   describe(`a flawed cluster on ${database}`, { skip: SUITES[database].missing() }, () => {
     for (const [flaw, [only, sign]] of Object.entries(signs)) {
-      it(`the checks catch a cluster whose store has the flaw ${flaw}`, { timeout: TIMEOUT_MS }, async (t) => {
-        const { code, output } = await suite(t, database, '--short', '--flaw', flaw, '--only', only);
-        assert.equal(code, 1, output);
-        assert.match(output, sign);
-      });
+      it(
+        `the fault tests fail, as they should, for a cluster whose store has the deliberate flaw ${flaw}`,
+        { timeout: TIMEOUT_MS },
+        async (t) => {
+          const { code, output } = await suite(t, database, '--short', '--flaw', flaw, '--only', only);
+          assert.equal(code, 1, output);
+          assert.match(output, sign);
+        },
+      );
     }
   });
 }

@@ -231,9 +231,11 @@ const RIGHT: readonly Omit<Case, 'wrong'>[] = [
 
 describe('grant-checker.checkGrants', () => {
   for (const { name, lines, told: reported, wrong } of WRONG) {
-    it(`the grant checker finds ${name}`, () => assert.deepEqual(verdict(lines, reported), wrong));
+    it(`the fault tests' checker of ranges and leases finds ${name}`, () =>
+      assert.deepEqual(verdict(lines, reported), wrong));
   }
   for (const { name, lines, told: reported } of RIGHT) {
-    it(`the grant checker accepts ${name}`, () => assert.deepEqual(verdict(lines, reported), []));
+    it(`the fault tests' checker of ranges and leases accepts ${name}`, () =>
+      assert.deepEqual(verdict(lines, reported), []));
   }
 });

@@ -9,12 +9,12 @@ const ON_CLUSTERS = Math.max(Math.min(ROUNDS, 2), Math.ceil(ROUNDS / 20));
 const REACHES_ALL = sized(false, true);
 
 describe('the seeds of the workload', () => {
-  it(`the random workload's seeds pass on the journal${REACHES_ALL ? ', and every route succeeds in some of them' : ''}`, async () => {
+  it(`random sequences of API requests break no invariant on the journal store${REACHES_ALL ? ', and every route succeeds in some of them' : ''}`, async () => {
     const { neverSucceeded, servedExpiries } = await runSeeds('journal', ROUNDS);
     if (!REACHES_ALL) return;
     assert.deepEqual(neverSucceeded, []);
     assert.ok(servedExpiries > 0, 'no lease expired while an agent served it');
   });
-  it("the random workload's seeds pass on PostgreSQL", () => runSeeds('postgres', ON_CLUSTERS));
-  it("the random workload's seeds pass on etcd", () => runSeeds('etcd', ON_CLUSTERS));
+  it('random sequences of API requests break no invariant on PostgreSQL', () => runSeeds('postgres', ON_CLUSTERS));
+  it('random sequences of API requests break no invariant on etcd', () => runSeeds('etcd', ON_CLUSTERS));
 });

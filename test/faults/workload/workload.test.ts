@@ -14,7 +14,7 @@ const FEED = 'POST /api/v1/hosts/{host}/feed';
 const INVITATIONS = 'POST /api/v1/cluster/invitations';
 
 describe('the workload', () => {
-  it('the random workload uses every route that can change something', async (context) => {
+  it('the random API test uses every route that can change something', async (context) => {
     const register = context.mock.method(Router.prototype, 'register');
     const node = await startNode({ memory: true }, assert.ifError);
     await node.stop();
@@ -33,7 +33,7 @@ describe('the workload', () => {
     assert.deepEqual(new Set(drawn), new Set(routes), 'add each missing route to test/faults/workload/operations');
   });
 
-  it('the workload accepts a partial change only from multi-commit routes, and only if they report it', () => {
+  it('the random API test tolerates a partly applied request only on routes that make several commits, and only if the response says so', () => {
     const routes = new Set(operationsOn('etcd').map(({ route }) => route));
     const events = [{ type: 'ip_released', ip: '10.0.0.2' }];
     const acceptedWith = (details: object) =>
@@ -48,5 +48,5 @@ describe('the workload', () => {
     ]);
   });
 
-  it('the random workload passes one seed on the journal', () => runSeeds('journal', 1));
+  it('one random sequence of API requests breaks no invariant on the journal store', () => runSeeds('journal', 1));
 });

@@ -11,27 +11,35 @@ import { type Cleanup, onCluster, onJournal } from './sites.ts';
 const ON_CLUSTERS = Number(process.env.IPPOOL_ROUNDS ?? sized(5, 200));
 
 describe('random sequences of all features in two VRFs', () => {
-  it('random operations in two VRFs agree with the model on a journal, and cover every kind of step', async () => {
+  it('random operations in two VRFs give the same results on a journal as in a reference model, and cover every kind of step', async () => {
     assertAllStepsTaken(await checkSequences(onJournal, SEED, 80, 16));
   });
 
-  it('random operations in two VRFs agree with the model on two etcd nodes', { skip: missingEtcd() }, async (t) => {
-    const site = await EtcdSite.start({ flags: ['--unsafe-no-fsync'] }); // nothing here cuts the power
-    t.after(() => site.stop());
-    const open = (cleanup: Cleanup) => {
-      const prefix = site.prefix();
-      return onCluster(cleanup, () => site.engine(prefix));
-    };
-    await checkSequences(open, SEED, ON_CLUSTERS);
-  });
+  it(
+    'random operations in two VRFs give the same results on two etcd nodes as in a reference model',
+    { skip: missingEtcd() },
+    async (t) => {
+      const site = await EtcdSite.start({ flags: ['--unsafe-no-fsync'] }); // nothing here cuts the power
+      t.after(() => site.stop());
+      const open = (cleanup: Cleanup) => {
+        const prefix = site.prefix();
+        return onCluster(cleanup, () => site.engine(prefix));
+      };
+      await checkSequences(open, SEED, ON_CLUSTERS);
+    },
+  );
 
-  it('random operations in two VRFs match the model on PostgreSQL nodes', { skip: missingPostgres() }, async (t) => {
-    const site = await PostgresSite.start();
-    t.after(() => site.stop());
-    const open = (cleanup: Cleanup) => {
-      const schema = site.schema();
-      return onCluster(cleanup, () => site.engine(schema));
-    };
-    await checkSequences(open, SEED, ON_CLUSTERS);
-  });
+  it(
+    'random operations in two VRFs give the same results on PostgreSQL nodes as in a reference model',
+    { skip: missingPostgres() },
+    async (t) => {
+      const site = await PostgresSite.start();
+      t.after(() => site.stop());
+      const open = (cleanup: Cleanup) => {
+        const schema = site.schema();
+        return onCluster(cleanup, () => site.engine(schema));
+      };
+      await checkSequences(open, SEED, ON_CLUSTERS);
+    },
+  );
 });
