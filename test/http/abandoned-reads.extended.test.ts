@@ -65,7 +65,7 @@ describe('when its client leaves', () => {
     '/netbox/api/ipam/ip-addresses/?status=active',
     '/netbox/api/ipam/ip-addresses/2/',
   ]) {
-    it(`GET ${path} stops at its next pause when the client disconnects`, async (t) => {
+    it(`a long-running GET ${path} stops working when the client disconnects`, async (t) => {
       const app = await start();
       assert.deepEqual(await leaveDuring(t, app, call('GET', path)), ['stopped']);
       assert.deepEqual(
@@ -82,7 +82,7 @@ describe('when its client leaves', () => {
     ['/api/v1/import?dry_run=true', { allocations }],
     ['/api/v1/plans', plan],
   ] as const) {
-    it(`POST ${path} stops when the client disconnects, and holds no address back`, async (t) => {
+    it(`a long-running POST ${path} stops when the client disconnects, and leaves no address blocked`, async (t) => {
       const app = await start();
       const outcomes = await leaveDuring(t, app, post(path, body));
       assert.equal(outcomes.indexOf('stopped'), outcomes.length - 1);

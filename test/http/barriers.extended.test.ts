@@ -36,7 +36,7 @@ async function start(t: TestContext) {
 }
 
 describe('a node', () => {
-  it('a node catches up with the store once for each read, and never for a probe or the metrics', async (t) => {
+  it('a node fetches the latest changes from the store once for each read, and never for a health probe or the metrics', async (t) => {
     const { api, barriersOf } = await start(t);
     const unusual: Record<string, number> = {};
     for (const { method, path } of listEndpoints({ ...NODE_ENDPOINTS, ...CLUSTER_ENDPOINTS })) {
@@ -57,7 +57,7 @@ describe('a node', () => {
     });
   });
 
-  it('a node also catches up once for each read through the APIs of other products', async (t) => {
+  it('a node fetches the latest changes from the store once for each read through the NetBox and CNI APIs', async (t) => {
     const { api, barriersOf } = await start(t);
     assert.equal(await barriersOf(api.get('/netbox/api/ipam/ip-addresses/').expect(200)), 1);
     assert.equal(await barriersOf(api.post('/cni/v1/CHECK').send(CNI_CONFIG)), 1);
@@ -66,20 +66,20 @@ describe('a node', () => {
   });
 
   for (const path of ['/api/v1/events', '/api/v1/activity'])
-    it(`a node opens the stream ${path} without catching up with the store`, async (t) => {
+    it(`a node opens the stream ${path} without first fetching the latest changes from the store`, async (t) => {
       const { api, feed, barriersOf } = await start(t);
       const endOnceOpen = ({ req }) => req.once('response', () => feed.close());
       const stream = api.get(path).accept('text/event-stream').buffer().on('request', endOnceOpen);
       assert.equal(await barriersOf(stream.expect(200)), 0);
     });
 
-  it('a node catches up with the store for a POST that begins with a read', async (t) => {
+  it('a node fetches the latest changes from the store before it tests a webhook or resends its events', async (t) => {
     const { api, barriersOf } = await start(t);
     for (const verb of ['test', 'resend'])
       assert.equal(await barriersOf(api.post(`/api/v1/webhooks/new/${verb}`).expect(404)), 1);
   });
 
-  it('a node allocates without first catching up with the store', async (t) => {
+  it('a node allocates without first fetching the latest changes from the store', async (t) => {
     const { api, barriersOf } = await start(t);
     assert.equal(await barriersOf(api.post('/api/v1/ip/allocate').send({ vm_id: 'new' }).expect(201)), 0);
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { encodeInParts } from '../../src/http/respond.ts';
 
-it('encodes a list as JSON does, with a turn of the event loop after every 500 entries', async () => {
+it('encodeInParts gives the same text as JSON.stringify, and yields to the event loop after every 500 entries', async () => {
   for (const length of [0, 1, 500, 1001]) {
     const entries = Array.from({ length }, (_, n) => ({ n }));
     let viewed = 0;

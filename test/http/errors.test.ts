@@ -20,7 +20,7 @@ describe('the message of an error has the problem and the remedy, for', () => {
     });
   }
 
-  it("a failed release by address keeps the Rust ippool's message, and explains in the details", async () => {
+  it('a failed release by address keeps the error message of the Rust ippool, and gives the reason in the details', async () => {
     const { remove } = await startSite();
     const reason = async (path: string) => ((await remove(path)).body as ErrorBody).details.reason as string;
     assert.match(await reason('/ip/release-by-ip/172.16.0.999'), /"172\.16\.0\.999" is not an IP address/);

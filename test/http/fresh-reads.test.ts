@@ -60,7 +60,7 @@ describe('a read on a node that lags', () => {
     }
   });
 
-  it('a lagging node gives a limited token current data, and refuses it as soon as it is revoked', async (t) => {
+  it('a lagging node returns current data to a token with limited access, and refuses the token as soon as it is revoked', async (t) => {
     const { writer, reader } = await start(t);
     const bearer = ({ body }) => ({ Authorization: `Bearer ${body.secret}` });
     const admin = bearer(await writer.post('/api/v1/tokens').send({ name: 'root', role: 'admin' }));
@@ -79,7 +79,7 @@ describe('a read on a node that lags', () => {
     }
   });
 
-  it('a node that fails to catch up serves a list with a warning, and a lookup with 503', async (t) => {
+  it("a node that cannot fetch the latest changes serves lists with a warning, and answers a VM's lookup with 503", async (t) => {
     const { reader, list, query } = await start(t);
     query.mockImplementation(fail);
     assert.deepEqual(await list(), [0, STALE]);
@@ -89,7 +89,7 @@ describe('a read on a node that lags', () => {
     assert.deepEqual(await list(), [0, undefined]);
   });
 
-  it('a read does not wait to catch up during a known outage of the store', async (t) => {
+  it('during a known outage of the store, a node serves a list with a warning instead of waiting for the store', async (t) => {
     const { list, time, query } = await start(t);
     query.mockImplementation(fail);
     await list();
@@ -100,7 +100,7 @@ describe('a read on a node that lags', () => {
     assert.deepEqual(await list(), [0, STALE]);
   });
 
-  it('a node catches up before a read after it was paused for long', async (t) => {
+  it('a node that was paused for a long time still fetches the latest changes before it serves a read', async (t) => {
     const { allocate, list, time } = await start(t);
     await allocate('vm1');
     time.elapsed += RAISED_LIMITS.commitMs + 1;

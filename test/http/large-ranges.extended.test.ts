@@ -119,7 +119,7 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
   for (const { id, method } of listEndpoints(NODE_ENDPOINTS)) {
     // A new webhook has nothing to do with addresses, and its host would be looked up.
     if (id === 'POST /api/v1/webhooks') continue;
-    it(`${id} takes few steps with huge ranges`, async () => {
+    it(`${id} does not iterate over every address of a huge range`, async () => {
       const { send, targets } = await siteFor(method);
       const requests: ScopedRequest[] = SCOPED_REQUESTS[id](targets).filter(({ at }) => !/[?&]vrf=/.test(at));
       await assertFewSteps(async () => {
@@ -129,7 +129,7 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
   }
 
   for (const [method, path, status, body] of LARGE) {
-    it(`${method} ${path} ${JSON.stringify(body ?? {})} takes few steps with huge ranges`, async () => {
+    it(`${method} ${path} ${JSON.stringify(body ?? {})} does not iterate over every address of a huge range`, async () => {
       const { send, renumberingJob } = await siteFor(method);
       await assertFewSteps(async () => {
         const response = await send(method, V1 + path, body);
@@ -139,7 +139,7 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
     });
   }
 
-  it('restoring an export takes few steps with huge ranges', async () => {
+  it('restoring an export does not iterate over every address of a huge range', async () => {
     const [{ send }, empty] = [await siteFor('GET'), await startSite()];
     await empty.remove('/networks/default?purge=true');
     await assertFewSteps(async () => {
@@ -149,7 +149,7 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
     assert.equal((await empty.ips('')).length, 5);
   });
 
-  it('the NetBox API takes few steps with huge ranges', async () => {
+  it('the NetBox API does not iterate over every address of a huge range', async () => {
     const { send } = await start();
     const call = async (status: number, method: string, path: string, body?: object) => {
       const response = await send(method, `/netbox/api/ipam${path}`, body);
@@ -177,7 +177,7 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
     });
   });
 
-  it('the CNI routes take few steps with huge ranges', async () => {
+  it('the CNI routes do not iterate over every address of a huge range', async () => {
     const { send } = await start();
     const headers = { 'CNI-Host': 'a', 'CNI-ContainerID': 'c1', 'CNI-Ifname': 'eth0' };
     const config = { cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: ['vms', 'v4'] } };
@@ -194,7 +194,7 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
     });
   });
 
-  it('the OVN routes take few steps with huge ranges', async () => {
+  it('the OVN routes do not iterate over every address of a huge range', async () => {
     const { send } = await start();
     const path = '/ovn/v1/networks/blue/clusters/east';
     await assertFewSteps(async () => {

@@ -4,7 +4,7 @@ import { seen, startObservedSite } from '../service/sightings/site.ts';
 import { macOf } from '../service/hosts/site.ts';
 
 describe('last_seen', () => {
-  it('last_seen is shown for an allocation until its owner changes', async (t) => {
+  it('an allocation shows when its IP was last seen on the network, until its MAC is changed', async (t) => {
     const { app, admin, hv1, allocate } = await startObservedSite(t);
     const { id } = await allocate({ mac: macOf(1) });
     await hv1.see(seen(2, 1));

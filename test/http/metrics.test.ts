@@ -39,7 +39,7 @@ describe('GET /metrics', () => {
     ]);
   });
 
-  it('/metrics times requests by route and status, on the hot path and on the regular one', async () => {
+  it('/metrics records request durations by route and status, including the optimized allocation routes', async () => {
     const { api, post } = await startSite();
     await post('/ip/allocate', { vm_id: 'a' });
     await api.get('/api/v1/ip/a');

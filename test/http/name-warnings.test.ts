@@ -32,7 +32,7 @@ describe('warnings about names', () => {
     assert.match(await warningFor({ network: 'wan', hostname: 'mx.example.org' }), /give that network a DNS domain/);
   });
 
-  it('name warnings come from every route that sets a host name, and not from other changes', async () => {
+  it('every route that sets a host name warns if the name is unfit for DNS, and other changes give no such warning', async () => {
     const { api, post, patch, put, give } = await start();
     const hostname = 'my_vm';
     const { id } = await give({ network: 'lan' });
@@ -52,13 +52,13 @@ describe('warnings about names', () => {
     assert.equal(warningIn(await patch(`/allocations/${id}`, { role: 'db' })), '');
   });
 
-  it('a response has a limited number of name warnings', async () => {
+  it('a response lists only the first few warnings about DNS names, and counts the others', async () => {
     const { post } = await start();
     const requests = Array.from({ length: 10 }, (_, index) => ({ network: 'lan', hostname: `vm_${index}` }));
     assert.match(warningIn(await post('/allocations/bulk', { requests })), /vm_2[^_]*: 7"$/);
   });
 
-  it('a warning names the VM that displaces an alias, if the caller may see that VM', async () => {
+  it('a warning names the VM whose host name overrides a requested DNS alias, if the caller may see that VM', async () => {
     const { warningFor, patch, limit, wan } = await start();
     await patch('/networks/wan', { domain: 'vm.test' });
     assert.equal(await warningFor({ vm_id: 'a', hostname: 'www', aliases: ['www', 'shop'] }), '');
@@ -87,7 +87,7 @@ describe('warnings about names', () => {
     assert.deepEqual(warningIn(added).match(/'.*?'/g), ["'db.dev'", "'dev'"]);
   });
 
-  it('warns about a PTR name without a zone, and about aliases on an old agent', async () => {
+  it("the API warns about a PTR name without a DNS zone, and about aliases that a host's old agent cannot serve", async () => {
     const { api, patch, warningFor, limit } = await start();
     assert.match(await warningFor({ ptr: 'mx.example.org' }), /--dns-zones/);
     await patch('/networks/lan', { unique_mac: true });
@@ -100,7 +100,7 @@ describe('warnings about names', () => {
     assert.match(await warningFor({ aliases: ['www'] }), /on a host is too old/);
   });
 
-  it("warns about an additional address that lacks its VM's names", async () => {
+  it("the API warns if a VM's additional address lacks the VM's aliases and PTR name", async () => {
     const { declare, post, patch, get, warningFor } = await start();
     await declare('a', [nic('eth0')], { hostname: 'a', aliases: ['www'], ptr: 'mx.example.org' });
     const added = await post('/ip/allocate?network=lan6', { vm_id: 'a', hostname: 'a' });
@@ -110,7 +110,7 @@ describe('warnings about names', () => {
     assert.equal((await get('/allocations?q=www')).body.length, 2);
   });
 
-  it('name warnings give no wrong advice about an alias that resolves', async () => {
+  it('the API does not warn that a DNS alias is unusable if the alias does resolve', async () => {
     const { put, declare, warningFor } = await start();
     assert.match(await warningFor({ aliases: ['api.n4'] }), /resolves as .* their network"$/);
     const nics = [nic('san', { networks: ['wan'] }), nic('eth0')];
@@ -120,7 +120,7 @@ describe('warnings about names', () => {
     assert.equal(warningIn(await put('b', { nics })), '');
   });
 
-  it('finds the host name that displaces an alias without checking all other names', async (t) => {
+  it('the check whether a host name overrides a DNS alias does not scan all other names', async (t) => {
     const { post, give, warningFor } = await start();
     const requests = Array.from({ length: 100 }, (_, index) => ({ network: 'lan', hostname: `vm${index}` }));
     await post('/allocations/bulk', { requests });

@@ -152,7 +152,7 @@ describe('pushed observations', () => {
     return { provider: 'hv', listings: [{ kind: 'address', complete: true, resources, ...more }] };
   };
 
-  it('pushed observations are normalized, and only a complete listing makes them stale', async () => {
+  it('resources that a provider pushes are normalized, and become stale only if a complete listing omits them', async () => {
     const { post, ids, observed } = await startLab();
     const push = async (body: object) => (await post<Sync>(PUSH, body)).body.counts;
     assert.equal((await push(pushOf([address]))).created, 1);
@@ -165,7 +165,7 @@ describe('pushed observations', () => {
     assert.equal(ids(), '(a)');
   });
 
-  it('an invalid push of observations is refused as a whole, and the error names the field', async () => {
+  it("a provider's push of discovered resources is refused as a whole if one is invalid, and the error names the field", async () => {
     const { post, store } = await startLab();
     const second = (more: object) => pushOf([address, { ...address, id: 'b', ...more }]);
     const at = 'listings[0].resources[1]';
@@ -188,7 +188,7 @@ describe('pushed observations', () => {
     assert.equal(store.commits.length, 1);
   });
 
-  it('a push of observations ends as cancelled if the store fails midway', async () => {
+  it("a provider's push of discovered resources is recorded as a cancelled sync if the store fails midway", async () => {
     const { post, store, pass, syncs, observed } = await startLab();
     store.capacity = store.commits.length + 2;
     assertError(await post(PUSH, pushOf([address])), 503, 'store_unavailable');

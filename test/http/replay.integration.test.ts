@@ -33,7 +33,7 @@ describe('clients get the responses that an earlier build gave them', () => {
     });
   }
 
-  it('every listed deliberate change from earlier responses occurs in the replay', () => {
+  it("every listed intentional difference from an earlier build's responses occurs when the recorded requests are replayed", () => {
     assert.deepEqual([...seen].sort(), CHANGES.map(({ summary }) => summary).sort());
   });
 });

@@ -27,7 +27,7 @@ async function route(middleware: (ctx: never, next: () => Promise<void>) => unkn
 }
 
 describe('http.RouteGroups', () => {
-  it('route groups find the same routes as a single router, in the same order', async () => {
+  it('the router that groups routes by path finds the same routes as a plain router, in the same order', async () => {
     const { grouped, single } = routers();
     for (const { method, path } of ENDPOINTS) {
       const filled = ['10.0.0.0%2F24', 'release', '', 'a/b'].map((value) => path.replaceAll(/\{\w+\}/g, value));
@@ -37,7 +37,7 @@ describe('http.RouteGroups', () => {
     }
   });
 
-  it("route groups match an allocation or a VM's start against only a few routes", async () => {
+  it("the router compares a request for an allocation or a VM's start with at most ten routes", async () => {
     const { grouped } = routers();
     for (const [method, path] of [
       ['POST', '/api/v1/allocations'],
@@ -49,7 +49,7 @@ describe('http.RouteGroups', () => {
     }
   });
 
-  it('route groups refuse a route that no request would reach', () => {
+  it('the router refuses a route whose first segment after /api/v1 is a parameter, which no request would reach', () => {
     assert.throws(() => new RouteGroups().add('get', '/api/v1/{kind}', () => undefined), /must not be a parameter/);
   });
 });

@@ -160,7 +160,7 @@ describe('a token', () => {
     assert.equal(last?.user, 'hv-7');
   });
 
-  it('a limited token sees and changes only its own networks', async () => {
+  it('a token that is limited to some networks sees and changes only those networks', async () => {
     const { send, root, create } = await start();
     await send('post', '/api/v1/networks', root, { cidr: '10.1.0.0/24', name: 'ten' });
     const secret = await create('hv-7', 'allocator', { networks: ['ten'] });
@@ -212,7 +212,7 @@ describe('a token', () => {
     assert.deepEqual(both.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
   });
 
-  it('an unknown token is looked up again in case another node just created it; a known one is not', async () => {
+  it('a node rereads the store before it rejects an unknown token, which another node may have just created', async () => {
     const tokens = new TokenTable();
     const add = (name: string, secret: string) =>
       tokens.apply({
@@ -238,7 +238,7 @@ describe('a token', () => {
     assert.equal(asked, 2);
   });
 
-  it('a join secret is looked up again, because another node may have just replaced it', async () => {
+  it('a node rereads the store before it accepts a join secret, which another node may have just replaced', async () => {
     const tokens = new TokenTable();
     const token = { token: 'token-join', name: 'join:hv2', at: 0, actor: 'root', request_id: 'r-0' };
     tokens.apply({

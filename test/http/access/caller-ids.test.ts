@@ -36,7 +36,7 @@ async function start(options: AppOptions = {}) {
 }
 
 describe('the ids of events', () => {
-  it('event IDs hide from a limited caller how much others change, and still work as cursors', async () => {
+  it("a token with limited access gets opaque event IDs, which hide others' activity but still work as cursors", async () => {
     const { list } = await start();
     const all = (await list('root', '/events')).entries;
     for (const name of ['acme', 'guest']) {
@@ -60,7 +60,7 @@ describe('the ids of events', () => {
     }
   });
 
-  it("a limited caller cannot use another caller's event IDs, or plain numbers, as a cursor", async () => {
+  it("a token with limited access cannot use another token's event IDs, or plain numbers, as a cursor", async () => {
     const { list, send } = await start();
     const [ofAcme, ofRoot] = [
       (await list('acme', '/events')).entries[0]?.id,
@@ -75,7 +75,7 @@ describe('the ids of events', () => {
       assert.equal((await send(name, `/events?after=${id ?? ''}`)).status, 400, `${name} ${id ?? ''}`);
   });
 
-  it("a caller's event IDs are the same on every node, but a position is encoded anew each time", async () => {
+  it('opaque event IDs are the same on every node, while an opaque stream position looks different each time', async () => {
     const site = await start();
     const acme = { actor: 'acme', requestId: 'r', tenant: 'acme' };
     const [one, other] = [new CallerIds(site), new CallerIds(site)];
@@ -87,7 +87,7 @@ describe('the ids of events', () => {
 });
 
 describe('a response', () => {
-  it("a limited caller neither sees the store's revision nor can wait for a revision", async () => {
+  it("a token with limited access neither sees the store's revision nor can wait for a revision", async () => {
     const waited: number[] = [];
     const reached = (revision: number) => Promise.resolve(void waited.push(revision));
     const { api, send } = await start({

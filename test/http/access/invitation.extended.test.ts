@@ -46,7 +46,7 @@ async function statusOf(url: string, route: string, secret: string): Promise<num
 }
 
 describe("a new node's secret", () => {
-  it("a new node's secret is refused on routes that setup does not need, and everywhere once used", async (t) => {
+  it('the secret that invites a cluster node is refused on routes that setup does not need, and on all routes once used', async (t) => {
     const { url, invite } = await start(t);
     const routes = [
       ...Object.keys(OPERATIONS_BY_ID).filter((id) => OPERATIONS_BY_ID[id].permission !== 'public'),
@@ -69,7 +69,7 @@ describe("a new node's secret", () => {
     for (const route of NETBOX) assert.equal(await statusOf(url, route, secret), 403);
   });
 
-  it("a new node's secret gives the CA's key and an admin token to one machine, but not in a dry run", async (t) => {
+  it("the secret that invites a cluster node gives the CA's key and an admin token to exactly one machine, and none in a dry run", async (t) => {
     const { invite, key, clientWith, keyFiles, tokenNames } = await start(t);
     const { claim, password, secret } = await invite();
     assert.equal(await claim(newSecret(), { dryRun: true }), undefined);
@@ -106,7 +106,7 @@ describe("a new node's secret", () => {
     assert.deepEqual([await waiting(), await tokenNames()], [0, ['root', 'op']]);
   });
 
-  it("a node's invitation cannot be claimed by an admin, under another name, or with a join secret", async (t) => {
+  it("the invitation of a cluster node cannot be redeemed with an admin token, a hypervisor's join secret, or another name", async (t) => {
     const { admin, invite, clientWith } = await start(t);
     const { secret, claim } = await invite();
     const added = await admin.hosts.add('hv2', { networks: ['lan'], urls: ['https://ippool.test'] });
@@ -122,7 +122,7 @@ describe("a new node's secret", () => {
     assert.ok(await claim());
   });
 
-  it("a node's invitation and its file are gone after an hour, a revocation, or a replacement", async (t) => {
+  it('the invitation of a cluster node and its key file are deleted after an hour, or when revoked or replaced', async (t) => {
     const { admin, app, invite, waiting } = await start(t);
     const replaced = await invite();
     const expiring = await invite();
@@ -136,7 +136,7 @@ describe("a new node's secret", () => {
     assert.equal(await waiting(), 0);
   });
 
-  it('an invitation keeps the sealed key in a private file, out of the store, backup, and log', async (t) => {
+  it('inviting a cluster node keeps the encrypted CA key in a private file, and out of the store, backups, and the log', async (t) => {
     const { url, admin, app, dir, invite } = await start(t);
     const { request, secret } = await invite();
     const [name] = readdirSync(join(dir, 'invitations'));
@@ -152,7 +152,7 @@ describe("a new node's secret", () => {
       for (const hidden of [request.sealed_key, secret]) assert.ok(!text.includes(hidden));
   });
 
-  it("an invitation is not used up by a node that lacks the invitation's key", async (t) => {
+  it('the invitation of a cluster node stays valid after an attempt through a node that lacks the encrypted CA key', async (t) => {
     const { invite, keyFiles, tokenNames } = await start(t);
     const { claim } = await invite();
     await keyFiles.remove((await keyFiles.ids())[0]);
@@ -160,7 +160,7 @@ describe("a new node's secret", () => {
     assert.deepEqual(await tokenNames(), ['root', 'invite:hv2']);
   });
 
-  it('claiming an invitation revokes the token of the previous machine with the same name', async (t) => {
+  it("redeeming a cluster node's invitation revokes the token of the previous machine with the same name", async (t) => {
     const { invite, clientWith } = await start(t);
     const [former, current] = [newSecret(), newSecret()];
     await (await invite()).claim(former);
@@ -169,7 +169,7 @@ describe("a new node's secret", () => {
     await clientWith(current).tokens.list();
   });
 
-  it('an invitation is refused for an existing node or while one is down, but not after a failed join', async (t) => {
+  it('inviting a cluster node is refused if the name is in use or a node is down, but allowed after a failed join', async (t) => {
     const down = { state: undefined };
     const broken = await start(t, [member('hv1'), member('hv2'), member('hv3', down)]);
     await assert.rejects(broken.invite('hv3'), { code: 'node_exists', message: /remove-node hv3/ });

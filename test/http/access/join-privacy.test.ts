@@ -71,7 +71,7 @@ describe('a join secret in a network that another host serves', () => {
     assert.deepEqual([address, vm_id, mac, host, hostname], [ip(100), UUID, MAC, 'hv1', '']);
   });
 
-  it('a join secret reveals no foreign VM through the history, a refusal, or a no-op request', async (t) => {
+  it('a join secret reveals no VM of another host through the history, a refusal, or a request that changes nothing', async (t) => {
     const { send, list } = await start(t);
     const [{ id }, , , own] = await list();
     const network = 'wide';
@@ -100,7 +100,7 @@ describe('a join secret in a network that another host serves', () => {
     }
   });
 
-  it("a join secret cannot narrow another host's network, but an older setup can still prepare it", async (t) => {
+  it('a join secret cannot shrink the range of a network that another host uses, but allows the changes that older setups make', async (t) => {
     const { networks } = (await start(t)).setup;
     for (const change of [
       { excluded: ['10.8.0.120-10.8.0.199'] },

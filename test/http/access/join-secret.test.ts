@@ -45,7 +45,7 @@ async function statusOf(url: string, route: string, secret: string): Promise<num
 }
 
 describe('a join secret', () => {
-  it('a join secret is refused on routes that setup does not need, and everywhere once used', async (t) => {
+  it("a hypervisor's join secret is refused on routes that setup does not need, and on all routes once used", async (t) => {
     const cluster = new Cluster({
       membership: new FakeMembership([]),
       node: '1',
@@ -89,7 +89,7 @@ describe('a join secret', () => {
     await assert.rejects(setup.networks.list(), { code: 'unauthorized' });
   });
 
-  it('a join secret requires that an admin token exists; the console and third-party APIs refuse it', async (t) => {
+  it('a join secret can be created only after an admin token, and is refused by the console and the NetBox and CNI APIs', async (t) => {
     const { url, stop } = await startService({ memory: true, netbox: true });
     t.after(stop);
     const clientWith = (token?: string) => new Client({ server: url, token, fetch: nodeFetch() });
@@ -147,7 +147,7 @@ describe('a join secret', () => {
     );
   });
 
-  it("a join secret replaces only a host's token, and keeps that token's quota", async (t) => {
+  it("a host that joins again replaces its former token and keeps that token's quota, but cannot replace an admin's token", async (t) => {
     const { admin, add, claim, clientWith } = await start(t);
     await assert.rejects(add('root'), { code: 'token_exists' });
     const former = clientWith(
@@ -160,7 +160,7 @@ describe('a join secret', () => {
     assert.equal((await admin.tokens.list()).find(({ name }) => name === 'hv2').addresses, 3);
   });
 
-  it('a join secret accepts a known host name only from the same machine, or after host replace', async (t) => {
+  it('a known host name can join again only from the same machine, or after ippool host replace', async (t) => {
     const { app, admin, add, claim, register } = await start(t);
     await register('hv2', OLD);
     await claim(await add('hv2', { urls: REQUEST.urls }), { machine: OLD });
@@ -181,7 +181,7 @@ describe('a join secret', () => {
     await claim(await add('unmarked'), { host: 'unmarked', is_set_up: true });
   });
 
-  it('a join secret can adopt VMs, but changes nothing that belongs to another host or a user', async (t) => {
+  it("a join secret can record the host's existing VMs, but changes nothing that belongs to another host or a user", async (t) => {
     const { admin, add, claim, register, state } = await start(t);
     await register('hv1');
     const network = 'wide';

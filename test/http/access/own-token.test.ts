@@ -47,7 +47,7 @@ describe('the own token of a hypervisor', () => {
     assert.deepEqual(await vmsOf('root'), ['vm-b', 'vm-c']);
   });
 
-  it("a host's token that lists another host's VM neither clears its leak mark nor learns its host", async () => {
+  it("a host's token that lists another host's VM in reconcile neither clears the VM's \"missing\" state nor learns its host", async () => {
     const { send, vmsOf } = await start();
     await send('b', 'post', '/reconcile', { live: [], allow_empty: true });
     const { body } = await send('a', 'post', '/reconcile', { live: ['vm-a', 'vm-b'] });

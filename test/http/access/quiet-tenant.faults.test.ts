@@ -46,7 +46,7 @@ async function parsedBy(work: () => Promise<unknown>): Promise<number> {
 
 for (const [name, place] of Object.entries(STORES)) {
   describe(`a tenant and a token for a network, on ${name}`, () => {
-    it("many changes by others do not make a limited caller's requests read more history", async (t) => {
+    it("a tenant's requests do not read more of the history when other tenants make many changes", async (t) => {
       const [pool, tokens] = [new AddressSpace(), new TokenTable()];
       const site = await startSite({
         pool,
@@ -106,7 +106,7 @@ for (const [name, place] of Object.entries(STORES)) {
   });
 }
 
-it("a limited token gets its network's usage without a scan of other networks' changes", async (t) => {
+it("a token limited to one network gets its usage history without a scan of other networks' changes", async (t) => {
   const pool = new AddressSpace();
   let limit = {};
   const site = await startSite({

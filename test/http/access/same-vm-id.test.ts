@@ -42,7 +42,7 @@ describe('a release in all networks, when several tenants use the same VM ID', (
     ],
   };
   for (const [title, [hosts, query, ...expected]] of Object.entries(CASES)) {
-    it(`a release of a VM ID that several tenants use ${title}`, async () => {
+    it(`releasing a VM ID that several tenants use ${title}`, async () => {
       const { release } = await start(hosts);
       assert.deepEqual(await release(query), expected);
     });

@@ -149,7 +149,7 @@ describe('a scope that is limited to one network', () => {
 
   // A sample does not reach every use case.
   if (cases.length === all.length) {
-    it('the isolation tests call every use case with a limited scope', async () => {
+    it('the tests of tenant isolation call every service operation with access to only some networks', async () => {
       const site = await start(true);
       watch(site, called);
       await site.networks.sweep({ actor: 'sweeper', requestId: 'r-2', networks: VISIBLE });
@@ -185,7 +185,7 @@ describe('a scope that is limited to one network', () => {
     });
   }
 
-  it('a limited caller cannot take address space outside its scope, or learn who has it', async () => {
+  it('a token that is limited to some networks cannot take other address space, or learn who has it', async () => {
     for (const limit of limits) {
       const { post, patch, api } = await start(true, limit);
       const refused = [
@@ -211,7 +211,7 @@ describe('a scope that is limited to one network', () => {
     }
   });
 
-  it('a name conflict tells a limited caller nothing about the hidden network', async () => {
+  it('a name conflict with a network that the caller may not see reveals nothing about that network', async () => {
     const { patch } = await start(true);
     for (const name of ['secret', 'net_hidden']) {
       const { status, body, text } = await patch('/networks/default', { name });
@@ -245,7 +245,7 @@ describe('a scope that is limited to one network', () => {
     assert.doesNotMatch(text, /10\.6\.0\.7/);
   });
 
-  it('a limited caller sees a network in its scope, and its history after the removal', async () => {
+  it('a token that is limited to some networks sees only those, and sees their history even after they are deleted', async () => {
     const { targets, get } = await start(true);
     const { body } = await get<{ id: string }[]>('/networks');
     assert.deepEqual(

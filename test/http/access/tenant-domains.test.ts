@@ -37,7 +37,7 @@ describe('the domain that a tenant sets', () => {
     assert.equal((await updateAsB('b2', { domain: 'c.vm.test' })).status, 403);
   });
 
-  it('a tenant keeps an existing domain overlap, but cannot take part of a shared domain', async () => {
+  it('a tenant can keep a DNS domain that it already shares with another tenant, but cannot take a new subdomain of it', async () => {
     const { updateAsB } = await start({ a1: 'vm.test', b1: 'vm.test' });
     for (const body of [{ mtu: 9000 }, { domain: 'vm.test', description: 'x' }])
       assert.equal((await updateAsB('b1', body)).status, 200);

@@ -86,7 +86,7 @@ describe('a tenant with VRFs of its own', () => {
     assert.match((await shared.send('blue', '/recommendations')).text, new RegExp(`reclaim:${spare}`));
   });
 
-  it("a tenant's network is not shown inside a container of another of its VRFs", async () => {
+  it("a tenant's network tree does not put a network inside a container that is in a different VRF", async () => {
     const { create, send } = await start();
     await create('red', '/networks', { cidr: '10.0.0.0/16', vrf: 'red', kind: 'container' });
     await create('red', '/networks', { cidr: '10.0.0.0/24', vrf: 'red-2' });

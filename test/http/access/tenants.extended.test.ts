@@ -37,7 +37,7 @@ async function start() {
 }
 
 describe('who has created a network', () => {
-  it('created_by is the actor, whatever the body says, and a tenant sees no other creator', async () => {
+  it("a network's created_by cannot be set by the request, and a tenant sees it only on networks that it created", async () => {
     const { send, pool } = await start();
     const add = async (name: string, cidr: string, more: object) => {
       const { status, body, text } = await send(name, 'post', '/networks', {
@@ -116,7 +116,7 @@ describe('a tenant', () => {
     assert.equal((await send('blue', 'get', '/allocations')).text, '[]');
   });
 
-  it("a tenant restores its networks with new IDs, and does not learn others' IDs and names", async () => {
+  it("a tenant's import of an export gives the networks new IDs, so it cannot reveal other tenants' IDs and names", async () => {
     const { send, list } = await start();
     const blue = await send('blue', 'post', '/networks', { cidr: '10.1.0.0/24', vrf: 'b', name: 'secret' });
     const at = '2026-01-02T03:04:05Z';
@@ -151,7 +151,7 @@ describe('a tenant', () => {
     assert.equal((await send('root', 'patch', '/networks/office', { cidr: '10.5.0.0/23' })).status, 200);
   });
 
-  it("a tenant cannot discover others' accounts by assigning them to its own network", async () => {
+  it('a tenant cannot find out about other cloud accounts by assigning them to its own network', async () => {
     const { send } = await start();
     await send('root', 'post', '/accounts', { key: 'aws:1', name: 'secret' });
     await send('root', 'post', '/accounts', { key: 'aws:2', name: 'own' });

@@ -55,7 +55,7 @@ describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
     assertError(await patch(`/allocations/${id}`, { vm_id: '' }), 400, 'invalid_request', 'vm_id');
   });
 
-  it('a VM that adopts an allocation forgets its former sticky address, and can release the new one', async () => {
+  it('a VM that was assigned an existing allocation gets that address back after a release, not its earlier address', async () => {
     const { give, patch, post, add, pass } = await start();
     await add('10.7.0.0/24', { name: 'sticky', sticky_seconds: 600 });
     const first = await give({ network: 'sticky', vm_id: 'vm-1' });
@@ -71,7 +71,7 @@ describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
 describe('POST /api/v1/allocations with claim', () => {
   const claim = (ip: string, vm_id: string) => ({ network: 'default', ip, vm_id, claim: true });
 
-  it('a claim takes over an address without a VM, or allocates the address if it is free', async () => {
+  it('a request with claim=true gives a VM an address that is allocated without a VM, or that is free', async () => {
     const { give, post } = await start();
     const before = await give({ network: 'default', hostname: 'printer' });
     assertError(await post('/allocations', { ...claim(before.ip, 'vm-1'), claim: false }), 409, 'address_taken', 'ip');
@@ -85,7 +85,7 @@ describe('POST /api/v1/allocations with claim', () => {
     assert.equal((await post('/allocations', claim('172.16.0.99', 'vm-2'))).status, 201);
   });
 
-  it('only one of several concurrent claims gets the address', async () => {
+  it('only one of several concurrent requests with claim=true gets an address that has no VM', async () => {
     const { give, post, ips } = await start();
     const { ip } = await give({ network: 'default' });
     const vms = Array.from({ length: 8 }, (_, i) => `vm-${i}`);
@@ -94,7 +94,7 @@ describe('POST /api/v1/allocations with claim', () => {
     assert.deepEqual(await ips(''), [ip]);
   });
 
-  it('a claim needs an address and a VM', async () => {
+  it('a request with claim=true must name both an address and a VM', async () => {
     const { post } = await start();
     for (const body of [{ vm_id: 'vm-1' }, { ip: '172.16.0.9' }]) {
       assertError(

@@ -125,7 +125,7 @@ describe('POST /api/v1/allocations/{id}/renew', () => {
 });
 
 describe('cooling', () => {
-  it('keeps a released address for its previous owner until the cool-down ends', async () => {
+  it('a released address is kept for its previous owner until the cool-down ends', async () => {
     const { add, give, post, pass, stats } = await start();
     await add('10.1.0.0/30', { name: 'two', cooldown_seconds: 60 });
     const a = await give({ network: 'two', vm_id: 'a' });

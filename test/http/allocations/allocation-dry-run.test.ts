@@ -25,7 +25,7 @@ describe('a dry run on an allocation', () => {
     assert.equal((await post(`${path}/release?dry_run=false`)).status, 204);
   });
 
-  it('a dry run shows the lease that the pool would permit', async () => {
+  it("a dry run of a renewal shows that the pool's maximum would shorten the lease", async () => {
     const { post, path, assertUnchanged } = await start();
     const { body } = await post(`${path}/renew?dry_run=true`, { ttl: 7200 });
     assert.deepEqual([body.expires_at, body.limited_ttl], [new Date(NOW + 600_000).toISOString(), 600]);

@@ -30,7 +30,7 @@ describe('a MAC that another VM of the network has', () => {
     );
   });
 
-  it('a duplicate MAC causes a warning in an update, an adoption, and a bulk request', async () => {
+  it('a duplicate MAC causes a warning when an allocation is updated, assigned to a VM, or made in bulk', async () => {
     const { ask, patch, post } = await start(false);
     await ask('a');
     const { id } = (await ask('b', { mac: OTHER })).body;
@@ -71,7 +71,7 @@ describe('a MAC that another VM of the network has', () => {
     }
   });
 
-  it('the duplicate MAC warning copes with a VM ID that is not valid in a header', async () => {
+  it("the warning about a duplicate MAC works even if the VM's ID has characters that an HTTP header cannot contain", async () => {
     const { ask, post } = await start(false);
     const network = { id: 'old', cidr: '10.3.0.0/24', excluded: [], strategy: 'lowest' };
     const at = '2026-01-01T00:00:00Z';

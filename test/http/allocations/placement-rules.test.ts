@@ -6,7 +6,7 @@ import { startSite } from '../../support/site.ts';
 describe('a selector', () => {
   const select = { site: 'a' };
 
-  it('a network selector skips networks that can never meet the request', async () => {
+  it('allocating by network attributes skips matching networks that can never satisfy the request', async () => {
     const { add, give, post } = await startSite();
     await add('10.0.0.0/30', select);
     await add('10.1.0.0/24', select);
@@ -20,7 +20,7 @@ describe('a selector', () => {
   });
 
   for (const setting of ['sticky_seconds', 'cooldown_seconds']) {
-    it(`a network selector prefers a reservation, then an address that ${setting} keeps for the owner`, async () => {
+    it(`allocating by network attributes prefers the VM's reservation, and then an address that ${setting} keeps for the VM`, async () => {
       const { add, give, post } = await startSite();
       await add('10.0.0.0/24', select);
       await add('10.1.0.0/24', { ...select, name: 'second', [setting]: 600 });
@@ -47,7 +47,7 @@ describe('a failover', () => {
     return { ...site, take };
   }
 
-  it('a failover moves addresses with their VRRP MAC in a network with unique MACs', async () => {
+  it('floating addresses move to another VM together with their VRRP MAC, even in a network that requires unique MACs', async () => {
     const { take, post } = await start();
     for (const [vm_id, status] of [
       ['lb-1', 201],
@@ -60,7 +60,7 @@ describe('a failover', () => {
     assertError(await post('/allocations', { network: 'default', vm_id: 'web', mac: VRRP }), 409, 'mac_taken', 'mac');
   });
 
-  it("a failover leaves the NIC's own MAC with the previous VM", async () => {
+  it("a floating address moves to another VM without its MAC if the previous VM's NIC still uses that MAC", async () => {
     const { take, give } = await start();
     const mac = '52:54:00:00:00:01';
     await give({ network: 'default', vm_id: 'lb-1', mac });
@@ -70,13 +70,13 @@ describe('a failover', () => {
     assert.deepEqual([status, body.mac], [200, null]);
   });
 
-  it('a failover does not conflict with itself when an ordinary address is handed over', async () => {
+  it("reassigning an address to another VM does not report the address's own MAC as a duplicate", async () => {
     const { give, patch } = await start();
     const { id } = await give({ network: 'default', vm_id: 'a', mac: '52:54:00:00:00:01' });
     assert.equal((await patch(`/allocations/${id}`, { vm_id: 'b', force: true })).status, 200);
   });
 
-  it('a failover is not blocked by the cool-down of the address, unlike other requests', async () => {
+  it('a released floating address can go to another VM during its cool-down, but only as the same floating address', async () => {
     const { take, post, get } = await start();
     await post(`/allocations/${(await take('lb-1')).body.id}/release`);
     assertError(await take('lb-2', { nic: 'other' }), 409, 'address_taken', 'ip');
@@ -89,7 +89,7 @@ describe('a failover', () => {
     );
   });
 
-  it('a failover respects a reservation for another owner', async () => {
+  it('a floating address cannot move to a VM if it is reserved for another VM', async () => {
     const { take, post } = await start();
     await post('/networks/default/reservations', { range: '10.0.0.240', vm_id: 'lb-1', nic: 'vip', reason: 'pinned' });
     assert.equal((await take('lb-1')).status, 201);

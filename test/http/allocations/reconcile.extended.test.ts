@@ -81,7 +81,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
   });
 
-  it('reconcile never releases in the first run, not even with a grace of 0', async () => {
+  it('reconcile never releases a missing VM in the first run, not even with a grace period of 0', async () => {
     const { found } = await start();
     assert.deepEqual(await found(WITHOUT_4, { ...WET, grace_seconds: 0 }), [['vm-4', false, false]]);
     assert.deepEqual(await found(WITHOUT_4, { ...WET, grace_seconds: 0 }), [['vm-4', true, true]]);
@@ -96,7 +96,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual([entry?.user, entry?.details.reason, entry?.details.vm_id], ['cron', 'reconciled', 'vm-4']);
   });
 
-  it('reconcile restarts the grace period of a VM that is listed again', async () => {
+  it("reconcile restarts the grace period before a missing VM's release if the VM reappears in the list", async () => {
     const { found, pass } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
@@ -106,7 +106,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
   });
 
-  it('reconcile restarts the grace period of a VM that requests its address again', async () => {
+  it("reconcile restarts the grace period before a missing VM's release if the VM requests its address again", async () => {
     const { found, pass, post } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
@@ -114,7 +114,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]]);
   });
 
-  it('reconcile starts a new grace period for a new allocation of a missing VM', async () => {
+  it("reconcile restarts the grace period before a missing VM's release if the VM gets a new allocation", async () => {
     const { found, pass, remove, give } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
@@ -174,7 +174,7 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]]);
   });
 
-  it('a dry run of an unsafe reconcile lists the missing VMs, asks for force, and marks nothing', async () => {
+  it('a reconcile dry run with an implausibly short VM list shows the missing VMs and asks for force, but records nothing', async () => {
     const { reconcile, found, pass } = await start();
     await found(WITHOUT_4);
     for (const [live, reason] of [
@@ -199,7 +199,7 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     ]);
   });
 
-  it('reconcile does not call a plausible list of VMs unsafe', async () => {
+  it('reconcile does not flag a VM list as unsafe if few VMs are missing, or if force is set', async () => {
     const { reconcile } = await start();
     assert.equal('unsafe' in (await reconcile(WITHOUT_4)), false);
     assert.equal('unsafe' in (await reconcile([], { force: true })), false);
@@ -254,7 +254,7 @@ describe('POST /api/v1/reconcile for one host', () => {
     return { ...site, hosted };
   }
 
-  it('reconcile for a host compares its non-migrating VMs only, and counts VMs without a host', async () => {
+  it("reconcile for one host checks only that host's VMs that are not migrating, and counts the VMs that have no host", async () => {
     const { reconcile, hosted } = await startHosts();
     const first = await reconcile(['a1'], { host: 'h1', ...NOW_WET });
     assert.deepEqual(
@@ -375,7 +375,7 @@ describe('the warnings of POST /api/v1/reconcile', () => {
     assert.equal((await reconcile([], { host: 'kvm3', allow_empty: true })).warnings, undefined);
   });
 
-  it('reconcile warns about missing VMs whose addresses have a lifetime, from the first run on', async () => {
+  it('reconcile warns that missing VMs may still exist if vm-run.sh manages their addresses', async () => {
     const { post, reconcile } = await startMarked();
     for (const lifetime of ['run', 'kept']) await post('/ip/allocate', { vm_id: lifetime, host: 'kvm1', lifetime });
     const { warnings } = await reconcile(['alder', 'birch'], { host: 'kvm1' });

@@ -100,7 +100,7 @@ const command = fc.oneof(
 );
 
 describe('an allocation that selects a network', () => {
-  it('a network selector picks the address that a naive model expects, in two VRFs and both families', async () => {
+  it('allocating by network attributes picks the same address as a naive model, in two VRFs and both IP families', async () => {
     const property = fc.asyncProperty(fc.array(command, { minLength: 20, maxLength: 60 }), async (commands) => {
       const site = await startSite({ cidr: '172.16.0.0/30', drain: true });
       const all = networks();

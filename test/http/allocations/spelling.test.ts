@@ -15,7 +15,7 @@ const ALLOCATIONS = '/api/v1/allocations';
 const NETWORKS = '/api/v1/networks';
 
 describe('the values that Go sends for absent members', () => {
-  it("Go's zero values count as absent in the fields of go-ipam", async () => {
+  it('the API treats 0, "", and null as absent in the request fields that go-ipam clients send', async () => {
     const { api } = await start();
     const zeros = { count: 0, hostname: '', description: '', tags: null, ttl: 0, ttl_hours: 0 };
     const bodies = [
@@ -29,7 +29,7 @@ describe('the values that Go sends for absent members', () => {
     assertError(await api.post(ALLOCATIONS).send({ network_id: '', cidr: '' }), 400, 'invalid_request', 'network');
   });
 
-  it('empty values are errors in other fields, so that an unset shell variable allocates nothing', async () => {
+  it('an empty vm_id or network is an error, so that an unset shell variable allocates nothing', async () => {
     const { api, pool } = await start();
     const empty = { vm_id: '', network: '', networks: [] };
     for (const [field, value] of Object.entries(empty)) {

@@ -92,7 +92,7 @@ describe('a UUID in any case is one VM', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('a VM counts as live and adopts its own address, whatever the case of its UUID', async () => {
+  it("reconcile and PATCH recognize a VM and its address whatever the case of the VM's UUID", async () => {
     const { give, post, patch } = await startSite();
     const { id } = await give({ network: 'default', vm_id: UPPER });
     const { missing } = (await post<ReconcileResponse>('/reconcile', { live: [MIXED] })).body;

@@ -64,7 +64,7 @@ describe('an allocation that waits', () => {
     assert.equal((await b.response).status, 201);
   });
 
-  it('a waiting request can use a selector, and does not wait if its VM already has an address', async () => {
+  it('a request that waits for a free address can choose networks by attribute, and returns at once if the VM has an address', async () => {
     const { first, waiting, wait, release } = await start({ site: 'ams1' });
     const select = { network: undefined, select: { site: 'ams1' } };
     const a = await waiting('a', 20, select);

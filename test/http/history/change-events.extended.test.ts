@@ -8,7 +8,7 @@ import { after } from '../../support/history-site.ts';
 import { startSite } from '../../support/site.ts';
 
 describe('the event of a split, merge, or move', () => {
-  it('the event of a move names both VRFs, and matches the filters of every changed network', async () => {
+  it("the event for a network's move names both VRFs, and split and merge events are found under every affected network", async () => {
     const { add, post, get } = await startSite();
     const { id } = await add('10.1.0.0/24');
     await post(`/networks/${id}/move`, { vrf: 'green' });

@@ -81,7 +81,7 @@ describe('GET /api/v1/events', () => {
     }
   });
 
-  it('an event stream that catches up gets no event twice while live events are queued', async () => {
+  it('an event stream sends no event twice if new events arrive while it replays past ones', async () => {
     const site = await startSite();
     const streams = new EventStreams(site.events, new CallerIds(site), new OpenStreams());
     const scope = { actor: 'a', requestId: 'r' };
@@ -128,7 +128,7 @@ describe('GET /api/v1/events', () => {
     }
   });
 
-  it('an event stream stays with its network when another network gets the same name', async (t) => {
+  it('an event stream filtered by network name keeps following that network after another network takes the name', async (t) => {
     const { give, add, patch, url } = await start(t);
     const watch = async (network: string) => {
       const { body } = await fetch(`${url}/api/v1/events?network=vms`, { headers: { Accept: 'text/event-stream' } });

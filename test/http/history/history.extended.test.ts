@@ -218,7 +218,7 @@ describe('the history of an address whose network is restored, imported, or move
     return { ...site, change, add, give, destroy };
   }
 
-  it("the history names the VM that had an address between a network's deletion and restore", async () => {
+  it("the history names the VM that had an address in another network, between the first network's deletion and its restore", async () => {
     const { add, give, destroy, change, spans } = await startLab();
     const first = await add();
     await give('first');
@@ -238,7 +238,7 @@ describe('the history of an address whose network is restored, imported, or move
     assert.deepEqual(await spans('vm_id=first'), [restored, original]);
   });
 
-  it('the history backdates an imported allocation only if nobody has had its addresses since', async () => {
+  it("the history shows an imported allocation's original start time only if nobody else has had its addresses since", async () => {
     const source = await startLab();
     await source.add();
     await source.give('range', { ip: '10.1.0.4', count: 4 });

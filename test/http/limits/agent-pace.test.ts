@@ -19,7 +19,7 @@ function start() {
 }
 
 describe('paceAgents', () => {
-  it('pacing serves a VM start at once, but only one agent report or feed per event loop turn', async () => {
+  it("the server handles a VM's start at once, but only one background request from agents in each event loop turn", async () => {
     const { served, send } = start();
     const paced = ['PUT hv1', 'GET hv1/feed', 'POST hv2/feed'];
     const urgent = ['PUT hv1/vms/feed', 'GET hv1/vms/feed', 'GET hv1'];
@@ -31,7 +31,7 @@ describe('paceAgents', () => {
     }
   });
 
-  it('pacing skips an agent request whose client has disconnected', async () => {
+  it("the server skips an agent's queued request if the agent has disconnected", async () => {
     const { served, send } = start();
     await Promise.all([send('PUT hv1', { destroyed: true }), send('PUT hv2')]);
     assert.deepEqual(served, ['PUT hv2']);
@@ -50,16 +50,16 @@ describe('paceAgents', () => {
     return length;
   }
 
-  it('pacing still serves a few agent requests during a rush of connections', async () => {
+  it("the server still handles a few of the agents' background requests during a rush of connections", async () => {
     const count = await servedWithTurnsOf(0.5);
     assert.ok(count > 0 && count < 20, String(count));
   });
 
-  it('pacing keeps up with agent requests on a busy node', async () => {
+  it("the server keeps up with the agents' background requests even if each event loop turn is slow", async () => {
     for (const ms of [10, 30, 100]) assert.ok((await servedWithTurnsOf(ms)) > 190);
   });
 
-  it('pacing lets an agent request through if too many are waiting', async () => {
+  it("the server handles an agent's background request at once if the queue for such requests is full", async () => {
     const { served, send } = start();
     const sent = Array.from({ length: MAX_WAITING }, () => send('PUT hv1', { destroyed: true }));
     send('PUT hv2');

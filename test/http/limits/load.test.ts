@@ -67,7 +67,7 @@ describe('bounds on the load', () => {
   });
 
   for (const path of ['/api/v1/vms/vm-1', '/api/v1/hosts/hv1/vms/vm-1'])
-    it(`under load, deleting ${path} ranks as a release, and declaring it as an allocation`, async (t) => {
+    it(`under load, a DELETE of ${path} is served before a PUT, and a PUT before a GET`, async (t) => {
       const { send, finish, outcomes } = await start(t, { active: 1, queued: 9, waitMs: 60_000 });
       await send('first', READ);
       for (const method of ['GET', 'PUT', 'DELETE']) await send(method, [method, path]);
@@ -98,7 +98,7 @@ describe('bounds on the load', () => {
     }
   });
 
-  it('the load limit counts a request with a large body as several requests', async (t) => {
+  it('the limit on concurrent requests counts a request with a large body as several requests', async (t) => {
     const { send, active, finish, outcomes } = await start(t, { active: 3, queued: 9, waitMs: 60_000 });
     await send('large', ALLOCATE, { body: 'x'.repeat(150_000) });
     await send('small', ALLOCATE, { body: 'x' });
@@ -121,7 +121,7 @@ describe('bounds on the load', () => {
     assert.equal(outcomes.at(-1), 'served 200');
   });
 
-  it('the load limit counts a compressed body at its largest possible size', async (t) => {
+  it('the limit on concurrent requests counts a compressed body at its largest possible size', async (t) => {
     const { send, active } = await start(t, { active: 3, queued: 9, waitMs: 60_000 });
     await send('compressed', ALLOCATE, { body: 'x', headers: { 'Content-Encoding': 'gzip' } });
     await send('small', ALLOCATE, { body: 'x' });

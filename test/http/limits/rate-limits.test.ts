@@ -137,7 +137,7 @@ describe('a rate limit', () => {
 });
 
 describe('the profile dotmac', () => {
-  it("the dotmac profile has DotMac's hourly rate limits", () => {
+  it('the rate limit profile "dotmac" has the same hourly limits as DotMac', () => {
     const { allocate, reserve, network, bulk } = PROFILES.dotmac;
     assert.deepEqual(
       [allocate, reserve, network, bulk],

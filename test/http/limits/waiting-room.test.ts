@@ -55,7 +55,7 @@ async function start(t: TestContext) {
 }
 
 describe('a request that arrives while the server loads', () => {
-  it('requests that arrive during loading are served in order once the server is ready', async (t) => {
+  it('requests that arrive while the server loads its data are served in order once it is ready', async (t) => {
     const { call, finishLoading } = await start(t);
     const calls = [
       await call('POST', `${ALLOCATE}?through=koa`, { vm_id: 'a' }),
@@ -73,7 +73,7 @@ describe('a request that arrives while the server loads', () => {
     ]);
   });
 
-  it('a request that waits for loading gets 503 after four seconds, and does not run later', async (t) => {
+  it('a request that waits for the server to load its data gets 503 after four seconds, and does not run later', async (t) => {
     const { call, finishLoading, pool } = await start(t);
     const { response } = await call('POST', ALLOCATE, { vm_id: 'a' });
     t.mock.timers.tick(4000);
@@ -82,7 +82,7 @@ describe('a request that arrives while the server loads', () => {
     assert.equal(pool.network('default').allocated, 0n);
   });
 
-  it('a waiting request gets 503 as soon as loading has failed', async (t) => {
+  it('a request that waits for the server to load its data gets 503 as soon as loading has failed', async (t) => {
     const { call, room } = await start(t);
     const { response } = await call('POST', ALLOCATE, { vm_id: 'a' });
     await room.open();
@@ -98,7 +98,7 @@ describe('a request that arrives while the server loads', () => {
     assert.deepEqual(await waiting.response, [201, '172.16.0.2']);
   });
 
-  it('a waiting request with a large body is dropped on disconnect, and otherwise read whole', async (t) => {
+  it('a large request that waits for the server to load is dropped if its client disconnects, and otherwise read whole', async (t) => {
     const { call, finishLoading } = await start(t);
     const body = { live: Array.from({ length: 20_000 }, (_, i) => `vm-${i}`) };
     const gone = await call('POST', '/api/v1/reconcile', body);
@@ -110,7 +110,7 @@ describe('a request that arrives while the server loads', () => {
     assert.deepEqual(await waiting.response, [200, undefined]);
   });
 
-  it('during loading, a request gets 503 at once if the queue is full, until a client leaves', async (t) => {
+  it('while the server loads its data, a request gets 503 at once if the queue of waiting requests is full', async (t) => {
     const { call, finishLoading } = await start(t);
     const large = []; // a chunked body takes 128 slots
     while (large.length < SLOTS / 128)

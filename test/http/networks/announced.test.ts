@@ -8,7 +8,7 @@ type Reshaped = { after: Network[] };
 const via = (hop: string, to = '192.168.0.0/16') => ({ to, via: hop });
 
 describe('the next hops and DNS servers of a network', () => {
-  it('next hops and DNS servers stay reachable in each part of a split, and after a merge', async () => {
+  it("a network's next hops and DNS servers stay reachable from each part after a split, and after a merge", async () => {
     const { add, post } = await startSite();
     const [router, gateway, remote] = [
       via('10.0.0.2'),
@@ -35,7 +35,7 @@ describe('the next hops and DNS servers of a network', () => {
     assert.deepEqual(merged.body.after[0]?.routes, [{ ...gateway, via: '10.0.0.129' }, remote, router]);
   });
 
-  it('next hops and DNS servers never become a network or broadcast address', async () => {
+  it('reshaping a network is refused if a next hop or DNS server would become a network or broadcast address', async () => {
     const { add, post } = await startSite();
     await add('10.0.0.0/24', { name: 'dns', dns_servers: ['10.0.0.127'] });
     await add('10.1.0.0/24', { name: 'hop', routes: [via('10.1.0.128')] });

@@ -58,7 +58,7 @@ function wishOf(random: Random, known: readonly Known[]) {
   };
 }
 
-it(`carving is atomic and idempotent by name, and agrees with a simple model, seed ${SEED}`, async () => {
+it(`allocating networks from a container is atomic, idempotent by name, and agrees with a simple model, seed ${SEED}`, async () => {
   const random = new Random(SEED);
   const site = await startSite({ cidr: '172.16.0.0/24' });
   const known: Known[] = [];

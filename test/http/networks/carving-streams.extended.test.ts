@@ -19,7 +19,7 @@ async function start(t: TestContext) {
 }
 
 describe('a stream of blocks', () => {
-  it('a block stream is complete if its filters leave few blocks of a large container', async (t) => {
+  it("the streamed list of a huge container's blocks is complete if the filters leave only a few blocks", async (t) => {
     const stream = await start(t);
     for (const [query, count] of [
       ['status=free', 16],
@@ -33,7 +33,7 @@ describe('a stream of blocks', () => {
     }
   });
 
-  it('a practically endless block stream sends its first rows and then breaks off', async (t) => {
+  it("the streamed list of a container's blocks warns and breaks off if it would be practically endless", async (t) => {
     const response = await (await start(t))('status=used');
     assert.equal(response.status, 200);
     assert.match(response.headers.get('warning') ?? '', /set a limit/);

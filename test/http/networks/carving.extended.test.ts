@@ -24,7 +24,7 @@ async function startContainer(cidr: string) {
 }
 
 describe('carving', () => {
-  it('carving places networks according to the strategy', async () => {
+  it('a network allocated from a container is placed according to the requested strategy', async () => {
     const { carved, get } = await startContainer('10.0.0.0/16');
     assert.equal(await carved({ prefix_length: 24 }), '10.0.0.0/24');
     assert.equal(await carved({ hosts: 50 }), '10.0.1.0/26');
@@ -40,7 +40,7 @@ describe('carving', () => {
     assert.equal(body.length, 10);
   });
 
-  it('carving applies the requested settings to every child network', async () => {
+  it('every network allocated from a container gets the requested settings', async () => {
     const { carve } = await startContainer('10.0.0.0/16');
     const settings = {
       ...{ status: 'planned', unique_mac: true, sticky_seconds: 60, cooldown_seconds: 30, cooldown_policy: 'oldest' },
@@ -62,7 +62,7 @@ describe('carving', () => {
     assert.equal(inner?.status, 'planned');
   });
 
-  it("carving treats null as a setting's default, and adds nothing if a setting does not fit", async () => {
+  it("allocating networks from a container treats null as a setting's default, and adds none if a setting does not fit", async () => {
     const { carve, get } = await startContainer('10.0.0.0/16');
     const outside = { prefix_length: 24, count: 2, excluded: ['10.0.0.9'] };
     assertError(await carve(outside), 400, 'invalid_request', 'excluded');
@@ -73,7 +73,7 @@ describe('carving', () => {
     assert.deepEqual([plain?.status, plain?.sticky_seconds], ['active', 0]);
   });
 
-  it('carving does not mistake the container or an outside network for a child of that name', async () => {
+  it('allocating a network from a container is refused if the container itself or a network outside it has the requested name', async () => {
     const { carve } = await startContainer('10.0.0.0/16');
     assertError(await carve({ kind: 'container', prefix_length: 16, name: 'all' }), 409, 'network_exists', 'name');
     await carve({ kind: 'container', cidr: '10.0.1.0/24', name: 'inner' });
@@ -82,7 +82,7 @@ describe('carving', () => {
     assertError(await carve(outside, 'inner'), 409, 'network_exists', 'name');
   });
 
-  it('repeated carving returns the same networks, by name or by key', async () => {
+  it('a repeated request for networks from a container returns the same networks, found by name or idempotency key', async () => {
     const { carve, site, get, remove, post } = await startContainer('10.0.0.0/16');
     const first = await carve({ prefix_length: 24, name: 'web' });
     const again = await carve({ prefix_length: 24, name: 'web', strategy: 'random' });
@@ -113,7 +113,7 @@ describe('carving', () => {
     assertError(await carve({ prefix_length: 24, name: 'web' }), 409, 'network_exists', 'name');
   });
 
-  it('carving adds all networks or none, and lists the free blocks', async () => {
+  it('a request for several networks from a container adds all or none, and its error lists the free blocks', async () => {
     const { carve, carved, get } = await startContainer('10.0.0.0/24');
     await carved({ cidr: '10.0.0.64/26' });
     const refused = await carve({ prefix_length: 26, count: 4 });
@@ -126,7 +126,7 @@ describe('carving', () => {
     assert.match(error, /No \/24 is free in 10\.0\.0\.0\/24; the largest free blocks: 10\.0\.0\.128\/25, 10/);
   });
 
-  it('carving can create containers, which then own their space', async () => {
+  it('a container can be allocated from another container, whose requests can then no longer use that space', async () => {
     const { carve, carved } = await startContainer('fd00::/48');
     assert.equal(await carved({ prefix_length: 56, kind: 'container', name: 'inner' }), 'fd00::/56');
     assert.equal(await carved({ hosts: 3 }), 'fd00:0:0:100::/64');
@@ -181,7 +181,7 @@ describe('carving', () => {
     assert.deepEqual(await cidrs('within=2001:db9::/32'), []);
   });
 
-  it("carving validates metadata, and ignores a network's other fields if they are sent back", async () => {
+  it('allocating a network from a container validates the metadata, and ignores read-only fields such as id', async () => {
     const { carve } = await startContainer('10.0.0.0/16');
     assertError(await carve({ prefix_length: 24, labels: { '-x': { deep: 1 } } }), 400, 'invalid_request', 'labels');
     assertError(await carve({ prefix_length: 24, vlan: 'ten' }), 400, 'invalid_request', 'vlan');
@@ -197,7 +197,7 @@ describe('carving', () => {
     assert.deepEqual([body[0]?.labels, body[0]?.family], [{ team: 'web' }, 4]);
   });
 
-  it('block owners are shown only to callers who see them; carving needs the right to add networks', async () => {
+  it("a caller with limited access sees a container's used blocks without the hidden networks, and cannot allocate from it", async () => {
     let limit: Partial<Scope> = {};
     const site = await startSite({ identify: (request, id) => ({ ...anonymous(request, id), ...limit }) });
     const { id } = await site.add('10.0.0.0/15', { kind: 'container' });
@@ -231,7 +231,7 @@ describe('carving', () => {
     assert.deepEqual([await response, isPartlyKnown], ['10.0.31.64/30', true]);
   });
 
-  it('concurrent carving requests are decided in one batch', async () => {
+  it('concurrent requests for networks from one container get distinct prefixes, and one network for each name', async () => {
     const { carve, get } = await startContainer('10.0.0.0/24');
     const all = await Promise.all([
       ...Array.from({ length: 70 }, (_, n) => carve({ prefix_length: 30, ...(n % 2 ? { name: `web${n >> 2}` } : {}) })),

@@ -29,7 +29,7 @@ async function startParent(cidr: string) {
 
 for (const { whole, length, children, outside } of FAMILIES) {
   describe(`child prefixes of ${whole}`, () => {
-    it('a parent gives as many child prefixes as fit, and released ones are free again', async () => {
+    it("a container provides as many prefixes as fit, and a deleted network's prefix becomes free again", async () => {
       const { acquire, acquired, free, remove } = await startParent(whole);
       const all: Network[] = [];
       for (let n = 0; n < children; n++) all.push(await acquired({ prefix_length: length }));
@@ -40,7 +40,7 @@ for (const { whole, length, children, outside } of FAMILIES) {
       assert.deepEqual(await free(), [whole]);
     });
 
-    it('a child prefix is never larger than its parent', async () => {
+    it('a container never provides a prefix that is larger than the container itself', async () => {
       const { acquire, free } = await startParent(whole);
       const own = Number(whole.split('/')[1]);
       assertError(await acquire({ prefix_length: own - 1 }), 400, 'invalid_request', 'prefix_length');
@@ -48,7 +48,7 @@ for (const { whole, length, children, outside } of FAMILIES) {
       assert.deepEqual(await free(), [whole]);
     });
 
-    it('a specific child prefix can be requested, but only once', async () => {
+    it('a specific prefix can be requested from a container, but only once', async () => {
       const { acquire, acquired } = await startParent(whole);
       const cidr = whole.replace(/\/.*/, `/${length}`);
       assert.equal((await acquired({ cidr })).cidr, cidr);
@@ -57,14 +57,14 @@ for (const { whole, length, children, outside } of FAMILIES) {
       assert.notEqual((await acquired({ prefix_length: length })).cidr, cidr);
     });
 
-    it('100 concurrently acquired child prefixes never overlap', async () => {
+    it('100 prefixes that are requested concurrently from one container never overlap', async () => {
       const { acquire } = await startParent(whole);
       const all = await Promise.all(Array.from({ length: 100 }, () => acquire({ prefix_length: length + 2 })));
       const cidrs = all.flatMap(({ body, status }) => (status === 201 ? body.map(({ cidr }) => cidr) : []));
       assert.deepEqual([cidrs.length, new Set(cidrs).size], [100, 100]);
     });
 
-    it('two VRFs may have the same child prefix', async () => {
+    it('containers in two VRFs may provide the same prefix', async () => {
       const { acquired, add, post } = await startParent(whole);
       await add(whole, { kind: 'container', name: 'twin', vrf: 'blue' });
       const { body } = await post<Network[]>('/networks/twin/children', { prefix_length: length });
@@ -73,7 +73,7 @@ for (const { whole, length, children, outside } of FAMILIES) {
   });
 }
 
-it('carving keeps large blocks whole, and lists the free blocks when there is no room', async () => {
+it('allocating a network from a container keeps large free blocks whole, and lists them if the request does not fit', async () => {
   const { acquire, acquired, free } = await startParent('192.168.0.0/20');
   await acquired({ cidr: '192.168.0.0/21' });
   await acquired({ cidr: '192.168.10.0/23' });

@@ -19,7 +19,7 @@ async function start() {
 }
 
 describe('a deleted network', () => {
-  it('a deleted network keeps its ID when a split is repeated after an import', async () => {
+  it('a deleted network keeps its ID: repeating the split that created it gives the new part another ID', async () => {
     const { add, get, post, drop, deleted, restore } = await start();
     const { id } = await add('10.1.0.0/24', {});
     const exported = (await get<object>(`/export?network=${id}`)).body;
@@ -63,7 +63,7 @@ describe('a deleted network', () => {
     ]);
   });
 
-  it('a deleted network stays deleted if it was imported without its allocation history', async () => {
+  it('a deleted network cannot be restored if it was imported without its allocation history', async () => {
     const source = await start();
     const { id } = await source.add('10.1.0.0/24', { name: 'lab' });
     await source.give({ network: 'lab', vm_id: 'a' });
@@ -89,7 +89,7 @@ describe('a deleted network', () => {
     assert.equal((await get(`/allocations/${released.id}`)).body.status, 'released');
   });
 
-  it('a restored network keeps cooling addresses for their previous owners', async () => {
+  it('a restored network still keeps recently released addresses for their previous owners', async () => {
     const { give, add, post, restore, drop, stats, pass } = await start();
     await add('10.1.0.0/29', { name: 'lab', cooldown_seconds: 600, sticky_seconds: 7200 });
     const released = [];

@@ -23,7 +23,7 @@ async function start() {
 }
 
 describe('a reserved network with expires_at', () => {
-  it('a reserved network is deleted at expires_at, so that its prefix can be carved again', async () => {
+  it('a reserved network is deleted at expires_at, so that its prefix can be allocated again', async () => {
     const { add, post, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/23', { kind: 'container' });
     const carve = (more = {}) => post<Network[]>(`/networks/${id}/children`, { prefix_length: 24, ...more });
@@ -34,7 +34,7 @@ describe('a reserved network with expires_at', () => {
     assert.equal((await carve({ count: 2 })).status, 201);
   });
 
-  it('a reserved network stays if it becomes active, or its expiry is removed or postponed', async () => {
+  it('a reserved network is not deleted at its expiry if it has become active, or the expiry was removed or postponed', async () => {
     const { add, patch, get, reservedAfter } = await start();
     const later = new Date(NOW + 2 * MINUTE).toISOString();
     const changes = [{ status: 'active' }, { expires_at: null }, { expires_at: later }, { description: 'other' }];
@@ -46,7 +46,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual([body.status, body.expires_at], ['active', undefined]);
   });
 
-  it('an expired network stays until its last allocation is released', async () => {
+  it('a reserved network is not deleted at its expiry until its last allocation is released', async () => {
     const { add, give, patch, remove, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24');
     await give({ network: id, vm_id: 'web' });
@@ -57,7 +57,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(1), []);
   });
 
-  it('an expired network stays while an address is held for an agent, without delaying others', async () => {
+  it('a reserved network is not deleted at its expiry while a guest may still use a released address, but other networks are', async () => {
     const { add, api, give, remove, patch, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', { unique_mac: true, gateway: 'first' });
     assert.ok((await api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: [id] }] })).ok);
@@ -68,7 +68,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(MINUTE), ['10.1.0.0/24']);
   });
 
-  it('an expired network has no expiry after it is restored', async () => {
+  it('a network that was deleted at its expiry does not expire again after it is restored', async () => {
     const { add, post, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', RESERVED);
     assert.deepEqual(await reservedAfter(MINUTE), []);
@@ -86,7 +86,7 @@ describe('a reserved network with expires_at', () => {
     }
   });
 
-  it('an expired network stays until its released addresses have cooled down', async () => {
+  it('a reserved network is not deleted at its expiry until the cool-down of its released addresses has ended', async () => {
     const { add, give, patch, remove, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', { cooldown_seconds: 300 });
     await give({ network: id, vm_id: 'web' });

@@ -7,7 +7,7 @@ import { startSite } from '../../support/site.ts';
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 describe('GET /api/v1/networks/{network}/map', () => {
-  it('the map shows the state of each address of a small network', async () => {
+  it("a network's address map shows the state of each address if the network is small", async () => {
     const { add, give, get, post } = await startSite();
     await add('10.1.0.0/28', { name: 'vms', gateway: 'first', excluded: ['10.1.0.12'], cooldown_seconds: 60 });
     await give({ network: 'vms', vm_id: 'web', ip: '10.1.0.3', end_ip: '10.1.0.4' });
@@ -22,7 +22,7 @@ describe('GET /api/v1/networks/{network}/map', () => {
     assert.equal(marks, 'xx.99.c.....x..x');
   });
 
-  it('the map shows how much of each block is in use, also for a part of the network', async () => {
+  it("a network's address map shows how much of each block is in use, also for a part of the network", async () => {
     const { add, give, get } = await startSite();
     await add('10.0.0.0/14', { name: 'large', excluded: ['10.1.0.0/16'] });
     await give({ network: 'large', vm_id: 'some', ip: '10.2.0.0', end_ip: '10.2.63.255' });
@@ -34,7 +34,7 @@ describe('GET /api/v1/networks/{network}/map', () => {
     assertError(await get('/networks/large/map?cells=4097'), 400, 'invalid_request', 'cells');
   });
 
-  it('the map shows only the part of a large network that is in use', async () => {
+  it('the address map of a large network covers only the part that is in use', async () => {
     const { add, give, get } = await startSite();
     await add('fd00::/64', { name: 'six' });
     const prefixOf = async () => (await get<NetworkMap>('/networks/six/map?cells=256')).body.prefix;
@@ -45,7 +45,7 @@ describe('GET /api/v1/networks/{network}/map', () => {
     assert.equal(await prefixOf(), 'fd00::a0:0/108');
   });
 
-  it('the map can mark addresses by label or age with letters, most frequent value first', async () => {
+  it("a network's address map can group addresses by label or age, with a letter for each value", async () => {
     const { add, give, get, pass } = await startSite();
     await add('10.1.0.0/29', { name: 'vms', gateway: 'none' });
     for (const [n, team] of ['db', 'web', 'web', undefined].entries()) {

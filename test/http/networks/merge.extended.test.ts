@@ -39,7 +39,7 @@ describe('networks that merge', () => {
     assert.deepEqual([again.status, again.body.before], [200, []]);
   });
 
-  it('a merge is refused if the networks differ or an owner has two addresses, and changes nothing', async () => {
+  it('merging networks is refused without a change if their settings differ, or if a VM has an address in both', async () => {
     const { change, get, give, patch, add, post } = await startNeighbors();
     await give({ network: 'web', vm_id: 'vm-1' });
     const { id } = await give({ network: 'more', vm_id: 'vm-1' });
@@ -76,7 +76,7 @@ describe('a network that is resized', () => {
     assert.deepEqual((await change('resize', { cidr: '10.0.0.0/26' })).body.before, []);
   });
 
-  it('a resize is refused if something would end up outside the network, or is in the way', async () => {
+  it('resizing a network is refused if an allocation or the gateway would be left outside, or if another network is in the way', async () => {
     const { change, give } = await startNeighbors();
     await give({ network: 'web', vm_id: 'vm-1', ip: '10.0.0.100' });
     assertError(await change('resize', { cidr: '10.0.0.0/26' }), 409, 'network_in_use');

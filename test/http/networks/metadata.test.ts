@@ -39,7 +39,7 @@ describe('the metadata of a network', () => {
     });
   }
 
-  it('network metadata also accepts the field names of DotMac and CloudPAM, but ours win', async () => {
+  it("network metadata also accepts the field names of DotMac and CloudPAM, but ippool's own names take precedence", async () => {
     const { post } = await startSite();
     const { body } = await post<Network>('/networks', {
       ...{ cidr: '10.1.0.0/16', site_id: 'ams1', vlan_id: 7, location: 'Amsterdam', region: 'eu' },

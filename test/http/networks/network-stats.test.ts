@@ -11,7 +11,7 @@ function assertAddsUp(stats: NetworkStats): void {
 }
 
 describe('GET /api/v1/networks/{id}/stats', () => {
-  it('network stats count the whole CIDR as the sum of four states', async () => {
+  it("a network's allocated, available, reserved, and cooling addresses add up to the size of its CIDR", async () => {
     const { add, give, post, patch, stats, pass } = await startSite();
     const { id } = await add('10.1.0.0/24', {
       gateway: '10.1.0.1',
@@ -69,7 +69,7 @@ describe('GET /api/v1/networks/{id}/stats', () => {
     assert.equal(seen.at(-1)?.total_ips, 512);
   });
 
-  it('the first host is usable without a gateway, and so is all of a /31, /32, /127, or /128', async () => {
+  it('a network without a gateway can allocate its first host address, and a /31, /32, /127, or /128 all of its addresses', async () => {
     const { add, give, stats } = await startSite();
     for (const [cidr, first, usable] of [
       ['10.1.0.0/24', '10.1.0.1', 254],

@@ -12,7 +12,7 @@ import { FakeMembership, member, UNPROBED } from '../../support/fake-membership.
 import { startSite } from '../../support/site.ts';
 
 describe('GET /api/v1/networks/{network}/summary', () => {
-  it("a network's summary combines the results of four calls with the label keys", async () => {
+  it("a network's summary returns the network, its stats, address map, reservations, and label keys in one response", async () => {
     const { add, give, get, post } = await startSite();
     await add('10.1.0.0/24', { name: 'vms' });
     await give({ network: 'vms', vm_id: 'web', labels: { team: 'web' } });
@@ -55,7 +55,7 @@ describe('GET /api/v1/networks?free_ranges=true', () => {
     assertError(await get('/networks?free_ranges=true'), 400, 'invalid_request', 'free_ranges');
   });
 
-  it('free_ranges=true shows a limited caller the gaps between its own networks', async () => {
+  it('free_ranges=true shows a caller with limited access the space between the networks that it may see', async () => {
     const networks = new Set<string>();
     const { add, api } = await startSite({
       identify: (request, id) => ({ ...anonymous(request, id), ...('x-actor' in request.headers && { networks }) }),

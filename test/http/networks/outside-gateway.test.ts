@@ -14,7 +14,7 @@ describe('a gateway outside its network', () => {
     ['10.5.0.0', 28, '169.254.0.1'],
     ['fd05::', 64, 'fe80::1'],
   ] as const) {
-    it(`the outside gateway ${gateway} survives a split, merge, resize, deletion, and import`, async () => {
+    it(`the gateway ${gateway}, which is outside its network, survives a split, merge, resize, deletion, and import`, async () => {
       const { add, give, post, patch, get, remove } = await startSite({ defaultGateway: 'first' });
       const { id } = await add(`${base}/${length}`, routed(gateway));
       assert.equal((await give({ network: id, vm_id: 'a' })).gateway, gateway);
@@ -37,7 +37,7 @@ describe('a gateway outside its network', () => {
     });
   }
 
-  it('a network with an outside gateway keeps its other routes through a split and a merge', async () => {
+  it('a network whose gateway is outside its CIDR keeps its static routes through a split and a merge', async () => {
     const { add, post } = await startSite();
     const routes = [{ to: '10.8.0.0/16', via: '10.5.0.5' }];
     const { id } = await add('10.5.0.0/24', { ...routed('10.4.0.1'), routes });
@@ -62,7 +62,7 @@ describe('a gateway outside its network', () => {
     assert.equal((await patch('/networks/routed', { gateway_on_link: false, gateway: 'first' })).status, 200);
   });
 
-  it('no change lets one network allocate the outside gateway of another network', async () => {
+  it('a change is refused if it would let one network allocate an IP that another network uses as its gateway', async () => {
     const { add, post, patch, remove } = await startSite();
     const refused = async (response: ReturnType<typeof post>) => {
       const { status, text } = await response;
@@ -86,7 +86,7 @@ describe('a gateway outside its network', () => {
     await refused(post('/networks/routed/restore'));
   });
 
-  it('the NetBox API does not list an outside gateway as an address, but can replace it', async () => {
+  it('the NetBox API does not list a gateway that is outside its network as an address, but can replace that gateway', async () => {
     const { add, get, netbox } = await startNetbox();
     await add('10.5.0.0/24', routed('10.4.0.1'));
     assert.deepEqual(await netbox.addresses(), ['172.16.0.1/24']);

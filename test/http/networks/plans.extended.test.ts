@@ -25,7 +25,7 @@ async function start(options: Parameters<typeof startSite>[0] = {}) {
 }
 
 describe('a plan', () => {
-  it("a plan fits DotMac's template small_isp into its /16, and changes nothing", async () => {
+  it("a subnet plan fits DotMac's template small_isp into a /16, and changes nothing", async () => {
     const { plan, get } = await start();
     const before = await get('/networks');
     const { complete, blocks } = await plan(exampleOf('small-isp.yaml'));
@@ -42,7 +42,7 @@ describe('a plan', () => {
     assert.deepEqual((await get('/networks')).body, before.body);
   });
 
-  it('every example gives a complete plan as JSON, a drawing, CSV, and Terraform variables', async () => {
+  it('every example of a subnet plan gives a complete result as JSON, a drawing, CSV, and Terraform variables', async () => {
     const { plan, api } = await start();
     for (const name of readdirSync(EXAMPLES)) {
       const example = exampleOf(name);
@@ -56,7 +56,7 @@ describe('a plan', () => {
     }
   });
 
-  it('a plan aligns IPv6 prefixes on nibble boundaries', async () => {
+  it('a subnet plan aligns IPv6 prefixes on nibble boundaries', async () => {
     const { blocks } = await (await start()).plan(exampleOf('ipv6.yaml'));
     const lengths = blocks.map(({ kind, cidr }) => `${kind} /${cidr.split('/')[1]}`);
     // 21 networks would fit into a /59.
@@ -72,7 +72,7 @@ describe('a plan', () => {
     assert.ok((await textOf('tfvars')).includes('purpose = "=1+1 \\"$${file(\\"a\\")}\\" %%{if}"'));
   });
 
-  it('a plan repeats the requirements for each region, environment, and account, in order', async () => {
+  it('a subnet plan repeats the requested networks for each region, environment, and account, in order', async () => {
     const { plan } = await start();
     const blueprint = [{ account: ['aws:1', 'aws:2'] }, { region: ['eu'] }];
     const { blocks } = await plan({
@@ -96,7 +96,7 @@ describe('a plan', () => {
     );
   });
 
-  it("a plan accepts CloudPAM's pools, whose types decide which are containers", async () => {
+  it("a subnet plan accepts CloudPAM's pools, and uses each pool's type to decide whether it is a container", async () => {
     const { placesOf } = await start();
     const pools = [
       { ref: 'root', name: 'corp', cidr: '10.0.0.0/12', type: 'supernet' },
@@ -106,7 +106,7 @@ describe('a plan', () => {
     assert.deepEqual(await placesOf({ pools }), ['root 10.0.0.0/12', 'eu 10.0.0.0/16', 'app 10.0.4.0/24']);
   });
 
-  it('a plan avoids used space, and reports what does not fit and the smallest fix', async () => {
+  it('a subnet plan avoids used space, and reports each network that does not fit and the size that would fit', async () => {
     const { site, plan } = await start();
     await site.add('10.0.0.0/24', { kind: 'container', name: 'site' });
     await site.add('10.0.0.64/26', { name: 'old' });
@@ -131,7 +131,7 @@ describe('a plan', () => {
     assert.deepEqual(missing, [{ parent_ref: null, prefix_length: 25 }]);
   });
 
-  it('a plan refuses invalid requirements, and names the field', async () => {
+  it('a subnet plan refuses invalid requirements, and names the field', async () => {
     const { site, post } = await start();
     await site.add('10.1.0.0/24', { name: 'web' });
     await site.add('10.0.0.0/16', { kind: 'container', name: 'site' });

@@ -12,7 +12,7 @@ import { startSite } from '../../support/site.ts';
 type Findings = { findings: { rule: string; problem: string; command: string }[] };
 
 describe('shares of a network', () => {
-  it('pool shares that total 100 percent cover the whole network', () => {
+  it('pools whose percentages add up to 100 cover the whole network', () => {
     const origin = { at: 0, actor: '', request_id: '' };
     for (const text of ['10.0.0.0/29', '10.0.0.0/27', '10.0.0.0/24', '10.0.0.0/19', 'fd00::/64']) {
       for (const shares of [
@@ -34,14 +34,14 @@ describe('shares of a network', () => {
     }
   });
 
-  it('pool shares that are added one at a time cover the whole network', async () => {
+  it('pools whose percentages add up to 100 cover the whole network, even if they are added one at a time', async () => {
     const { patch, post } = await startSite();
     const { body } = await patch<Network>('/networks/default', { pools: [{ name: 'a', share: 50 }] });
     await patch('/networks/default', { pools: [...(body.pools ?? []), { name: 'b', share: 50 }] });
     for (const vm_id of ['a', 'b']) assert.equal((await post('/ip/allocate', { vm_id })).status, 201);
   });
 
-  it('pool shares count only assignable addresses', async () => {
+  it("a pool's percentage of a network counts only assignable addresses", async () => {
     const { add, stats } = await startSite();
     const pools = [
       { name: 'a', share: 80 },
@@ -56,7 +56,7 @@ describe('shares of a network', () => {
 });
 
 describe('the space outside the pools', () => {
-  it('the space outside the pools is reported as full when a hook gets no address', async () => {
+  it('stats report the addresses outside all pools as exhausted when a request without a pool gets no address', async () => {
     const { patch, post, stats, api, get } = await startSite({ cidr: '10.0.0.0/29' });
     await patch('/networks/default', { pools: [{ name: 'vip', range: '10.0.0.3-10.0.0.6' }] });
     assert.equal((await post('/ip/allocate', { vm_id: 'a' })).status, 201);
@@ -83,7 +83,7 @@ describe('the space outside the pools', () => {
 });
 
 describe('the remedy for a full network', () => {
-  it('the check advises growing a full network only if there is room', async () => {
+  it('GET /check advises enlarging a full network only if the adjacent space is free', async () => {
     const { add, give, get } = await startSite();
     const { id } = await add('10.0.0.0/28', { vrf: 'red' });
     await give({ network: id, vm_id: 'a', count: 14 });

@@ -94,7 +94,7 @@ describe('the pools of a network', () => {
     ]);
   });
 
-  it('a pool given as a share takes the first part of the network that fits, and stays there', async () => {
+  it('a pool given as a percentage takes the first free range that fits, and keeps that range in later updates', async () => {
     const { network, patch } = await start([
       { name: 'a', share: 10 },
       { name: 'b', range: '10.1.0.20-10.1.0.29' },

@@ -26,7 +26,7 @@ async function start() {
 }
 
 describe('a renumbering of a NIC whose UUID is stored in two spellings', () => {
-  it('a renumbering moves a NIC with two UUID spellings only once it has a single address', async () => {
+  it("a renumbering skips a NIC that has two addresses under different spellings of its VM's UUID, until one is released", async () => {
     const { importRows, begin, release, work, ips } = await start();
     await importRows('default', { [LOWER]: '10.1.0.10', [UPPER]: '10.1.0.11' });
     const { both, manual, waiting } = await begin();
@@ -36,7 +36,7 @@ describe('a renumbering of a NIC whose UUID is stored in two spellings', () => {
     assert.deepEqual(await ips(`?network=new&vm_id=${UPPER}`), ['10.2.0.4']);
   });
 
-  it('a renumbering does not release two old addresses in exchange for one new address', async () => {
+  it("a renumbering does not release two old addresses for one new address if a VM's UUID is stored in two spellings", async () => {
     const { importRows, begin, confirm, work, ips } = await start();
     await begin({ release_at: '2026-01-03' });
     await importRows('default', { [LOWER]: '10.1.0.10', [UPPER]: '10.1.0.11' });
@@ -46,7 +46,7 @@ describe('a renumbering of a NIC whose UUID is stored in two spellings', () => {
     assert.deepEqual(await ips('?network=default'), ['10.1.0.2', '10.1.0.3', '10.1.0.10', '10.1.0.11']);
   });
 
-  it('a renumbering can be aborted, whichever network has both spellings of a UUID', async () => {
+  it("a renumbering can be aborted even if the old or the new network has a VM's UUID in two spellings", async () => {
     for (const [two, one] of [
       [1, 2],
       [2, 1],
@@ -60,7 +60,7 @@ describe('a renumbering of a NIC whose UUID is stored in two spellings', () => {
     }
   });
 
-  it('an aborted renumbering takes back the new address of a UUID in mixed case', async () => {
+  it('aborting a renumbering releases the new address of a VM whose UUID is in mixed case', async () => {
     const { importRows, release, begin, post, work, ips } = await start();
     await importRows('default', { [LOWER]: '10.1.0.10', [MIXED]: '10.1.0.11' });
     await release('10.1.0.10');

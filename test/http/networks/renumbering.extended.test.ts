@@ -14,7 +14,7 @@ const countsOf = ({ status, waiting, both, moved }: Renumbering) =>
   `${status}: ${waiting} waiting, ${both} both, ${moved} moved`;
 
 describe('a renumbering', () => {
-  it('a renumbering gives each VM a second address, and releases the first on confirmation', async () => {
+  it('a renumbering gives each VM an address in the new network, and releases the old address once the move is confirmed', async () => {
     const { post, get, work, confirm, ipsOf } = await start();
     assert.equal(countsOf((await post<Renumbering>(PATH, { to: 'new' })).body), 'running: 2 waiting, 0 both, 0 moved');
     assertError(await confirm('vm-1'), 409, 'renumbering_conflict', 'vm_ids');
@@ -59,7 +59,7 @@ describe('a renumbering', () => {
     assert.equal(pool.network(id).ofVm('router')[0]?.size, 2n ** 72n);
   });
 
-  it('a renumbering releases the remaining old addresses on its date, unless it is paused', async () => {
+  it('a renumbering releases the remaining old addresses on the date in release_at, unless it is paused', async () => {
     const { begin, patch, pass, work } = await start();
     assert.equal((await begin({ release_at: TOMORROW })).both, 2);
     await patch(PATH, { status: 'paused' });
@@ -73,7 +73,7 @@ describe('a renumbering', () => {
     ['is full', { ranges: ['10.2.0.2'] }, { ranges: [] }],
     ['has reached its quota', { max_addresses: 1 }, { max_addresses: null }],
   ] as const) {
-    it(`a renumbering leaves a VM its only address while the new network ${name}`, async () => {
+    it(`a renumbering does not release a VM's only address while the new network ${name}`, async () => {
       const { begin, patch, pass, work } = await start(limit);
       assert.match((await begin({ release_at: TOMORROW })).problem ?? '', /^vm-2 /);
       pass(DAY_MS);
@@ -101,7 +101,7 @@ describe('a renumbering', () => {
     assert.equal((await work()).status, 'completed');
   });
 
-  it('an aborted renumbering takes back only unconfirmed addresses', async () => {
+  it('aborting a renumbering releases the new addresses only of VMs whose move is not confirmed', async () => {
     const { begin, confirm, post, get, work, ips, hook } = await start();
     await begin();
     await confirm('vm-1');
@@ -113,7 +113,7 @@ describe('a renumbering', () => {
     assert.deepEqual([await hook('vm-1'), await hook('vm-3')], ['10.2.0.2', '10.1.0.4']);
   });
 
-  it('a renumbering refuses changes that would mix up the addresses of a VM', async () => {
+  it("a renumbering refuses an unsuitable target network, and changes to its networks that would mix up a VM's addresses", async () => {
     const { add, give, begin, post, remove } = await start();
     await add('fd00::/64', { name: 'six' });
     await add('10.3.0.0/24', { name: 'other' });
@@ -128,7 +128,7 @@ describe('a renumbering', () => {
     assertError(await remove(PATH), 409, 'renumbering_conflict');
   });
 
-  it('a renumbering keeps the new network unchanged while requests are forwarded to it', async () => {
+  it('the target network of a renumbering cannot move to another VRF while the old network keeps forwarding requests to it', async () => {
     const { begin, confirm, post, remove } = await start();
     await begin();
     await confirm('vm-1', 'vm-2');
@@ -137,7 +137,7 @@ describe('a renumbering', () => {
     assert.equal((await post('/networks/new/move', { vrf: 'blue' })).status, 200);
   });
 
-  it('a renumbering survives the deletion of its new network, but ends with its old network', async () => {
+  it('a renumbering reports a problem if its target network is deleted, and ends if its source network is deleted', async () => {
     const { post, remove, work, reducers } = await start();
     await post(PATH, { to: 'new' });
     await remove('/networks/new');
@@ -166,7 +166,7 @@ describe('a renumbering', () => {
     assertError(await post('/ip/allocate', { vm_id: 'vm-3' }), 409, 'network_draining');
   });
 
-  it('a renumbering keeps an address permanent in a pool with a default lease', async () => {
+  it('a renumbering keeps an address permanent even if the target pool gives leases by default', async () => {
     const { begin, confirm, pass, get } = await start({
       pools: [{ name: 'all', range: '10.2.0.2-10.2.0.254', ttl: 60 }],
     });
@@ -176,7 +176,7 @@ describe('a renumbering', () => {
     assert.equal((await get('/ip/vm-1')).body.ip, '10.2.0.2');
   });
 
-  it('a renumbering does not let a host take the new address of a VM on another host', async () => {
+  it("during a renumbering, a host's token cannot allocate the new address for another host's VM", async () => {
     let scope: Partial<Scope> = {};
     const { post } = await start({}, { identify: (request, id) => ({ ...anonymous(request, id), ...scope }) });
     await post(PATH, { to: 'new' });
@@ -186,7 +186,7 @@ describe('a renumbering', () => {
     assert.equal((await post('/allocations', { network: 'new', vm_id: 'vm-1' })).status, 201);
   });
 
-  it('in a renumbering, a token can extend but not shorten a lease in a network hidden from it', async () => {
+  it("in a renumbering, a token that sees only the new network can extend a VM's lease in the old one, but not shorten it", async () => {
     let scope: Partial<Scope> = {};
     const { give, post, begin, pass, ips, target } = await start(
       {},

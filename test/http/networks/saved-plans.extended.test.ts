@@ -56,7 +56,7 @@ describe('a plan that is kept', () => {
     assert.ok(!('blocks' in (audit[3]?.details ?? {})));
   });
 
-  it('a saved plan is outdated only if its blocks are taken, and then adds nothing until remade', async () => {
+  it('a saved plan is refused only if its planned prefixes are taken, and can be applied after it is recomputed', async () => {
     const { keep, networks, post, add, remove } = await start();
     const first = await keep([{ min_hosts: 100, count: 2 }]);
     const second = await keep([{ prefix_length: 25, count: 3 }]);
@@ -73,7 +73,7 @@ describe('a plan that is kept', () => {
     assertError(await post(`/plans/${third.id}/apply`), 409, 'plan_outdated');
   });
 
-  it('a saved plan cannot be rebased while it is being applied', async (t) => {
+  it('a saved plan cannot be recomputed while it is being applied', async (t) => {
     const store = new MemoryStore();
     const { keep, plans } = await start({ store });
     const { id } = await keep([{ prefix_length: 24 }]);
@@ -103,7 +103,7 @@ describe('a plan that is kept', () => {
     assert.equal((await get<Network>('/networks/us-web')).body.region, 'us');
   });
 
-  it('a saved plan adds nothing to space that has been blocked since it was made', async () => {
+  it('a saved plan is refused if a blocked container has since been added over its space', async () => {
     const { keep, post, add } = await start();
     const { id } = await keep([{ prefix_length: 24 }], { container: '10.64.0.0/16' });
     await add('10.64.0.0/12', { kind: 'container', status: 'blocked' });
@@ -137,7 +137,7 @@ describe('a plan that is kept', () => {
     assert.equal((await post(`/plans/${own.id}/apply`)).status, 200);
   });
 
-  it("a saved plan is hidden from the VRF's next tenant, and takes no room from other plans", async () => {
+  it("a saved plan is hidden from a tenant that later gets the VRF, and does not count against that tenant's limit of plans", async () => {
     let scope: Partial<Scope> = {};
     const { keep, post, get, pass } = await start({
       identify: (request, id) => ({ ...anonymous(request, id), ...scope }),
@@ -182,7 +182,7 @@ describe('a plan that is kept', () => {
 });
 
 describe('the list of plans', () => {
-  it('the plan list shows the plans that add a network matching all filters', async () => {
+  it('the list of saved plans can be filtered by the networks that the plans would add', async () => {
     const { keep, get } = await start();
     const [eu, us] = [
       { purpose: 'vms', cidr: '10.0.1.0/24', region: 'eu', tier: 'prd' },

@@ -26,7 +26,7 @@ async function start() {
 }
 
 describe('scattered addresses', () => {
-  it('scattered addresses never give a NIC the MAC of another NIC of its VM', async () => {
+  it('a VM is refused if one NIC requests the MAC that is tied to the address of another of its NICs', async () => {
     const { put, get } = await start();
     const nics = [nic('eth0', { networks: ['public'], ips: [A] }), nic('eth1', { mac: MAC_A })];
     for (const order of [nics, nics.toReversed()])
@@ -34,7 +34,7 @@ describe('scattered addresses', () => {
     assert.equal((await get('/vms/web')).status, 404);
   });
 
-  it('a network of scattered IPs can be filled, inspected, exported, and imported', async () => {
+  it('a network made of single, non-adjacent IPs can be filled, inspected, exported, and imported', async () => {
     const { allocate, get, post } = await start();
     for (const ip of PUBLIC.ranges) {
       const { body } = await allocate(`vm-${ip}`);
@@ -57,7 +57,7 @@ describe('scattered addresses', () => {
       assert.deepEqual((await other.get(path)).body, (await get(path)).body, imported.text);
   });
 
-  it('scattered addresses do not make the addresses of other VRFs ambiguous', async () => {
+  it('a network made of single addresses does not make the addresses of other VRFs ambiguous, although its CIDR covers them', async () => {
     const { pool } = await start();
     assert.deepEqual(
       ['10.1.0.2', A].map((ip) => pool.networksAt(ip).map(({ vrf }) => vrf)),
@@ -65,7 +65,7 @@ describe('scattered addresses', () => {
     );
   });
 
-  it('clearing the ranges causes a warning for scattered addresses, but not an ordinary network', async () => {
+  it('clearing the ranges causes a warning for a point-to-point network of single addresses, but not for an ordinary network', async () => {
     const { patch } = await startVmSite();
     const warningOf = async (change: object) => (await patch('/networks/wan', change)).get('Warning') ?? '';
     for (const change of [{ ranges: ['10.2.0.7'] }, { ranges: [] }, { point_to_point: true }, { ranges: ['10.2.0.7'] }])
@@ -73,13 +73,13 @@ describe('scattered addresses', () => {
     assert.match(await warningOf({ ranges: [] }), /10\.2\.0\.0\/24: It no longer has ranges/);
   });
 
-  it('scattered addresses need a gateway that is valid for a router', async () => {
+  it('a network made of single addresses refuses a gateway such as "first", loopback, or multicast', async () => {
     const { patch } = await start();
     for (const gateway of ['first', '127.0.0.1', '224.0.0.1'])
       assertError(await patch('/networks/public', { gateway }), 400, 'invalid_request', 'gateway');
   });
 
-  it('scattered addresses need point_to_point, and ranges that guests can use', async () => {
+  it('a network made of single addresses needs point_to_point, and ranges that guests can use', async () => {
     const { patch } = await start();
     for (const change of [{ ranges: [] }, { ranges: ['127.0.0.1'] }, { point_to_point: false }])
       assertError(await patch('/networks/public', change), 400, 'invalid_request', 'cidr');
@@ -87,14 +87,14 @@ describe('scattered addresses', () => {
 });
 
 describe('a fixed MAC', () => {
-  it("an address's fixed MAC goes to a NIC that has no MAC", async () => {
+  it('a NIC without a MAC gets the MAC that the network ties to the allocated address', async () => {
     const { pairOf } = await start();
     assert.deepEqual(await pairOf('a'), [A, MAC_A]);
     assert.deepEqual(await pairOf('b', 'auto'), [B, MAC_B]);
     assert.deepEqual(await pairOf('c'), [PLAIN, null]);
   });
 
-  it('a fixed MAC keeps its address from a NIC with another MAC, even the previous owner', async () => {
+  it('an address that is tied to a MAC is not given to a NIC with another MAC, even if that NIC had it before', async () => {
     const { pairOf, allocate, remove } = await start();
     await allocate('a');
     await remove('/vms/a');
@@ -102,19 +102,19 @@ describe('a fixed MAC', () => {
     assert.match((await allocate('b', { mac: OTHER_MAC })).text, /the free addresses have fixed MACs/);
   });
 
-  it('a NIC with a fixed MAC gets the address that is tied to that MAC', async () => {
+  it("a NIC gets the address that the network ties to the NIC's MAC", async () => {
     const { pairOf, patch } = await start();
     await patch('/networks/public', { fixed_macs: { [B]: MAC_B } });
     assert.deepEqual(await pairOf('b', MAC_B), [B, MAC_B]);
   });
 
-  it('a fixed MAC is not given to a second NIC', async () => {
+  it('allocation skips an IP that is tied to a MAC if another NIC already uses that MAC', async () => {
     const { pairOf, allocate } = await start();
     await allocate('a', { ip: PLAIN, mac: MAC_A });
     assert.deepEqual(await pairOf('b'), [B, MAC_B]);
   });
 
-  it('a fixed MAC is not assigned if it conflicts with NICs in other networks of the VRF', async () => {
+  it('an IP that is tied to a MAC is not allocated if that MAC conflicts with a NIC in another network of the VRF', async () => {
     const { add, allocate, pairOf } = await start();
     await add('fd07::/64', { name: 'six', vrf: 'public' });
     await allocate('a', { network: 'six', nic: 'eth0', mac: MAC_A });
@@ -125,7 +125,7 @@ describe('a fixed MAC', () => {
     assert.equal((await allocate('a', { nic: 'eth0' })).body.ip, A);
   });
 
-  it('a fixed MAC is shared by the other addresses of its NIC', async () => {
+  it("a MAC that is tied to one address of a NIC is also used for the NIC's other addresses", async () => {
     const { add, declare, post, vm } = await start();
     await add('fd07::/64', { name: 'six', vrf: 'public' });
     const networks = ['six', 'public'];
@@ -137,7 +137,7 @@ describe('a fixed MAC', () => {
     );
   });
 
-  it('a fixed MAC cannot be replaced or removed by any request', async () => {
+  it("no request can change or remove an allocation's MAC if the network ties that MAC to the IP", async () => {
     const { allocate, patch, put, get, post, remove } = await start();
     const path = `/allocations/${(await allocate('a', { nic: 'eth0' })).body.id}`;
     for (const response of [
@@ -155,7 +155,7 @@ describe('a fixed MAC', () => {
     assert.match((await post('/import', body)).text, /has the fixed MAC/);
   });
 
-  it('a fixed MAC causes a warning if its address is outside the ranges', async () => {
+  it("tying a MAC to an address outside the network's ranges causes a warning", async () => {
     const { patch, post } = await start();
     const added = await post('/networks', { ...PUBLIC, name: 'other', vrf: 'other', ranges: [PLAIN] });
     assert.match(added.get('Warning') ?? '', /10\.7\.0\.7 and 1 more outside the ranges/);
@@ -165,7 +165,7 @@ describe('a fixed MAC', () => {
     assert.equal((await patch('/networks/public', { ranges: ['10.7.0.70', B] })).get('Warning'), undefined);
   });
 
-  it('a fixed MAC is refused if it is invalid, or contradicts an allocation', async () => {
+  it('fixed_macs is refused if an entry is invalid, or contradicts the MAC of an existing allocation', async () => {
     const { patch, allocate } = await start();
     for (const fixed_macs of [{ x: MAC }, { [A]: 'x' }, { 'fd00::1': MAC }, { [A]: MAC, [B]: MAC }])
       assertError(await patch('/networks/public', { fixed_macs }), 400, 'invalid_request', 'fixed_macs');
@@ -173,7 +173,7 @@ describe('a fixed MAC', () => {
     assertError(await patch('/networks/public', { fixed_macs: { [A]: MAC } }), 409, 'network_in_use');
   });
 
-  it('a fixed MAC is never used for a range, and follows its address through a split and a merge', async () => {
+  it('an address that is tied to a MAC is never allocated as part of a range, and keeps the MAC through a split and a merge', async () => {
     const { patch, post, give } = await startVmSite();
     const parts = [{ '10.2.0.3': MAC_A }, { '10.2.0.200': MAC_B }];
     const fixed_macs = { ...parts[0], ...parts[1] };

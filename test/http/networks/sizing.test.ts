@@ -20,7 +20,7 @@ async function start() {
 }
 
 describe('a number of hosts', () => {
-  it('sizing by hosts picks the smallest network that leaves enough addresses for VMs', async () => {
+  it('a network requested by its number of hosts gets the smallest size that leaves enough addresses for VMs', async () => {
     const { carve, plan, stats } = await start();
     const cases: [hosts: number, settings: object, length: number][] = [
       [25, { reserve_first: 10, reserve_last: 5 }, 26],
@@ -37,13 +37,13 @@ describe('a number of hosts', () => {
     }
   });
 
-  it('sizing by hosts allows for the default gateway, except on a link between routers', () => {
+  it('a network requested by its number of hosts has room for the default gateway, unless it is a two-host link', () => {
     const container = { cidr: parseCidr('10.0.0.0/16') ?? assert.fail(), cidrText: '' };
     const lengths = [2, 3, 29, 30].map((hosts) => prefixLengthFor(hosts, container, { defaultGateway: 'first' }));
     assert.deepEqual(lengths, [31, 29, 27, 26]);
   });
 
-  it('sizing by hosts allows for the addresses that a cloud reserves', async () => {
+  it('a network requested by its number of hosts has room for the addresses that a cloud reserves', async () => {
     const { plan, reducers } = await start();
     const origin = { at: NOW, actor: 'test', request_id: 'r' };
     for (const [type, most] of Object.entries({ aws: 27, azure: 27, gcp: 28, libvirt: 29 })) {

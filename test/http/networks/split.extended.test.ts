@@ -23,7 +23,7 @@ async function startNetwork() {
 }
 
 describe('a network that is split', () => {
-  it('a split puts everything into the part that contains its address, as a dry run predicts', async () => {
+  it('splitting a network puts each allocation, reservation, and pool into the part that contains its addresses', async () => {
     const { split, get, web, low, high } = await startNetwork();
     const dry = await split({ prefix_length: 25, gateway: 'last', dry_run: true });
     assert.equal(dry.status, 200, dry.text);
@@ -75,7 +75,7 @@ describe('a network that is split', () => {
     );
   });
 
-  it('a split is refused if something would span two parts or lose its place, and changes nothing', async () => {
+  it('splitting a network is refused without a change if, for example, a range would span two parts or a gateway is invalid', async () => {
     const { split, get, give, patch, post, web } = await startNetwork();
     assertError(await split({ prefix_length: 25 }), 400, 'invalid_request', 'gateway');
     assert.match((await split({ prefix_length: 25 })).text, /10\.0\.0\.1 stays in 10\.0\.0\.0\/25/);

@@ -83,7 +83,7 @@ describe('a network with a subnet for each VM', () => {
     assert.deepEqual([again.status, again.body], [200, body]);
   });
 
-  it('skips a per-VM subnet that is partly excluded, reserved, announced, or outside the ranges', async () => {
+  it('allocation skips a per-VM subnet that is partly excluded, reserved, used by a DNS server, or outside the ranges', async () => {
     const settings = { ranges: ['10.200.0.1-10.200.0.30'], excluded: ['10.200.0.7'], dns_servers: ['10.200.0.9'] };
     const { post, fill, stats } = await start(settings);
     assert.equal((await post('/networks/micro/reservations', { range: '10.200.0.12', reason: 'x' })).status, 201);
@@ -91,7 +91,7 @@ describe('a network with a subnet for each VM', () => {
     assert.equal((await stats('micro')).reserved_ips, 5);
   });
 
-  it('a network with per-VM subnets refuses settings that contradict them', async () => {
+  it('a network with per-VM subnets refuses a single gateway, point_to_point, and gateway_on_link', async () => {
     const { post, patch } = await start();
     for (const [field, settings] of [
       ['gateway', { gateway: 'first' }],
@@ -169,12 +169,12 @@ describe('the features of a network with a subnet for each VM', () => {
     ]);
   });
 
-  it("with per-VM subnets, a VM can get its address from setup's pool for existing guests", async () => {
+  it('in a network with per-VM subnets, a VM can get its address from the pool that setup creates for existing guests', async () => {
     const { allocate } = await start({ pools: [{ name: 'existing-1', range: '10.200.0.8-10.200.0.15' }] });
     assert.equal((await allocate('a', { pool: 'existing-1' })).body.ip, '10.200.0.10');
   });
 
-  it('with per-VM subnets, /ip/allocate grants a preferred address only if it is a VM address', async () => {
+  it("in a network with per-VM subnets, /ip/allocate grants a requested address only if it is the VM's address in its subnet", async () => {
     const { post } = await start();
     const wish = async (vm_id: string, ip: string) =>
       (await post<Allocation>('/ip/allocate', { vm_id, ip, network: 'micro' })).body;
@@ -249,7 +249,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.deepEqual((await get<Allocation[]>('/allocations?status=released')).body.map(placeOf), [placeOf(body)]);
   });
 
-  it("a declared VM gets its subnet's gateway, also after a replacement, with no DHCP warning", async () => {
+  it("a VM in a network with per-VM subnets gets its own subnet's gateway, also after its IP is replaced", async () => {
     const { api, post, get } = await start({ unique_mac: true });
     const nic = { name: 'eth0', mac: 'auto', networks: ['micro'], primary: true, primary_networks: ['micro'] };
     const declared = await api.put('/api/v1/vms/a').send({ nics: [nic] });
@@ -264,7 +264,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.deepEqual(await addresses(), ['10.200.0.6/30 10.200.0.5']);
   });
 
-  it('resizing a network with per-VM subnets loses no subnet at its former ends', async () => {
+  it('after a network with per-VM subnets is enlarged, the subnets at its former ends can be allocated', async () => {
     const { allocate, post, get, fill, stats } = await start({}, '10.200.0.16/29');
     await allocate('a');
     assert.equal((await post('/networks/micro/resize', { cidr: '10.200.0.0/27' })).status, 200);
@@ -343,7 +343,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.equal(await command(), `ippool network carve ${id} --length 26 --subnet-length 30`);
   });
 
-  it("keeps another network's on-link gateway out of every per-VM subnet", async () => {
+  it("a gateway inside another network's per-VM subnets is refused until that network excludes the address", async () => {
     const { post, patch } = await start();
     const routed = { cidr: '10.9.0.0/24', gateway: '10.200.0.5', gateway_on_link: true };
     assertError(await post('/networks', routed), 409, 'network_overlap', 'gateway');
@@ -353,7 +353,7 @@ describe('the features of a network with a subnet for each VM', () => {
 });
 
 describe('the index in an ordinary network', () => {
-  it("an allocation's index is the position of its IPv4 address, also after a resize", async () => {
+  it('an allocation\'s "index" is the offset of its IPv4 address in the network, and follows a resize', async () => {
     const { add, give, get, patch } = await startSite();
     await add('10.1.1.0/24', { name: 'vms', gateway: 'first' });
     await add('fd00::/64', { name: 'v6' });

@@ -97,7 +97,7 @@ describe('GET /check', () => {
     );
   });
 
-  it('GET /check triggers each rule, and suggests a command that exists', async () => {
+  it('GET /check reports a violation of each of its rules, and suggests a command that exists', async () => {
     const site = await start();
     for (const rule of RULE_NAMES) await CAUSES[rule](site);
     site.pass(100 * DAY_MS);
@@ -116,7 +116,7 @@ describe('GET /check', () => {
     assert.deepEqual(again.findings, findings);
   });
 
-  it('GET /check lists a former address as soon as its VM is gone from all networks', async () => {
+  it("GET /check reports the reservation of a VM's replaced address once the VM is gone from all networks", async () => {
     const site = await start();
     const listed = async () => (await check(site, '?severity=warning')).findings.flatMap(({ objects }) => objects);
     await site.add('10.7.0.0/24', { name: 'other' });
@@ -141,7 +141,7 @@ describe('GET /check', () => {
     assert.match(findings.find(({ rule }) => rule === 'fragmentation')?.problem ?? '', /\(88 %\).* \/20,.* \/17$/);
   });
 
-  it('GET /check judges a single container by its contents', async () => {
+  it('GET /check for one container also examines the networks inside it', async () => {
     const site = await startSite();
     await CAUSES.fragmentation(site);
     const { findings, networks } = await check(site, '?network=scattered');

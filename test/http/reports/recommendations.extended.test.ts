@@ -21,7 +21,7 @@ async function start() {
 }
 
 describe('the plan of a recommendation', () => {
-  it('a recommended plan resizes a full network', async () => {
+  it('applying the recommendation for a full network enlarges that network', async () => {
     const { add, give, apply, children } = await start();
     await give({ network: (await add('10.0.0.0/28')).id, count: 13 });
     await apply('resize');
@@ -47,7 +47,7 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual(await children(), ['10.0.0.0/23']);
   });
 
-  it('a recommended plan reclaims only unused space', async () => {
+  it('the recommendation to reclaim space deletes only unused networks and reservations', async () => {
     const { add, give, patch, post, apply } = await start();
     await add('10.1.0.0/24', { status: 'deprecated' });
     await post('/networks/default/reservations', { range: '172.16.0.8-172.16.0.9', reason: 'later', vm_id: 'gone' });
@@ -61,7 +61,7 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual(await apply('reclaim'), []);
   });
 
-  it('a recommended plan doubles the largest free block by renumbering the fewest VMs', async () => {
+  it("the recommendation to defragment doubles a container's largest free block by renumbering the fewest VMs", async () => {
     const { add, give, apply, remove, pool, container } = await start();
     for (let third = 16; third < 256; third += 32) {
       const { id } = await add(`10.0.${third}.0/24`);
@@ -78,7 +78,7 @@ describe('the plan of a recommendation', () => {
     assert.equal(largest(), 19);
   });
 
-  it('a recommended plan does not merge away a network to which requests are forwarded', async () => {
+  it('no merge is recommended that would remove the target network of a renumbering', async () => {
     const { add, post, apply, renumberingJob } = await start();
     for (const cidr of ['10.0.0.0/24', '10.0.1.0/24']) await add(cidr);
     await post('/networks/default/renumbering', { to: '10.0.1.0/24' });
@@ -86,7 +86,7 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual(await apply('consolidate'), []);
   });
 
-  it('a recommended plan renumbers no network with pools, or named by a tenant or a renumbering', async () => {
+  it('the recommendation to defragment moves no network that has pools, is delegated to a tenant, or is in a renumbering', async () => {
     const { add, give, patch, post, apply } = await start();
     for (let third = 16; third < 256; third += 32) {
       const { id } = await add(`10.0.${third}.0/24`, { name: `n${third}` });

@@ -33,7 +33,7 @@ describe('GET /api/v1/summary/forecast', () => {
     assert.deepEqual([all.days.at(-1)?.added, own.days.at(-1)?.added], [2, 1]);
   });
 
-  it('the forecast lists the older of two equal networks first, as the usage report does', async () => {
+  it('the forecast and the usage report list the older of two equally full networks first', async () => {
     const { add, give, get, pass } = await startSite();
     const cidrs = ['10.2.0.0/26', '10.1.0.0/26'];
     await add(cidrs[0], { site: 'older' });

@@ -36,7 +36,7 @@ describe('GET /api/v1/summary', () => {
     assert.deepEqual(groups.label, [{ name: 'team=web', networks: 1, allocated: 2 }]);
   });
 
-  it('the summary selects networks by VRF, tenant, account, and label, and still lists all groups', async () => {
+  it('the site summary can be filtered by VRF, tenant, account, and label, and still lists all values to filter by', async () => {
     const { post, get } = await startSite();
     await post('/networks', { cidr: '10.1.0.0/24', account: 'aws:1', vrf: 'blue', labels: { team: 'web' } });
     await post('/tenants', { name: 'acme', vrfs: ['blue'] });

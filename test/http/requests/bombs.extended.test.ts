@@ -59,7 +59,7 @@ describe('a body that grows', () => {
     assert.deepEqual([imported?.ip, imported?.labels], [next, row.labels]);
   });
 
-  it('a filter or condition after very many unknown fields is still refused', async () => {
+  it('an unknown field that looks like a filter is refused even if very many harmless unknown fields precede it', async () => {
     const { post } = await startSite();
     const unknown = Object.fromEntries(Array.from({ length: MAX_NAMES }, (_, n) => [`x${n}`, 0]));
     // A word that asks for something, a parameter of another call, and a setting of an allocation.
@@ -69,7 +69,7 @@ describe('a body that grows', () => {
     }
   });
 
-  it('a plan with a huge count or blueprint is refused before it is expanded', async () => {
+  it('a subnet plan that would expand to too much data is refused before it is expanded', async () => {
     const { post } = await startSite();
     const labels = Object.fromEntries(Array.from({ length: 32 }, (_, n) => [`key-${n}`, 'x'.repeat(255)]));
     const plan = (count: number, more: object = {}) =>

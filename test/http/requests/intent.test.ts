@@ -9,7 +9,7 @@ const assertRefused = (response: Parameters<typeof assertError>[0], field: strin
   assertError(response, 400, 'invalid_request', field);
 
 describe('a request for a dry run that a call does not offer', () => {
-  it('an unsupported dry run is refused in every spelling, and in an item of a list', async () => {
+  it('a route without dry runs refuses dry_run in every spelling, instead of making the change', async () => {
     const { post, ips } = await startSite();
     const body = { network: 'default', vm_id: 'a' };
     for (const name of ['dry_run', 'dryRun', 'dry-run', 'DRYRUN', 'validate_only']) {
@@ -97,7 +97,7 @@ describe('a field of a response that the call cannot set', () => {
     assertRefused(await post(`/allocations/${id}/renew`, { expires_at: '2030-01-01T00:00:00Z' }), 'expires_at');
   });
 
-  it('a setting that a call cannot change is refused, unless it was merely sent back', async () => {
+  it('PATCH of an allocation refuses a new value for a field that it cannot change, such as expires_at', async () => {
     const { give, patch } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
     assertRefused(await patch(`/allocations/${id}`, { expires_at: '2030-01-01T00:00:00Z' }), 'expires_at');
@@ -126,7 +126,7 @@ describe('the list of networks', () => {
 });
 
 describe('an unknown name on a route of the first release', () => {
-  it('on a route of the first release, a harmless unknown field causes only a warning', async () => {
+  it('on a route that dates from the first release, a harmless unknown field causes only a warning', async () => {
     const { api, give } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
     for (const path of ['/allocations', '/ip/allocations', '/networks', '/audit', '/networks/default/reservations'])
@@ -147,7 +147,7 @@ describe('an unknown name on a route of the first release', () => {
       .expect('Warning', /reason/);
   });
 
-  it('on a route of the first release, an unsupported force causes only a warning', async () => {
+  it('on a route that dates from the first release, an unsupported "force" parameter causes only a warning', async () => {
     const { api, add, give, post, ips } = await startSite();
     const allocate = (vm_id: string) => give({ network: 'default', vm_id });
     const [, b, c, d] = [await allocate('a'), await allocate('b'), await allocate('c'), await allocate('d')];

@@ -49,7 +49,7 @@ describe('an unknown name', () => {
     });
   }
 
-  it('an unknown name is refused in a filter or a deletion, where ignoring it would match more', async () => {
+  it('an unknown query parameter is refused in a list or a deletion, where ignoring it would match too much', async () => {
     const { api, pool } = await start();
     await api.post(ALLOCATE).send({ vm_id: 'a' }).expect(201);
     const [allocation] = (await api.get(ALLOCATIONS)).body as [{ id: string }];
@@ -78,7 +78,7 @@ describe('an unknown name', () => {
     await api.delete('/api/v1/ip/release/a').send({ vm_id: 'a' }).expect(200).expect('Warning', /vm_id/);
   });
 
-  it('an unknown field that only partly resembles an owner field is ignored with a warning', async () => {
+  it('an unknown field such as dns_server is ignored with a warning, not mistaken for a misspelled owner field', async () => {
     const { api } = await start();
     const body = { network: 'default', dns_server: '10.0.0.1' };
     await api
@@ -88,7 +88,7 @@ describe('an unknown name', () => {
       .expect('Warning', /dns_server/);
   });
 
-  it('a frozen API ignores a field such as hostName beside host, with a warning', async () => {
+  it('/ip/allocate ignores a field such as hostName with a warning, although it resembles the field "host"', async () => {
     const { api } = await start();
     for (const name of ['hostName', 'host_name']) {
       const response = await api.post(ALLOCATE).send({ vm_id: name, host: 'kvm1', [name]: 'web' });
@@ -97,7 +97,7 @@ describe('an unknown name', () => {
     }
   });
 
-  it("ippool's native APIs refuse unknown fields", async () => {
+  it('routes that need not be compatible with other products refuse unknown fields', async () => {
     const { api } = await start();
     assertError(await api.post(`${NETWORKS}/default/resize`).send({ color: 'red' }), 400, 'invalid_request', 'color');
     assertError(await api.post('/api/v1/tenants').send({ name: 'a', color: 'red' }), 400, 'invalid_request', 'color');
@@ -109,7 +109,7 @@ describe('an unknown name', () => {
     );
   });
 
-  it('a frozen API ignores an unknown field, with a warning, a log line, and a count', async () => {
+  it('the routes kept compatible with other products ignore an unknown field, but warn, log, and count it', async () => {
     const { api, log } = await start();
     assert.equal('ignored_names' in ((await api.get('/api/v1/health')).body as object), false);
     const bodies: [path: string, body: object][] = [

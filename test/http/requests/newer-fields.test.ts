@@ -36,7 +36,7 @@ describe('a newer field of a lenient call', () => {
     ['post', 'import', { allocations: [{ ip: '172.16.0.9', ptr: true }] }, /ptr is invalid/],
   ];
   for (const [method, path, body, warning] of cases) {
-    it(`a newer field does not make ${method} ${path} refuse ${JSON.stringify(body)}`, async () => {
+    it(`${method} ${path} does not refuse ${JSON.stringify(body)} because of a field added in a later release, but warns`, async () => {
       const response = await (await start())[method](`/api/v1/${path}`).send(body);
       assert.ok(response.ok, response.text);
       assert.match(response.get('Warning') ?? '', warning);
@@ -46,7 +46,7 @@ describe('a newer field of a lenient call', () => {
     });
   }
 
-  it('a newer field of a lenient call takes effect if it is a quoted number or boolean', async () => {
+  it('a field that was added to an old route takes effect even if its number or boolean is sent as a string', async () => {
     const api = await start();
     const post = (path: string, body: object) => api.post(`/api/v1/${path}`).send(body);
     const { body } = await post('networks', { cidr, subnet_length: '30' });
@@ -60,7 +60,7 @@ describe('a newer field of a lenient call', () => {
     await post('reconcile', { live: [], host: 'hv1', allow_empty: 'true', dry_run: false }).expect(200);
   });
 
-  it('a newer text field of a lenient call keeps its value as a string', async () => {
+  it('a text field that was added to an old route keeps a value such as "30" as a string', async () => {
     const { body } = await (await start()).post('/api/v1/networks').send({ cidr, boot_file: '30' });
     assert.equal(body.boot_file, '30');
   });
@@ -79,12 +79,12 @@ describe('a newer field of a lenient call', () => {
     assert.equal(response.body.warnings, undefined);
   });
 
-  it('a newer field must be valid if the client prefers strict handling', async () => {
+  it('an invalid value for a field that was added to an old route is an error with Prefer: handling=strict', async () => {
     const strict = (await start()).post('/api/v1/allocations').set('Prefer', 'wait=5, handling=strict');
     assertError(await strict.send({ network, ptr: true }), 400, 'invalid_request', 'ptr');
   });
 
-  it('a newer field is refused if it is a condition that a release would ignore', async () => {
+  it('a release by VM ID or address refuses the "instance" condition of newer routes, instead of ignoring it', async () => {
     const api = await start();
     await api
       .put('/api/v1/vms/web?instance=new')
@@ -95,7 +95,7 @@ describe('a newer field of a lenient call', () => {
     await api.get('/api/v1/ip/allocations?instance=old').expect(200, /172\.16\.0\.2/);
   });
 
-  it('adding a newer field breaks no request to any lenient call', () => {
+  it('adding a field to a route that tolerates unknown fields makes no previously accepted request fail', () => {
     for (const [id, operation] of LENIENT) {
       const grown = {
         ...operation,
@@ -113,7 +113,7 @@ describe('a newer field of a lenient call', () => {
     }
   });
 
-  it('the established fields of a lenient call are only those of the first release', () => {
+  it('routes that tolerate unknown fields validate strictly only the fields that the first release had', () => {
     const released = readFixture('fixture-v0.1.0-568267cc', 'api') as Api;
     for (const [id] of LENIENT) {
       const declared = JSON.stringify([released[id]?.body, released[id]?.parameters]).replaceAll('"query ', '"');

@@ -16,7 +16,7 @@ async function start() {
 }
 
 describe('a template of networks', () => {
-  it('a network template fits added and carved networks of every size', async () => {
+  it('a network template adapts to networks of different sizes, whether added directly or allocated from a container', async () => {
     const { add, post, give } = await start();
     const small = await add('10.1.0.0/26', { template: 'vms' });
     const { gateway, excluded, pools, dns_servers } = small;

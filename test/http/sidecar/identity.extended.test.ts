@@ -141,7 +141,7 @@ const FIRST_CHUNKED =
 
 describe('http.hotPath', () => {
   for (const [name, options] of Object.entries({ 'a single node': {}, 'a node of a cluster': { revisions } })) {
-    it(`the hot path responds with the same bytes as the regular path, on ${name}`, async (t) => {
+    it(`the optimized handler for hook requests responds with the same bytes as the regular handler, on ${name}`, async (t) => {
       const hot = await start(t, { ...options, isHot: true, cidr: '172.16.0.0/29' });
       const regular = await start(t, { ...options, isHot: false, cidr: '172.16.0.0/29' });
       // The first body in chunks loads a parser. Its response would come after the generated requests close their side.

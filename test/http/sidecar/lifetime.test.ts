@@ -37,7 +37,7 @@ describe('take_over: false', () => {
     assert.equal((await list())[0]?.host, 'h2');
   });
 
-  it('take_over: false accepts a VM without a host, and during a migration only the target', async () => {
+  it('an allocation with take_over: false accepts a VM without a host, and a migrating VM only from the target host', async () => {
     const { allocate, run } = await start();
     await allocate({ vm_id: 'a' }).expect(201);
     await run();
@@ -54,7 +54,7 @@ describe('take_over: false', () => {
 });
 
 describe('the lifetime of an allocation', () => {
-  it('the latest start sets an allocation\'s lifetime, and only "run" allows a conditional release', async () => {
+  it('a release with if_lifetime succeeds only if the VM\'s latest start asked for the lifetime "run", not "kept"', async () => {
     const { run, end, list } = await start();
     assert.equal((await run({ lifetime: 'kept' })).lifetime, 'kept');
     for (const query of ['', '&network=*'])
@@ -66,7 +66,7 @@ describe('the lifetime of an allocation', () => {
     assert.deepEqual(await list(), []);
   });
 
-  it('a lifetime is never added to an existing allocation that was made without one', async () => {
+  it('a start with lifetime "run" does not make an existing ordinary allocation end with that run', async () => {
     const { allocate, run, end } = await start();
     await allocate({ vm_id: 'a' }).expect(201);
     const { lifetime, warnings } = await run();
@@ -88,7 +88,7 @@ describe('the lifetime of an allocation', () => {
       api.patch(`/api/v1/allocations/${id}`).send({ vm_id: 'b', force: true }),
   };
   for (const [name, take] of Object.entries(takers)) {
-    it(`an allocation loses its lifetime after ${name}`, async () => {
+    it(`an allocation made for one run of a VM becomes an ordinary allocation after ${name}`, async () => {
       const site = await start();
       const { ip } = await site.run();
       const response = await take(site, (await site.list())[0]?.id ?? '');
@@ -101,7 +101,7 @@ describe('the lifetime of an allocation', () => {
     });
   }
 
-  it("an allocation's lifetime survives a change of the description", async () => {
+  it('an allocation made for one run of a VM can still be released as such after its description is changed', async () => {
     const { api, run, list, end } = await start();
     await run();
     await api
@@ -111,7 +111,7 @@ describe('the lifetime of an allocation', () => {
     await end().expect(200);
   });
 
-  it('an allocation\'s lifetime becomes "kept" when an operator moves or restores the VM', async () => {
+  it('an allocation made for one run of a VM gets the lifetime "kept" when an operator moves or restores the VM', async () => {
     const { api, run, list, end } = await start();
     await run();
     await end().expect(200);
@@ -122,7 +122,7 @@ describe('the lifetime of an allocation', () => {
     assert.equal((await list('host=h2'))[0]?.lifetime, 'kept');
   });
 
-  it("an allocation's lifetime survives an export and an import", async () => {
+  it('an allocation made for one run of a VM can still be released as such after an export and an import', async () => {
     const [source, target] = [await start(), await start()];
     await source.run();
     const exported = (await source.api.get('/api/v1/export').expect(200)).body as object;
@@ -130,7 +130,7 @@ describe('the lifetime of an allocation', () => {
     await target.end().expect(200);
   });
 
-  it('a lifetime is ignored with a warning while a cluster has a node of an earlier release', async () => {
+  it('an allocation request\'s "lifetime" is ignored with a warning while a cluster has a node of an earlier release', async () => {
     const { run } = await start({ store: Object.assign(new MemoryStore(), { sharedFormat: FORMATS.kinds.log }) });
     const { lifetime, warnings = [] } = await run();
     assert.equal(lifetime, undefined);
@@ -139,7 +139,7 @@ describe('the lifetime of an allocation', () => {
 });
 
 describe('the filters host and lifetime', () => {
-  it('the host and lifetime filters list what a script may reap in all networks, one per line', async () => {
+  it("filtering by host and lifetime=run lists the allocations that a host's script may clean up, in all networks", async () => {
     const { api, allocate, run, list } = await start();
     await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
     await run();

@@ -15,7 +15,7 @@ const FILES = [
 ];
 
 describe('http without the hot path', () => {
-  it('the API passes the same tests with the hot path turned off', () => {
+  it('the API passes the same tests when the optimized handler for hook requests is turned off', () => {
     // One process for all: `--test` would start one for each.
     const imports = FILES.map((name) => `import '${new URL(`../${name}.test.ts`, import.meta.url).href}';`);
     const args = ['--import', 'tsx', '--input-type=module', '--eval', imports.join('\n')];

@@ -30,7 +30,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     assert.equal((again.body as { error: string }).error, 'IP not found'); // clients of the Rust ippool read it
   });
 
-  it("a release gets 404 if the VM has only addresses outside the call's reach, and names them", async () => {
+  it("a release by VM ID gets 404 that lists the VM's addresses if they are all on named NICs or in other networks", async () => {
     const { api } = await start();
     const lan = await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
     await api

@@ -19,7 +19,7 @@ describe('a hook that names a renumbered network', () => {
     assertError(await post('/ip/allocate', { vm_id: 'vm-2' }), 409, 'network_draining');
   });
 
-  it('in a renumbering, a hook may also name the new network', async () => {
+  it('during a renumbering, a hook may request addresses in both the old and the new network', async () => {
     const { begin, post, confirm } = await start();
     const both = async (vm_id: string) => {
       const { body } = await post<DualAllocation>('/ip/allocate', { vm_id, networks: ['default', 'new'] });
@@ -52,7 +52,7 @@ describe('a hook that names a renumbered network', () => {
     assert.equal((await remove('/ip/release/vm-3?network=*&host=hv-2')).status, 200);
   });
 
-  it('a hook that names the old network follows its VM through later renumberings, also back', async () => {
+  it("a hook that still names the original network finds its VM's IP after several renumberings, including one back", async () => {
     const { add, begin, confirm, post, patch, work, hook } = await start();
     const move = async (from: string, to: string) => {
       await post(`/networks/${from}/renumbering`, { to });
@@ -69,14 +69,14 @@ describe('a hook that names a renumbered network', () => {
     assert.match(await hook('vm-1'), /^10\.1\./);
   });
 
-  it('a hook keeps the old address if its selector also matches a new network that sorts first', async () => {
+  it("during a renumbering, a request by network attributes keeps the VM's old address although the new network also matches", async () => {
     const { add, patch, begin, post } = await start();
     await patch('/networks/default', { site: 'ams1' });
     await begin({ to: (await add('10.0.0.0/24', { site: 'ams1' })).id });
     assert.equal((await post('/allocations', { vm_id: 'vm-1', select: { site: 'ams1' } })).body.ip, '10.1.0.2');
   });
 
-  it('a hook keeps the current address of a VM that is renumbered back, and releases both', async () => {
+  it('while a VM is renumbered back to its first network, a hook gets the current address, and a release frees both', async () => {
     const { begin, confirm, post, work, hook, remove, ipsOf } = await start();
     await begin();
     await confirm('vm-1');
@@ -89,7 +89,7 @@ describe('a hook that names a renumbered network', () => {
     assert.deepEqual(await ipsOf('vm-1'), []);
   });
 
-  it('a renumbered hook stays within the quota of a new network that its selector does not match', async () => {
+  it("requests that a renumbering forwards to the new network respect that network's quota, even if concurrent", async () => {
     const { patch, begin, confirm, networkPicker, ips } = await start({ max_addresses: 3 });
     await patch('/networks/default', { site: 'ams1' });
     await begin();
@@ -114,7 +114,7 @@ describe('a hook that names a renumbered network', () => {
     );
   });
 
-  it('in a renumbering, a hook restarts the grace period of both addresses of a missing VM', async () => {
+  it("during a renumbering, a VM's start protects both its old and its new address from a release by reconcile", async () => {
     const { begin, post, hook, pass, ipsOf } = await start();
     const reconcile = async () => {
       const { status, text } = await post('/reconcile', { live: ['vm-2'], dry_run: false });

@@ -31,7 +31,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
   }
 
   describe(`ip in POST ${path}`, () => {
-    it('a preferred address is granted to a new allocation, without moving the search cursor', async () => {
+    it('/ip/allocate grants a preferred address to a new VM, without changing which address the next VM gets', async () => {
       const { allocate } = await start();
       const first = await allocate({ vm_id: 'a', ip: '172.16.0.99' });
       assert.deepEqual([first.ip, first.warnings], ['172.16.0.99', undefined]);
@@ -83,7 +83,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal((await allocate({ vm_id: 'gone', ip: '172.16.0.91' })).ip, '172.16.0.91');
     });
 
-    it('a preferred address is not granted if it is sticky for a previous owner, who may prefer another', async () => {
+    it('a preferred address is not granted while it is kept for its previous owner, but that owner may ask for another', async () => {
       const { allocate, api, refusalOf } = await start();
       await api.patch('/api/v1/networks/default').send({ sticky_seconds: 600 }).expect(200);
       await allocate({ vm_id: 'a', ip: '172.16.0.90' });
@@ -92,7 +92,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal((await allocate({ vm_id: 'a', ip: '172.16.0.91' })).ip, '172.16.0.91');
     });
 
-    it("a VM's reservation overrides a preferred address, which only chooses within the reservation", async () => {
+    it('a VM with a reservation gets its preferred address only if that address is inside the reservation', async () => {
       const { allocate, post, refusalOf } = await start();
       await post('networks/default/reservations', { range: '172.16.0.80', reason: 'fixed', vm_id: 'a' });
       await post('networks/default/reservations', { range: '172.16.0.82-172.16.0.85', reason: 'fixed', vm_id: 'b' });
@@ -167,7 +167,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
 
   describe(`ip and mac in POST ${path}`, () => {
     for (const unique_mac of [false, true]) {
-      it(`concurrent requests for one IP and MAC all succeed, and one gets them (unique_mac ${unique_mac})`, async () => {
+      it(`concurrent requests that prefer the same IP and MAC all succeed, but only one gets each (unique_mac ${unique_mac})`, async () => {
         const { allocate, api } = await start();
         await api.patch('/api/v1/networks/default').send({ unique_mac }).expect(200);
         const all = await Promise.all(
@@ -179,7 +179,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       });
     }
 
-    it('with several networks, a preferred address applies where it fits, and the MAC to all', async () => {
+    it('a request for several networks uses its preferred address in the network that contains it, and one MAC in all', async () => {
       const { allocate, post } = await start();
       await post('networks', { name: 'v6', cidr: 'fd00::/64' });
       const body = { vm_id: 'a', networks: ['default', 'v6'], ip: 'FD00::99', mac: 'auto' };

@@ -55,7 +55,7 @@ describe('the address of a VM that migrates from host a to host b', () => {
     assert.deepEqual(await stopped('a'), [409, 'host_mismatch', 'b']);
   });
 
-  it('an address belongs to the host that restarts its VM after a crash, or to none if unnamed', async () => {
+  it("after a VM is restarted on another host, the former host can no longer release the VM's address", async () => {
     const { send, report, stopped, runsOn } = await site();
     await report({ host: 'a' });
     await report({ host: 'c' });

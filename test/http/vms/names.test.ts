@@ -18,7 +18,7 @@ describe('the aliases and the PTR name of a VM', () => {
     assert.deepEqual(namesIn(await declare('web', [...nics, nic('eth2')], { aliases: null, ptr: '' })), NONE);
   });
 
-  it("a VM's aliases and PTR name go to all its addresses, except floating or differently named ones", async () => {
+  it("a VM's DNS aliases and PTR name apply to all its addresses, except floating ones and those with another host name", async () => {
     const { declare, give, patch, vm } = await startVmSite();
     await patch('/networks/lan', { domain: 'vm.test' });
     await declare('web', [nic('eth0')], { hostname: 'web' });
@@ -35,7 +35,7 @@ describe('the aliases and the PTR name of a VM', () => {
     assert.deepEqual([await resolve('www'), await resolve('lb')], [undefined, ['10.1.0.5']]);
   });
 
-  it('aliases and the PTR name follow an address to another VM only if its host name does', async () => {
+  it('an address that is reassigned to another VM keeps its DNS aliases and PTR name only if it keeps its host name', async () => {
     const { declare, patch } = await startVmSite();
     const { nics } = await declare('mail', [nic('eth0')], { hostname: 'mail', ...NAMES });
     const handOver = async (change: object) => {

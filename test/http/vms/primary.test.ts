@@ -14,7 +14,7 @@ const primaryOf = ({ nics }: Vm) => [
 ];
 
 describe('the primary NIC', () => {
-  it('the primary NIC stays until a declaration chooses another NIC, or none', async () => {
+  it("a VM's primary NIC stays the same until a PUT of the VM chooses another NIC, or none", async () => {
     const { declare } = await startVmSite();
     const steps = [
       [[eth0, eth1], []],
@@ -43,7 +43,7 @@ describe('the primary NIC', () => {
     for (const [nics, expected] of steps) assert.deepEqual(primaryOf(await declare('web1', [...nics])), expected);
   });
 
-  it('the primary NIC takes its gateway from the chosen network', async () => {
+  it('a primary NIC in several networks takes its gateway from the network in primary_networks', async () => {
     const { declare } = await startVmSite();
     const both = async (more: object) =>
       primaryOf(await declare('web1', [nic('eth0', { networks: ['lan', 'wan'], ...more })]));
@@ -52,7 +52,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(await both({ primary_networks: [] }), ['eth0', '10.1.0.0/24', '10.2.0.0/24']);
   });
 
-  it('the primary NIC takes its gateway from the network that replaces the chosen network', async () => {
+  it("if the network that provides a VM's gateway is exchanged for another, the primary NIC uses the new network's gateway", async () => {
     const { add, declare } = await startVmSite();
     await add('10.3.0.0/24', { name: 'wan2', gateway: 'first' });
     await declare('web1', [nic('eth0', { networks: ['lan', 'wan'], primary_networks: ['wan'] })]);
@@ -62,7 +62,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(primaryOf(await declare('web1', [extended], { replace: true })), ['eth0', '10.3.0.0/24']);
   });
 
-  it('a NIC stays primary when renamed through its allocation, unless the address changes its MAC', async () => {
+  it('a NIC stays primary when a PATCH of its allocation renames it, but not when the PATCH moves the address to another MAC', async () => {
     const { declare, patch, vm } = await startVmSite();
     const { nics } = await declare('web1', [eth0, { ...eth1, primary: true }]);
     const path = `/allocations/${nics[1]!.addresses[0]!.allocation_id}`;
@@ -72,7 +72,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(primaryOf(await vm('web1')), []);
   });
 
-  it('the primary flag does not move to another VM with an address', async () => {
+  it("an address that is reassigned to another VM does not make that VM's NIC primary", async () => {
     const { declare, patch, vm } = await startVmSite();
     const { nics } = await declare('web1', [{ ...eth0, primary: true }]);
     await patch(`/allocations/${nics[0]!.addresses[0]!.allocation_id}`, { vm_id: 'web2', force: true });

@@ -33,7 +33,7 @@ describe('replacing an address', () => {
     await give(other);
   });
 
-  it('after a replacement and a release, a VM gets its former address only if no other is left', async () => {
+  it('a VM whose address was replaced and then released gets the original address back only if no other is free', async () => {
     const { replace, patch, remove, give } = await start();
     const restart = async () => {
       await remove('/ip/release/web?network=*');
@@ -49,7 +49,7 @@ describe('replacing an address', () => {
     assert.equal(await restart(), OLD);
   });
 
-  it('a replacement survives a release if the new address is in a pool', async () => {
+  it('a VM gets its replacement address back after a release, even if that address is in a pool', async () => {
     const { replace, patch, remove, give } = await start();
     const pools = [{ name: 'static', range: '10.1.0.40-10.1.0.60' }];
     assert.equal((await patch('/networks/lan', { sticky_seconds: 600, pools })).status, 200);
@@ -69,7 +69,7 @@ describe('replacing an address', () => {
     assert.deepEqual([await ips(''), await reserved()], [[OLD], [NEW]]);
   });
 
-  it('a replacement changes all addresses of a request or none', async () => {
+  it('a request to replace several addresses of a VM replaces all of them or none', async () => {
     const { replace, give, reserved, vm } = await start();
     await give({ network: 'lan6', vm_id: 'web', ip: 'fd00:1::5' });
     await give({ network: 'lan6', vm_id: 'other', ip: 'fd00:1::6' });
@@ -85,7 +85,7 @@ describe('replacing an address', () => {
     assert.deepEqual(ipsOf((await replace([NEW, 'FD00:1::7'])).body), { '': [NEW, 'fd00:1::7'] });
   });
 
-  it('a replacement needs a name or MAC if there are several NICs, and skips floating addresses', async () => {
+  it("replacing an address needs the NIC's name or MAC if the VM has several NICs, and never replaces a floating address", async () => {
     const { replace, give } = await start();
     await give({ network: 'lan', vm_id: 'web', nic: 'vip', ip: '10.1.0.99', floating: true });
     assert.equal((await replace([NEW], { nic: 'vip' })).body.code, 'address_mismatch');
@@ -111,7 +111,7 @@ describe('replacing an address', () => {
     assert.deepEqual(await codes(), ['renumbering_conflict', 'renumbering_conflict']);
   });
 
-  it("a replaced address gets a pool's lease only if it is inside that pool", async () => {
+  it("when a VM's address is replaced, the new address gets a pool's lease time only if it is inside that pool", async () => {
     const { replace, patch, stored } = await start();
     await patch('/networks/lan', { pools: [{ name: 'leased', range: '10.1.0.50-10.1.0.59', ttl: 60 }] });
     await replace([NEW]);
@@ -120,7 +120,7 @@ describe('replacing an address', () => {
     assert.equal(stored()[0].expires_at, undefined);
   });
 
-  it('replacements do not let an allocator token collect reservations beyond its quota', async () => {
+  it('an allocator token cannot replace an address in a network with a quota, since the old address would stay reserved', async () => {
     const { replace, patch, limit } = await start();
     await patch('/networks/lan', { max_addresses: 5 });
     limit({ role: 'allocator' });
@@ -129,7 +129,7 @@ describe('replacing an address', () => {
     assert.equal((await replace([NEW])).status, 200);
   });
 
-  it('a replacement frees no address and loses no MAC if the NIC is renamed or changes network', async () => {
+  it('replacing an address while renaming the NIC keeps the MAC, and reserves the old address', async () => {
     const { declare, put, reserved } = await start();
     await declare('web', [nic('net0')]);
     const unspecific = await put('web', { nics: [nic('net0', { networks: ['wan'] })], replace: true });
@@ -138,27 +138,27 @@ describe('replacing an address', () => {
     assert.deepEqual([nics[0].mac, await reserved()], [MAC, [OLD]]);
   });
 
-  it('an address replacement does not rely on a reservation that expires', async () => {
+  it('replacing an address is refused if the old address has a reservation that expires', async () => {
     const { post, replace } = await start();
     await post('/networks/lan/reservations', { range: OLD, vm_id: 'web', reason: 'brief', ttl: 60 });
     assert.equal((await replace([NEW])).body.code, 'reservation_overlap');
   });
 
-  it('a replacement refuses one new address for two NICs', async () => {
+  it('a request to replace addresses refuses the same new address for two NICs', async () => {
     const { declare, put } = await start();
     await declare('web', [nic('eth0'), nic('eth1')]);
     const nics = ['eth0', 'eth1'].map((name) => nic(name, { ips: [NEW] }));
     assert.equal((await put('web', { nics, replace: true })).body.code, 'invalid_request');
   });
 
-  it('an address replacement gives a fixed MAC to a whole NIC or not at all', async () => {
+  it("replacing an address with one that is tied to a MAC is refused if the NIC's other addresses would lack that MAC", async () => {
     const { patch, give, replace } = await start({ mac: null });
     await give({ network: 'lan6', vm_id: 'web' });
     await patch('/networks/lan', { fixed_macs: { [NEW]: MAC } });
     assert.equal((await replace([NEW])).body.code, 'address_mismatch');
   });
 
-  it('a replacement warns if the NIC keeps the fixed MAC of its old address, which blocks that address', async () => {
+  it('replacing an address warns if the NIC keeps a MAC that is tied to the old address, which nobody else can then use', async () => {
     const { patch, put, post, remove, replace } = await start({ nic: 'eth0' });
     const changed = await patch('/networks/lan', { ranges: [OLD, NEW], fixed_macs: { [OLD]: MAC } });
     assert.equal(changed.status, 200, changed.text);
@@ -176,7 +176,7 @@ describe('replacing an address', () => {
     assert.equal((await other()).body.ip, OLD);
   });
 
-  it('a replacement points to the declaration that changes an address and its fixed MAC together', async () => {
+  it('replacing an address with one that is tied to another MAC is refused, with a command that changes both', async () => {
     const { patch, put, replace } = await start({ nic: 'eth0' });
     await patch('/networks/lan', { fixed_macs: { [OLD]: MAC, [NEW]: OTHER_MAC } });
     const { code, error } = (await replace([NEW])).body;
@@ -186,13 +186,13 @@ describe('replacing an address', () => {
     assert.deepEqual([ipsOf(body), body.nics[0].mac, headers.warning], [{ eth0: [NEW] }, OTHER_MAC, undefined]);
   });
 
-  it('a replacement derives a missing MAC from the new address', async () => {
+  it('a NIC with mac=auto and no MAC yet gets a MAC derived from its replacement address', async () => {
     const { declare } = await start({ mac: null });
     const { nics } = await declare('web', [nic('eth0', { ips: [NEW], mac: 'auto' })], { replace: true });
     assert.equal(nics[0].mac, '02:69:0a:01:00:32');
   });
 
-  it("a declaration changes a VM's address only with replace, also into another network", async () => {
+  it('PUT of a VM changes an existing address only with replace=true, which also allows another network', async () => {
     const { declare, put, stored, reserved } = await start();
     const replaced = await declare('web', [nic('eth0', { ips: [NEW] })], { replace: true, hostname: 'new' });
     assert.deepEqual(ipsOf(replaced), { eth0: [NEW] });

@@ -63,7 +63,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(vm), { eth0: ['10.1.0.2'], extra: ['10.1.0.50'], ha: ['10.2.0.9'] });
   });
 
-  it('PUT of a VM does not release an address that became floating or that another VM adopted', async () => {
+  it('PUT of a VM does not release an omitted address that has become floating or now belongs to another VM', async () => {
     const { declare, post, patch } = await startVmSite();
     const before = await declare('a', [nic('vip'), nic('eth1', WAN)]);
     await post('/allocations', { network: 'lan', vm_id: 'a', nic: 'vip', ip: '10.1.0.2', floating: true });
@@ -72,7 +72,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await declare('b', [nic('eth0')])), { eth0: ['10.1.0.3'], eth1: ['10.2.0.2'] });
   });
 
-  it("PUT of a VM adopts a hook's unnamed address by its MAC, with its ID, host, and labels", async () => {
+  it('PUT of a VM assigns an address that a hook allocated to the NIC with the same MAC, and keeps its ID, host, and labels', async () => {
     const { declare, give, get } = await startVmSite();
     const { id } = await give({ network: 'lan', vm_id: 'a', mac: MAC, host: 'hv1', labels: { team: 'web' } });
     const vm = await declare('a', [nic('eth0', { mac: 'auto' }), nic('eth1', { mac: MAC })]);
@@ -81,7 +81,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual([body.nic, body.host, body.labels?.team], ['eth1', 'hv1', 'web']);
   });
 
-  it('a hook gets the address that a PUT declared, by its MAC or as the first NIC', async () => {
+  it("a hook's request returns the address that PUT gave the VM's NIC with that MAC, or the first NIC if it has no MAC", async () => {
     const { declare, post, get, vm } = await startVmSite();
     await declare('web', [nic('eth0', { mac: MAC }), nic('eth1', { mac: OTHER_MAC })]);
     const hook = { network: 'lan', vm_id: 'web' };
@@ -97,7 +97,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await vm('web')), { eth0: ['10.1.0.2'], eth1: ['10.1.0.3'], '': ['10.1.0.4'] });
   });
 
-  it('PUT of a VM adopts an unnamed address without a MAC, but not one with another MAC', async () => {
+  it('PUT of a VM assigns an existing address without a NIC name to a NIC, unless the address has a different MAC', async () => {
     const { declare, give } = await startVmSite();
     await give({ network: 'lan', vm_id: 'a' });
     await give({ network: 'wan', vm_id: 'b', mac: OTHER_MAC });
@@ -111,7 +111,7 @@ describe('PUT /vms/{vm_id}', () => {
     });
   });
 
-  it('PUT of a VM follows the MAC of a renamed NIC, and refuses if name and MAC disagree', async () => {
+  it('PUT of a VM recognizes a renamed NIC by its MAC, and refuses a name and a MAC that belong to different NICs', async () => {
     const { declare, put, vm } = await startVmSite();
     await declare('a', [nic('eth0', { mac: MAC }), nic('eth1', { mac: OTHER_MAC })]);
     const renamed = { eth0: ['10.1.0.2'], ens4: ['10.1.0.3'] };
@@ -121,7 +121,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await vm('a')), renamed);
   });
 
-  it('PUT of a VM allocates requested addresses and from pools, and never replaces an address', async () => {
+  it('PUT of a VM allocates specific addresses or addresses from a pool, and refuses to change an existing address', async () => {
     const { declare, put, patch } = await startVmSite();
     await patch('/networks/wan', { pools: [{ name: 'db', range: '10.2.0.100-10.2.0.109' }] });
     const nics = [
@@ -245,7 +245,7 @@ describe('a VM on a host', () => {
     assert.equal((await remove('/vms/a?host=hv2')).status, 200);
   });
 
-  it('a VM loses no address to a PUT that begins, ends, or arrives during a migration', async () => {
+  it('PUT of a VM is refused if it would release an address while a migration begins, runs, or ends', async () => {
     const { declare, put, vm, limit } = await startVmSite();
     const both = [...NICS, nic('eth1', WAN)];
     const refuses = async (body: object) => {
@@ -365,7 +365,7 @@ describe('addresses with the same NIC name and different MACs', () => {
   const macsOf = ({ nics }: Vm) => nics.map(({ mac, addresses }) => [mac, ...addresses.map(({ ip }) => ip)]);
 
   for (const name of [undefined, 'eth0']) {
-    it(`one NIC name with two MACs is two NICs, which a configuration needs named (${name ?? 'unnamed'})`, async () => {
+    it(`a VM's addresses with one NIC name but two MACs count as two NICs, and its config needs a NIC chosen (${name ?? 'unnamed'})`, async () => {
       const { declare, give, get, vm } = await startVmSite();
       await give({ network: 'lan', vm_id: 'a', nic: name, mac: MAC });
       await give({ network: 'wan', vm_id: 'a', nic: name, mac: OTHER_MAC });
@@ -383,7 +383,7 @@ describe('addresses with the same NIC name and different MACs', () => {
     });
   }
 
-  it('addresses with one NIC name and different MACs become one NIC only if a PUT picks the MAC', async () => {
+  it('PUT of a VM merges addresses with one NIC name and different MACs only if the request says which MAC to use', async () => {
     const { declare, put, give } = await startVmSite();
     await give({ network: 'lan', vm_id: 'a', nic: 'eth0', mac: MAC });
     await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: OTHER_MAC });
@@ -394,7 +394,7 @@ describe('addresses with the same NIC name and different MACs', () => {
     ]);
   });
 
-  it('addresses with one NIC name stay one NIC if the extra ones are floating or have no MAC', async () => {
+  it("a VM's addresses with the same NIC name count as one NIC if only a floating address has a different MAC", async () => {
     const { give, vm } = await startVmSite();
     await give({ network: 'lan', vm_id: 'a', nic: 'eth0', ip: '10.1.0.9', floating: true, mac: OTHER_MAC });
     await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: MAC });
@@ -413,7 +413,7 @@ describe('a VM during a renumbering', () => {
     return site;
   }
 
-  it('a VM keeps both addresses, whatever a PUT lists, until the renumbering releases one', async () => {
+  it('during a renumbering, a VM keeps both its old and its new address, whatever networks a PUT lists', async () => {
     const { declare, post } = await renumbered((site) => site.declare('a', [nic('eth0')]));
     for (const nics of [[nic('eth0')], [nic('eth0', WAN)], [nic('eth0', { networks: ['lan', 'wan'] })], []]) {
       const addresses = (await declare('a', nics)).nics[0]!.addresses.map(({ ip, replaced_by }) => [ip, replaced_by]);
@@ -427,7 +427,7 @@ describe('a VM during a renumbering', () => {
     assert.deepEqual(ipsOf(await declare('b', [nic('eth0')])), { eth0: ['10.2.0.3'] });
   });
 
-  it('in a renumbering, a PUT that adopts one address renames both, so that they stay a pair', async () => {
+  it("during a renumbering, a PUT that names a VM's NIC applies that name to both the old and the new address", async () => {
     const { declare, post, ips } = await renumbered(({ give }) => give({ network: 'lan', vm_id: 'a', mac: MAC }));
     assert.deepEqual(ipsOf(await declare('a', [nic('eth0', { mac: MAC })])), { eth0: ['10.1.0.2', '10.2.0.2'] });
     await post('/networks/lan/renumbering/confirm', { vm_ids: ['a'] });
@@ -447,7 +447,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assertError(await remove('/vms/a'), 404, 'allocation_not_found');
   });
 
-  it('deleting a VM instance that has been replaced by another releases nothing', async () => {
+  it('deleting a VM with an outdated ?instance= releases nothing, because a newer instance now uses the VM ID', async () => {
     const { declare, give, remove, ips, feed } = await startVmSite();
     await declare('a?instance=old', [nic('eth0')]);
     await give({ network: 'wan', vm_id: 'a', nic: 'extra' });
@@ -462,7 +462,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('deleting a VM releases everything unless both the PUT and the DELETE name an instance', async () => {
+  it('deleting a VM releases all its addresses if either the PUT or the DELETE has no ?instance=', async () => {
     const { declare, remove, ips } = await startVmSite();
     await declare('a?instance=one', [nic('eth0')]);
     await declare('b', [nic('eth0')]);
@@ -471,7 +471,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('deleting a replaced instance releases its addresses in a VRF that its successor does not use', async () => {
+  it('deleting an old instance of a VM releases its addresses in a VRF that the newer instance does not use', async () => {
     const { add, declare, remove, vm } = await startVmSite();
     await add('10.3.0.0/24', { name: 'far', vrf: 'blue', gateway: 'first' });
     await declare('a?instance=old', [nic('eth0')]);
@@ -480,7 +480,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await vm('a')), { eth0: ['10.3.0.2'] });
   });
 
-  it("floating and unlisted addresses follow their VM's instance, but not to another VM", async () => {
+  it('deleting a VM by ?instance= also covers its floating addresses, but a floating address that moves loses that instance', async () => {
     const { declare, give, post, remove, ips } = await startVmSite();
     const floating = { network: 'wan', nic: 'ha', ip: '10.2.0.9', floating: true };
     await give({ ...floating, vm_id: 'a' });
@@ -499,7 +499,7 @@ describe('DELETE /vms/{vm_id}', () => {
 });
 
 describe('GET /vms/{vm_id}/config', () => {
-  it("a VM's config has only the new address in a renumbering, and only the old one in an abort", async () => {
+  it("a VM's guest configuration has only the new address during a renumbering, and only the old one after an abort", async () => {
     const { declare, post, get, pass, renumberingJob } = await startVmSite();
     await declare('a', [nic('eth0')]);
     await post('/networks/lan/renumbering', { to: 'wan' });
