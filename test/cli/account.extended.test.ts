@@ -19,7 +19,7 @@ describe('the labels of an account', () => {
     assert.deepEqual(await importing('key,labels\naws:1,"team=db,cost=7"\n'), [{ team: 'db', cost: '7' }]);
   });
 
-  it("an import keeps an account's labels, with a warning, if the column holds something else", async () => {
+  it("account import warns and keeps an account's labels if the labels column is not in key=value form", async () => {
     await output('account', 'set', 'aws:1', '--labels', 'team=web');
     writeFileSync(join(dir, 'other.csv'), 'key,name,labels\naws:1,shop,production\n');
     assert.match((await run('account', 'import', 'other.csv')).stderr, /Ignored the labels in line 2/);

@@ -53,7 +53,7 @@ it('a VM can request its own address during the cool-down, even in a full networ
 });
 
 describe('a sticky address', () => {
-  it('a sticky address goes to a new VM only after addresses that have been free for longer', async (t) => {
+  it('an address that is kept for its previous VM goes to a new VM only after addresses that have been free for longer', async (t) => {
     const { allocate, release } = await start(t, [], '10.0.1.0/29');
     const given = [];
     for (let n = 0; n < 10; n++) {
@@ -63,7 +63,7 @@ describe('a sticky address', () => {
     assert.equal(given.join(''), '2345623456');
   });
 
-  it('a sticky address shows its last owner, and is refused to other VMs with advice on how to get it', async (t) => {
+  it('an address that is kept for its previous VM is refused to another VM, with advice on how to get it anyway', async (t) => {
     const { allocate, release, run, follow, listed } = await start(t);
     await allocate({ vm_id: 'old', ip: '10.0.1.50' });
     await release('old');
@@ -149,7 +149,7 @@ describe('a reservation that does not take effect by itself', () => {
     assert.match((await run('reservation add 10.0.1.1 --vm alder')).stderr, /cannot get 10.0.1.1 .*it is the gateway/);
   });
 
-  it('a warning names the unused reservation when its VM gets another address', async (t) => {
+  it('a VM that gets an address other than the one reserved for it causes a warning that names the reservation', async (t) => {
     const { run, allocate } = await start(t, [RANGE]);
     await run('reservation add 10.0.1.50 --vm alder');
     const expected = /10.0.1.50 is reserved for alder, but was not chosen: it is outside the ranges/;
@@ -163,13 +163,13 @@ describe('a reservation that does not take effect by itself', () => {
 describe('an address that is entered for a MAC without a VM', () => {
   const ENTER = `allocate --ip 10.0.1.50 --mac ${MAC} --hostname alder`;
 
-  it("a VM can claim an address entered for its MAC by following the allocate call's warning", async (t) => {
+  it("if an address was entered for a VM's MAC, allocating another prints a command that gives the VM the entered address", async (t) => {
     const { allocate, follow, listed } = await start(t, [ENTER]);
     await follow((await allocate({ vm_id: 'alder', mac: MAC })).warning);
     assert.deepEqual(await listed('alder'), ['10.0.1.50']);
   });
 
-  it("a VM can claim an address entered for its MAC by following the declaration's warning", async (t) => {
+  it("if an address was entered for a VM's MAC, vm set prints a command that gives the VM the entered address", async (t) => {
     const { run, follow, listed } = await start(t, [ENTER]);
     await follow((await run(`vm set alder -n default --mac ${MAC}`)).stderr);
     assert.deepEqual(await listed('alder'), ['eth0 10.0.1.50']);

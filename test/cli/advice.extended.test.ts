@@ -18,7 +18,7 @@ async function assertAdvice(line: string, advice: RegExp): Promise<void> {
   assert.doesNotMatch(stderr, ROUTE_OR_JSON);
 }
 
-it('the advice for a change that stopped halfway says that part of it is done', () => {
+it('the error for a change that stopped halfway says that part of the change was made', () => {
   const details = { network: 'lan', count: 1, is_incomplete: true };
   const error = new ApiError({ status: 409, code: 'network_in_use', error: 'In use', details });
   assert.match(
@@ -94,7 +94,7 @@ describe('an error of the service advises commands and flags:', () => {
 });
 
 describe('the advice of serve for a gateway outside its network', () => {
-  it("following serve's advice for a gateway outside its network sets that gateway", async (t) => {
+  it('serve refuses a gateway outside the network, and advises a command that does set such a gateway', async (t) => {
     const settings = { memory: true, network: '203.0.113.80/29' };
     const refusal = await startService({ ...settings, gateway: '198.51.100.1' }).then(
       () => assert.fail('started'),

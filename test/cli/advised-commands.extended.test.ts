@@ -146,7 +146,7 @@ describe('the advice in messages', () => {
     );
   });
 
-  it('the message scanner finds invalid commands, destructive commands, and lone flags in advice', () => {
+  it('the scan of error messages for advice detects invalid commands, destructive commands, and flags without a command', () => {
     for (const line of [
       'ippool serve --gateway-on-link',
       'ippool network grow a',
@@ -169,7 +169,7 @@ describe('the advice in messages', () => {
     );
   });
 
-  it('advice that can release, move, or delete something has a test that follows it', () => {
+  it('every message that advises a command to release, move, or delete something has a test that runs the command', () => {
     const advised = strings.flatMap(({ file, text }) =>
       NOT_ADVICE.test(file) ? [] : destructiveIn(text).map((words) => `${file}: ${words}`),
     );
@@ -207,7 +207,7 @@ describe('the advice in messages', () => {
     assert.deepEqual(wrong, []);
   });
 
-  it('the advice for common service errors fits every command that can get them', () => {
+  it('the advice for common service errors names only flags that the failed command accepts', () => {
     const errors = [
       { code: 'ambiguous_vrf', details: { candidates: [{ vrf: 'red' }, { vrf: 'blue' }] } },
       { code: 'network_not_found', details: { network: 'default' } },

@@ -125,7 +125,7 @@ describe('ippool reconcile', () => {
     assert.match(stderr, /\(unsafe_reconcile\)\n$/);
   });
 
-  it("reconcile --host touches only that host's VMs, and reconcile warns without the flag", async () => {
+  it("reconcile --host releases only that host's VMs, and reconcile warns if --host seems to be missing", async () => {
     await output('network', 'add', '10.54.0.0/24', '--name', 'two');
     const hosts = { a1: 'h1', a2: 'h1', b1: 'h2' };
     for (const [vm, host] of Object.entries(hosts)) await output('allocate', '-n', 'two', '--vm', vm, '--host', host);
@@ -153,7 +153,7 @@ describe('ippool reconcile', () => {
     assert.deepEqual([await vmsOf('h1'), await vmsOf('h2')], [null, ['b1']]);
   });
 
-  it('show, status, and why display the leak marks of reconcile, with advice that names the host', async () => {
+  it("show, status, and why report a VM that reconcile found missing, with advice that names the VM's host", async () => {
     await output('network', 'add', '10.59.0.0/24', '--name', 'marked');
     for (const [vm, host] of Object.entries({ fir: 'h5', oak: 'h5', elm: 'h6' }))
       await output('allocate', '-n', 'marked', '--vm', vm, '--host', host);
@@ -192,7 +192,7 @@ describe('ippool reconcile', () => {
 });
 
 describe('a host without an agent', () => {
-  it('errors about a host without an agent advise vm move --force instead of declare-dead', async () => {
+  it('moving a VM off a host without an agent is refused with the advice to use --force, not to declare the host dead', async () => {
     await output('network', 'add', '10.55.0.0/24', '--name', 'hooked');
     await output('allocate', '-n', 'hooked', '--vm', 'hooked1', '--host', 'h8');
     const run = (line: string) => ippool([...line.split(' '), '--server', server.url], { cwd: dir });

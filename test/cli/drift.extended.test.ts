@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { ippool, startService } from './in-process.ts';
 
-it('ippool drift imports a site, shows how it changes, and fails for CI until that is ignored', async (t) => {
+it('ippool drift imports discovered networks, reports later changes, and exits with an error until they are ignored', async (t) => {
   const server = await startService();
   t.after(() => server.stop());
   const { discovery, drift } = new Client({ server: server.url });

@@ -17,14 +17,14 @@ async function listed(cidrs: string[], length: number, limit?: number) {
 }
 
 describe('a list of blocks on the command line', () => {
-  it('listing blocks fails only if there are too many and the limit has been passed', async () => {
+  it("listing a container's blocks fails if they are practically endless, unless a limit ends the list first", async () => {
     assert.deepEqual(await listed(['fd00::/32'], 64), [4, 'usage']);
     assert.deepEqual(await listed(['fd00::/40', 'fd00:1::/64'], 64), [4, 'usage']);
     assert.deepEqual(await listed(['fd00::/32'], 64, 10), [10]);
     assert.deepEqual(await listed(['10.0.0.0/8'], 32), [10]);
   });
 
-  it('the list of blocks is complete if few blocks of a large container have the requested status', async () => {
+  it('listing the blocks of a huge container succeeds if only a few blocks have the requested status', async () => {
     assert.deepEqual(await listed(['fd00::/47', 'fd00:1::/80'], 64), [10]);
   });
 });

@@ -17,7 +17,7 @@ async function start(t: TestContext) {
 }
 
 describe('ippool fenced-group', () => {
-  it('fenced-group sets, lists, shows, and deletes a group of VMs given by host name or UUID', async (t) => {
+  it('ippool fenced-group sets, lists, shows, and deletes a group of high-availability VMs, given by host name or UUID', async (t) => {
     const { run, hv1 } = await start(t);
     await run(`set ha --hosts hv2,hv1 --vms shop,${UUID.toUpperCase()}`);
     assert.deepEqual(JSON.parse((await run('show ha --json')).stdout), {

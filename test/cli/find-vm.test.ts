@@ -23,7 +23,7 @@ describe('a host name in place of the ID of a VM', () => {
     }
   });
 
-  it("-o name lists nothing for a VM's host name, because other commands act on that output", async () => {
+  it('list and history with -o name print nothing for --vm HOSTNAME, because scripts act on that output', async () => {
     for (const command of ['list', 'history']) {
       const { code, stdout, stderr } = await run(command, '--vm', 'mail', '-o', 'name');
       assert.deepEqual([code, stdout], [0, ''], command);
@@ -61,7 +61,7 @@ describe('a host name in place of the ID of a VM', () => {
     assert.deepEqual(await owners('history', '--vm', 'gone'), ['id-6']);
   });
 
-  it('a command that takes a host name as a new VM ID warns, and names the right command', async () => {
+  it("a command warns if the VM ID that it is given is another VM's host name, and prints the command for that other VM", async () => {
     await declare('id-7', 'shop');
     assert.equal((await run('why', 'shop')).stderr, '');
     for (const command of [
@@ -85,7 +85,7 @@ describe('a host name in place of the ID of a VM', () => {
   });
 
   for (const count of [1, 20])
-    it(`a file with ${count} rows that uses a host name as a VM ID causes a warning`, async () => {
+    it(`allocate --from warns if a vm_id is another VM's host name, in a file with ${count} rows`, async () => {
       await output('network', 'add', `10.60.${count}.0/24`, '--name', `rows${count}`);
       const rows = ['vm_id', 'shop', ...Array.from({ length: count - 1 }, (_, n) => `row${n}`)];
       writeFileSync(join(dir, 'rows.csv'), rows.join('\n'));

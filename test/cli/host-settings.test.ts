@@ -27,7 +27,7 @@ async function start(t: TestContext, options = {}) {
 }
 
 describe('the settings of hosts', () => {
-  it("an agent reports its host's settings, except to a service that refuses them", async (t) => {
+  it("an agent reports its host's settings, and omits them if an older service refuses that field", async (t) => {
     const { admin, url, secret } = await start(t);
     const settingsOf = async (host: string, change: object = {}) => {
       const hv = new Hypervisor(t, host, url, { token: secret });
@@ -91,7 +91,7 @@ describe('the settings of hosts', () => {
     );
   });
 
-  it('a join secret can read only the settings of other live hosts in its own networks', async (t) => {
+  it('a joining host can read the settings of other hosts only if they are not dead and serve the same networks', async (t) => {
     const { admin, clientWith, report } = await start(t);
     for (const host of ['hv1', 'hv2', 'gone']) await report(host, { lan: STRICT, dmz: PLAIN });
     await admin.hosts.declareDead('gone', { force: true });

@@ -87,7 +87,7 @@ describe('ippool journal repair', () => {
     });
   }
 
-  it('journal repair names the lost record, keeps the history, and makes networks wait for agents', async () => {
+  it('journal repair names the record that it drops, keeps the history, and delays allocations until the agents have reported', async () => {
     const data = damaged(/"vm_id":"lost"/);
     const lost = await repair(data, '--accept-loss');
     assert.equal(lost.length, 1);
@@ -100,7 +100,7 @@ describe('ippool journal repair', () => {
     });
   });
 
-  it('journal repair shows the loss before it advises accepting it, and then keeps the other VMs', async () => {
+  it('journal repair shows which allocation would be lost before it advises --accept-loss, and keeps the other VMs', async () => {
     const data = damaged(/"vm_id":"lost"/);
     const journal = readFileSync(join(data, 'journal-0.jsonl'));
     const { stderr } = await repairAsAdvised(data);
@@ -116,14 +116,14 @@ describe('ippool journal repair', () => {
     assert.deepEqual(await serving(data, vmsOf), ['edited', 'last', 'lost']);
   });
 
-  it('journal repair keeps a network deleted if one of its release records is lost', async () => {
+  it('journal repair keeps a deleted network deleted, and unrestorable, if the record of one of its releases is lost', async () => {
     const data = damaged(/"ip_released".*"vm_id":"b"/);
     assert.equal((await repair(data, '--accept-loss')).length, 1);
     const { status, body } = await serving(data, (ask) => ask('POST', '/networks/lab/restore'));
     assert.deepEqual([status, body.code], [409, 'history_incomplete']);
   });
 
-  it('journal repair keeps a network and its allocations if the deletion record is lost', async () => {
+  it("journal repair keeps a network and its allocations if the record of the network's deletion is lost", async () => {
     const data = damaged(/"type":"network_removed"/);
     await repair(data, '--accept-loss');
     assert.deepEqual(await serving(data, vmsOf), ['a', 'b', 'c', 'edited', 'last', 'lost']);

@@ -99,7 +99,7 @@ describe('canonicalArguments', () => {
       assert.equal(normalize(line.split(' '), add).join(' '), normal));
   }
 
-  it('the argument parser keeps an empty flag value only where it has a meaning', () => {
+  it('the argument parser keeps an empty value for a flag such as --description, but refuses it for --network', () => {
     assert.deepEqual(normalize(['x', '-d', ''], add), ['--description=', '--', 'x']);
     assert.throws(() => normalize(['x', '--network', ''], add), /--network has an empty value/);
     assert.throws(() => normalize(['x', '--network='], add), /--network has an empty value/);

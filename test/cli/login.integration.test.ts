@@ -84,7 +84,7 @@ describe('ippool login', () => {
     assert.equal(readLogin(env)?.token, token);
   });
 
-  it('login asks for no token if the service needs none, and warns of a variable that overrides it', async () => {
+  it('login asks for no token if the service needs none, and warns if IPPOOL_SERVER overrides the saved login', async () => {
     const env = { ...loggedIn(), IPPOOL_SERVER: service.url };
     assertEnds(await ippool(['login', open.url], { env }), 0, 'unset IPPOOL_SERVER');
     assert.deepEqual(readLogin(env), { server: open.url, path: loginPath(env) });

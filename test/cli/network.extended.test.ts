@@ -53,7 +53,7 @@ describe('ippool network', () => {
     await output('network', 'delete', 'site', 'racks');
   });
 
-  it('ippool network carves networks from a container', async () => {
+  it('ippool network carve allocates networks from a container', async () => {
     await output('network', 'add', '10.57.0.0/16', '--container', '--name', 'region');
     const carve = (...args: string[]) => output('network', 'carve', 'region', ...args);
     const table = await carve('--hosts', '50', '--name', 'racks', '-k', '2', '-g', 'first');

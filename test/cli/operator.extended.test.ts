@@ -138,7 +138,7 @@ describe('ippool pool', () => {
 });
 
 describe('ippool verify --online', () => {
-  it('verify --online says what it has compared', async () => {
+  it('verify --online prints how many networks and allocations it has checked', async () => {
     const text = await output('verify', '--online');
     assert.match(
       text,

@@ -41,7 +41,7 @@ describe('a plan file is declarative', () => {
     'a container': [[box, { parent_ref: 'box', purpose: 'dmz' }], { parent_ref: 'box', purpose: 'dmz' }],
   } as const;
   for (const [what, [requirements, line]] of Object.entries(cases)) {
-    it(`a plan file with ${what} changes nothing when rerun, and a new line adds one network`, async (t) => {
+    it(`applying a subnet plan with ${what} again changes nothing, and a line added to the file adds one network`, async (t) => {
       const { run, plan, cidrs } = await start(t);
       const file = { supernet, requirements };
       await plan(file, '--apply');
@@ -77,7 +77,7 @@ describe('a plan file is declarative', () => {
     assert.match(await plan(file, '--apply'), /Nothing was changed/);
   });
 
-  it('a plan refuses an existing named network that is now too small', async (t) => {
+  it('a subnet plan is refused if it now asks for more hosts than its existing network of that name can hold', async (t) => {
     const { plan } = await start(t);
     await plan({ supernet, requirements: [{ name: 'db', min_hosts: 50 }] }, '--apply');
     assert.match(
@@ -86,7 +86,7 @@ describe('a plan file is declarative', () => {
     );
   });
 
-  it('a plan notices if its place in an existing container is taken before it is applied', async (t) => {
+  it('applying a saved plan is refused if another network has since taken the planned space in a container', async (t) => {
     const { run, plan, save } = await start(t);
     await plan({ supernet, requirements: [box] }, '--apply');
     const id = await save({ supernet, requirements: [box, { name: 'web', parent_ref: 'box', prefix_length: 24 }] });

@@ -216,7 +216,7 @@ describe('the problems of ippool status', () => {
   });
 
   for (const [kind, { cause, shows, vm, flags = '' }] of Object.entries(PROBLEMS)) {
-    it(`all views report the problem ${kind}, and the advice ${shows ? 'explains' : 'ends'} it without harming other VMs`, async (t) => {
+    it(`status, doctor, and why report the problem ${kind}, and the advised command ${shows ? 'explains' : 'ends'} it without harming other VMs`, async (t) => {
       const site = await start(t);
       const { run, problems, bystanders } = site;
       const before = await bystanders();
@@ -249,7 +249,7 @@ describe('the problems of ippool status', () => {
     });
   }
 
-  it('status does not report a router, a laptop, or a host that only runs scripts', async (t) => {
+  it('status reports no problem for a router, a laptop, or a host that allocates by script without an agent', async (t) => {
     const { run, see } = await start(t);
     await see({ ip: '10.9.0.1', mac: macOf(6) }, { ip: '10.9.0.77', mac: macOf(7) });
     assert.deepEqual(await run('status --check'), { code: 0, stdout: '', stderr: '' });
@@ -258,14 +258,14 @@ describe('the problems of ippool status', () => {
     assert.equal((await run('why micro')).code, 0);
   });
 
-  it("status reports a script-only host whose name resembles an agent's name", async (t) => {
+  it('status reports a host without an agent if its name resembles the name of a host with an agent', async (t) => {
     const { run, admin } = await start(t);
     await admin.allocations.create({ network: 'lan', vm_id: 'stray', host: 'hv1.example.com' });
     for (const line of ['status --check', 'check --severity info'])
       assert.match((await run(line)).stdout, /hv1\.example\.com/);
   });
 
-  it('status shows a powered-off machine in one row, unless that row is ignored or a program reads it', async (t) => {
+  it('status reports a powered-off machine as one problem, although both its agent and its cluster node are down', async (t) => {
     const site = await start(t);
     const { run, problems, register, hv1, silenceHv1 } = site;
     await register(3);
@@ -288,7 +288,7 @@ describe('the problems of ippool status', () => {
     assert.equal((await run('status --check --ignore hosts_offline,member_unhealthy')).code, 0);
   });
 
-  it('status warns about a suspected leak after a day, until its mark is cleared', async (t) => {
+  it('status warns about a VM that has been missing for a day, until the VM asks for its address again', async (t) => {
     const site = await start(t);
     await markLeak(site);
     site.app.pass(DAY_MS + HOUR_MS);

@@ -9,7 +9,7 @@ import { startProvider } from '../support/oidc.ts';
 import { startServer } from '../support/server.ts';
 import { eventually, until } from '../support/until.ts';
 
-it('two people approve a proposal on the command line, and a backup keeps it with its policy', async (t) => {
+it('two people approve a proposed change on the command line, and a backup keeps the proposal and the approval policy', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-proposal-'));
   t.after(() => rmSync(dir, { recursive: true, force: true }));
   const { issuer, audience, sign, stop } = await startProvider('http://127.0.0.1:1/login/callback');

@@ -7,7 +7,7 @@ import { served } from './served.ts';
 
 const { dir, output, run: attempt, server } = served();
 
-it('ippool proposes subnets for plans, networks, and drift, each only with --apply', async () => {
+it('the CLI proposes to create cloud subnets for plans, networks, and drift only if --apply is given', async () => {
   const { networks, plans } = new Client({ server: server.url });
   const run = (words: string) => output(...words.split(' '));
   await networks.add({ cidr: '10.1.2.0/24', name: 'lost', account: 'onprem:fake-1', region: 'region-1' });
@@ -39,7 +39,7 @@ function planFile(requirement: object): string {
   return file;
 }
 
-it('ippool plan shows the cloud calls for a file that sets realize, and reports what it did', async () => {
+it('ippool plan previews the cloud API calls for a file that asks for cloud subnets, and reports what --apply did', async () => {
   const file = planFile({ name: 'db', prefix_length: 24 });
   assert.match(
     await output('plan', file),
@@ -65,7 +65,7 @@ it('ippool plan prints only the layout on stdout', async () => {
   assert.deepEqual([saved.stdout, applied.stdout], [layout, layout]);
 });
 
-it('ippool says that nobody can approve without OpenID Connect, and its advice works', async () => {
+it('without OpenID Connect, the CLI warns that nobody can approve a proposal, and prints commands that solve this', async () => {
   const run = (words: string) => output(...words.split(' '));
   const carve = 'network carve 10.1.4.0/22 --length 26 --name app --realize --provider lab';
   assert.match(await run(carve), /^Nobody can approve .*--oidc-issuer/m);

@@ -10,7 +10,7 @@ import { startServer } from '../support/server.ts';
 
 const VMS = 2000;
 
-it('ippool renumber continues after kill -9, and is part of a backup', async (t) => {
+it('a renumbering in progress continues after the server is killed, and is included in a backup', async (t) => {
   const cwd = mkdtempSync(join(tmpdir(), 'ippool-renumber-'));
   const serve = () => startServer({ args: ['--data', join(cwd, 'data'), '--network', '10.1.0.0/16'] });
   let server = await serve();

@@ -42,7 +42,7 @@ async function cutOffHost(t: TestContext): Promise<LibvirtHost> {
 }
 
 describe('a refused start', () => {
-  it('a VM start that fails without the service advises recovery before ippool force', async (t) => {
+  it('a VM start that fails because the service is down advises restoring the service before using ippool force', async (t) => {
     const hv2 = await cutOffHost(t);
     await assert.rejects(hv2.start(2), /ippool setup server --restore FOLDER.*ippool force/);
   });
@@ -52,20 +52,20 @@ describe('host declare-dead', () => {
   const remedy = (server: string, deadHost?: string) =>
     unreachableRemedy('http://127.0.0.1:8080', {}, { deadHost, agent: withDefaults({ server, bindings: [] }) });
 
-  it('declare-dead says that the service ran on the dead host, and does not advise logging in there', async (t) => {
+  it('host declare-dead explains that the unreachable service ran on the dead host, and does not advise logging in there', async (t) => {
     const text = await remedy(await deadUrl(t), 'localhost');
     assert.match(text, /ran on localhost/);
     assert.match(text, RECOVERY);
     assert.doesNotMatch(text, /ippool login/);
   });
 
-  it('declare-dead advises recovery first if --server points to the dead host', async (t) => {
+  it('host declare-dead advises recovering the service first if --server points to the dead host', async (t) => {
     const { code, stderr } = await ippool(['host', 'declare-dead', 'localhost', '--server', await deadUrl(t)]);
     assert.equal(code, 3);
     assert.match(stderr, /ran on localhost\. Recover it first/);
   });
 
-  it('declare-dead mentions recovery as an option if the service may have run elsewhere', async () => {
+  it('host declare-dead mentions recovery only as an option if the unreachable service may have run on another host', async () => {
     const server = 'https://192.0.2.1:8080';
     const agent = withDefaults({ server, bindings: [] });
     const text = await unreachableRemedy(server, {}, { deadHost: '192.0.2.2', agent });
@@ -73,7 +73,7 @@ describe('host declare-dead', () => {
     assert.doesNotMatch(text, /ran on/);
   });
 
-  it('declare-dead still advises a login while the service responds', async (t) => {
+  it('the error of host declare-dead advises ippool login if the service still responds', async (t) => {
     const { url } = await listen(t);
     assert.match(await remedy(url, 'localhost'), /run ippool login https:/);
   });
@@ -114,7 +114,7 @@ describe('after the restore, while hv3 has the old URL', () => {
     return { ...site, hv2, done };
   }
 
-  it('after a restore, blocked requests name the host with the old URL, and how to reconnect it', async (t) => {
+  it("after a restore, an allocation that waits for an agent names the agent's host, and how to give it the new service URL", async (t) => {
     const { admin, hv2, done } = await start(t);
     await assert.rejects(
       admin.allocations.create({ network: 'lan', vm_id: 'a' }),

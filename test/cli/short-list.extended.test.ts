@@ -31,7 +31,7 @@ async function setUp(t: TestContext) {
 }
 
 describe('list and vm list in a terminal', () => {
-  it('short lists show name, address, host, state, and age, however wide the terminal is', async (t) => {
+  it('in a terminal, list and vm list show name, address, host, state, and age, whatever the width', async (t) => {
     const { table, allocate } = await setUp(t);
     await allocate({ vm_id: UUID, hostname: 'web1', host: 'hv1', mac: 'auto', description: 'The shop' });
     await allocate({ vm_id: 'vm-2' });
@@ -44,7 +44,7 @@ describe('list and vm list in a terminal', () => {
         ]);
   });
 
-  it('lists show the remaining columns with -o wide, and always show the sort column', async (t) => {
+  it('in a terminal, list and vm list show more columns with -o wide, and always show the sort column', async (t) => {
     const { table, allocate } = await setUp(t);
     const description = 'A description that is much too long for a narrow terminal';
     const { id, mac } = await allocate({ vm_id: UUID, hostname: 'web1', mac: 'auto', ttl: 3600, description });
@@ -54,7 +54,7 @@ describe('list and vm list in a terminal', () => {
     assert.deepEqual((await table('list --sort expires_at'))[0], ['Name', 'Address', 'State', 'Age', 'Expires']);
   });
 
-  it('short lists keep all five columns and whole addresses beside long names', async (t) => {
+  it('in a terminal, list and vm list shorten long names to keep all five columns and whole addresses', async (t) => {
     const { client, table, allocate } = await setUp(t);
     const long = { hostname: 'n'.repeat(63), host: 'h'.repeat(63) };
     await client.networks.update('default', { unique_mac: true });
@@ -73,7 +73,7 @@ describe('list and vm list in a terminal', () => {
     assert.deepEqual(second, ['', `${SIX}:def0`]);
   });
 
-  it('short lists truncate the host rather than a UUID, which people copy', async (t) => {
+  it('in a terminal, list and vm list truncate the host rather than a UUID, which people copy', async (t) => {
     const { table, allocate } = await setUp(t);
     await allocate({ vm_id: UUID, host: 'hypervisor-12.example.com' });
     for (const command of COMMANDS) {
@@ -83,13 +83,13 @@ describe('list and vm list in a terminal', () => {
     }
   });
 
-  it('short lists name an allocation without a VM by its description', async (t) => {
+  it('in a terminal, list shows the description as the name of an allocation without a VM', async (t) => {
     const { table, allocate } = await setUp(t);
     await allocate({ description: 'Load balancer' });
     assert.deepEqual((await table('list'))[1], ['Load balancer', '10.50.0.2', 'allocated', 'AGE']);
   });
 
-  it('short lists show a suspected leak as "missing"', async (t) => {
+  it('in a terminal, list and vm list show a VM that reconcile did not find as "missing"', async (t) => {
     const { client, table, allocate } = await setUp(t);
     await allocate({ vm_id: 'gone' });
     await client.reconcile({ live: [], dry_run: true, force: true });
@@ -97,7 +97,7 @@ describe('list and vm list in a terminal', () => {
       assert.deepEqual((await table(command))[1], ['gone', '10.50.0.2', 'missing', 'AGE']);
   });
 
-  it('short lists never truncate an address, even in a late row or a narrow terminal', async (t) => {
+  it('list and vm list never truncate an address, even in a late row or a narrow terminal', async (t) => {
     const { client, output, table, allocate } = await setUp(t);
     const requests = Array.from({ length: 1001 }, (_, at) => ({ network: 'default', vm_id: `${UUID}-${at}` }));
     await client.allocations.bulk({ requests });
@@ -111,7 +111,7 @@ describe('list and vm list in a terminal', () => {
     }
   });
 
-  it('short lists distinguish one address in two VRFs, and show states other than allocated', async (t) => {
+  it('in a terminal, list and vm list show the VRF of an ambiguous address, and states such as released and migrating', async (t) => {
     const { client, table, allocate } = await setUp(t);
     const { id: network } = await client.networks.add({ cidr: '10.50.0.0/24', vrf: 'lab' });
     await allocate({ vm_id: 'a', ip: '10.50.0.7' });
@@ -126,7 +126,7 @@ describe('list and vm list in a terminal', () => {
     for (const command of COMMANDS) assert.equal((await table(`${command} -n six`))[1]?.[3], 'migrating');
   });
 
-  it('short lists sort by their own columns, and piped output stays unchanged', async (t) => {
+  it('list and vm list keep their former columns when piped, and vm list can be sorted by name', async (t) => {
     const { output, allocate } = await setUp(t);
     const { id, allocated_at } = await allocate({ vm_id: 'b', hostname: 'mail', host: 'hv1' });
     assert.equal(

@@ -41,7 +41,7 @@ describe('the ippool binary', () => {
     }
   });
 
-  it('a call to a service loads only the command, its parser, and node:http', async () => {
+  it('a CLI command that calls the service loads only its own module, the argument parser, and node:http', async () => {
     const { sources, packages, builtins } = await loadedBy(async (env) => {
       const { code, stderr } = await runCli(['allocate', '-q', '--vm', 'vm-2', '--server', server.url], {
         env,

@@ -18,7 +18,7 @@ describe('fit', () => {
     ]);
   });
 
-  it('a table that is too wide shortens text first, then drops the column with the highest rank', () => {
+  it('a table that is too wide shortens text first, and then drops the least important column', () => {
     assert.deepEqual(widths(22), [
       [0, 8],
       [1, 6],
@@ -55,7 +55,7 @@ describe('fit', () => {
     assert.deepEqual(widths(Infinity).at(-1), [2, 18]);
   });
 
-  it('a narrow table drops the last of several equally ranked columns, but never all of them', () => {
+  it('a narrow table drops the last of several equally important columns, but never all of them', () => {
     const equal = [{ rank: 1 }, { rank: 1 }, { rank: 1 }];
     const found = fit(equal, [['', '', ''], ['123456', '123456', '123456']], 14); // prettier-ignore
     assert.deepEqual([found.length, fit(equal, rows, 5).length], [2, 1]);

@@ -22,7 +22,7 @@ describe('ippool address', () => {
 });
 
 describe('ippool backup and restore', () => {
-  it('backup and restore name the two checksums and a sticky address only in a terminal', async () => {
+  it('backup and restore print shortened checksums and mention sticky addresses in a terminal, but not in a pipe', async () => {
     await output('allocate', '-n', 'default', '--vm', 'gone');
     await output('vm', 'delete', 'gone');
     const file = join(dir, 'words.gz');

@@ -89,7 +89,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     }
   });
 
-  it('in a narrow terminal, history keeps its time columns rather than the queried VM or address', async () => {
+  it('in a narrow terminal, history drops the column of the queried VM or address to keep the From and Until columns', async () => {
     const vm = '7d3f9b1e-8f5c-4a58-9b6e-0d1c2b3a4f51';
     const line = `stty cols 80 && ${ippool} allocate --vm ${vm} && ${ippool} release --vm ${vm} && ${ippool} history`;
     const env = { NO_COLOR: '1', IPPOOL_SERVER: server.url };

@@ -7,7 +7,7 @@ const { json, output, run } = served();
 const HOUR = 3_600_000;
 
 describe('ippool audit', () => {
-  it('ippool audit filters by --user, and says that --actor does not', async () => {
+  it('ippool audit filters by --user, and warns that --actor is not a filter', async () => {
     for (const name of ['bert', 'carl']) await output('allocate', '--vm', name, '--actor', name);
     const usersOf = (entries: AuditEntry[]) => entries.map(({ user }) => user);
     assert.deepEqual(usersOf(await json('audit', '--user', 'bert')), ['bert']);

@@ -65,7 +65,7 @@ describe('ippool --server https://…', () => {
 });
 
 describe('a command with the variables of a server with TLS', () => {
-  it("a command with a TLS server's variables finds that server, and trusts only its certificate", async () => {
+  it("a command run with the server's IPPOOL_PORT and IPPOOL_TLS_CERT connects over TLS, and trusts only that certificate", async () => {
     const { port } = new URL(server.url);
     assertPrints(await runCli(['stats'], { env: { IPPOOL_PORT: port, IPPOOL_TLS_CERT: files.cert } }), /172\.16\.0\.0/);
     const { code, stderr } = await runCli(['stats'], { env: { IPPOOL_PORT: port, IPPOOL_TLS_CERT: others.cert } });

@@ -24,7 +24,7 @@ describe('ippool vm set --replace', () => {
     assert.match(await output('vm set vm-1 --nic eth0 --ip 10.50.0.52 --replace'), /Replaced: +10\.50\.0\.51,/);
   });
 
-  it("vm set --replace suggests the VM's ID for a host name, and ignores no flag", async () => {
+  it("vm set --replace suggests the VM's ID when given a host name, and refuses flags that would have no effect", async () => {
     await output('vm set vm-2 -n default --hostname blog');
     for (const nics of ['', ' -n default'])
       assert.match(await refusal(`vm set blog --ip 10.50.0.60 --replace${nics}`), /host name of VM vm-2/);
@@ -56,7 +56,7 @@ describe('ippool vm move', () => {
 });
 
 describe('ippool vm restore', () => {
-  it('vm restore accepts a host name, unless several VMs have had it or it was also an ID', async () => {
+  it("vm restore finds a deleted VM by host name, unless several VMs had that name or it is also a VM's ID", async () => {
     await output('vm set vm-5 -n default --hostname wiki');
     await output('vm delete vm-5');
     assert.match(await output('vm restore wiki'), /^VM vm-5 restored:/);

@@ -38,7 +38,7 @@ describe('a warning of the service', () => {
     assert.deepEqual([code, stdout, stderr], [0, '[]\n', '{"warning":"Response is Stale"}\n']);
   });
 
-  it('the warning about stale data is omitted if the responses have no data', async (t) => {
+  it('the CLI omits the warning about stale data if the service returned no data at all', async (t) => {
     const server = createServer((request, response) => {
       const isHealth = request.url === '/api/v1/health';
       const refusal = { error: 'No quorum', code: 'store_unavailable', status: 503 };
@@ -62,7 +62,7 @@ describe('a warning of the service', () => {
 });
 
 describe('IPPOOL_URL, which only the hook scripts read', () => {
-  it('IPPOOL_URL causes a warning if the command uses another service that the user has not named', async (t) => {
+  it('a command warns that it ignores IPPOOL_URL if that variable names a different service and no server was chosen', async (t) => {
     const service = await startService();
     t.after(() => service.stop());
     const { url } = service;

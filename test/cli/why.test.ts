@@ -82,7 +82,7 @@ describe('the names of a VM', () => {
     assert.deepEqual([hostname, aliases?.toSorted()], ['web2', ['shop2', 'www']]);
   });
 
-  it('a manually entered VM can be renamed, and a start does not replace its name', async (t) => {
+  it('a manually entered VM can be renamed, and keeps the new name when its hypervisor starts it', async (t) => {
     const { admin, hv1, piped } = await start(t);
     await admin.vms.set('entered', { hostname: 'web2', nics: [{ name: 'eth0', ...nicOf(1) }] });
     const boot = () => hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web2', nics: [nicOf(1)] });
@@ -91,7 +91,7 @@ describe('the names of a VM', () => {
     assert.equal((await boot()).vm.hostname, 'shop2');
   });
 
-  it('a VM loses no address if its name is mistaken for its ID, and ippool why still finds it', async (t) => {
+  it("a command that takes a VM's host name for a VM ID leaves that VM's addresses unchanged", async (t) => {
     const { admin, hv1, piped, follow } = await start(t);
     await hv1.declare(1, { hostname: 'web2', nics: [nicOf(1), nicOf(2)] });
     const before = await admin.vms.get('vm1');
@@ -104,7 +104,7 @@ describe('the names of a VM', () => {
     assert.match(stderr, /^Warning: This is VM vm1, .* ID web2 was deleted\n$/);
   });
 
-  it('an unknown VM name leads to the advice to restore only if the VM has existed', async (t) => {
+  it('ippool why advises vm restore for an unknown name only if such a VM once existed', async (t) => {
     const { admin, hv1, piped } = await start(t);
     await hv1.declare(1, { hostname: 'shop' });
     for (const name of ['nobody', 'shop.other.test', 'No body']) {
@@ -115,7 +115,7 @@ describe('the names of a VM', () => {
     assert.match((await piped('why', 'shop')).stdout, /10\.9\.0\.2 was released.*\n.*ippool vm restore vm1/);
   });
 
-  it('ippool why shows the guest that matches an entry without a MAC, and how to merge the two', async (t) => {
+  it('ippool why shows that a manually entered VM without a MAC has the name of a running guest, and how to merge them', async (t) => {
     const { admin, hv1, run, follow } = await start(t);
     await run('vm', 'set', 'pin1', '--network', 'lan', '--ip', '10.9.0.5', '--hostname', 'pin1');
     await hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'pin1', nics: [nicOf(1)] });
@@ -131,7 +131,7 @@ describe('the names of a VM', () => {
 });
 
 describe('a second address', () => {
-  it('the command in the warning gives a guest its second address, which survives the next start', async (t) => {
+  it("the command that allocate suggests for a VM's host name gives that VM a second address, which survives a restart", async (t) => {
     const { admin, hv1, piped, follow } = await start(t);
     const boot = () => hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web1', nics: [nicOf(1)] });
     await boot();
@@ -144,7 +144,7 @@ describe('a second address', () => {
 });
 
 describe("a guest at its neighbor's address", () => {
-  it("a guest that uses a neighbor's address is named with its host, except to a limited token", async (t) => {
+  it("why and status name the VM that uses another VM's address, and its host, except to a token with limited access", async (t) => {
     const { app, admin, hv1, register, clientWith, run, piped } = await start(t);
     await hv1.declare(1);
     await (await register(2)).declare(2);
@@ -211,7 +211,7 @@ describe('the words for people', () => {
     assert.equal(await names.apply(`ippool vm move ${UUID}`), `ippool vm move ${UUID}`);
   });
 
-  it('a refused start is shown as past once the VM has started', async (t) => {
+  it('ippool why shows a refused start as a past event once the VM has started successfully', async (t) => {
     const { app, hv1, piped } = await start(t);
     await hv1.declare(1);
     app.pass(1000);
@@ -232,7 +232,7 @@ describe('the words for people', () => {
 });
 
 describe('a terminal of 80 columns', () => {
-  it("80 columns show a problem's effect, its whole text, and a command that can be copied", async (t) => {
+  it("in 80 columns, ippool why shows a problem's effect and whole text, and a command that can be copied", async (t) => {
     const { admin, narrow, piped } = await start(t);
     await admin.vms.set('reports', { host: 'hvv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     const text = await narrow('why', 'reports');

@@ -118,7 +118,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.deepEqual([ips.length, new Set(ips).size], [15, 15], String(ips));
     });
 
-    it('waiting requests are served after a release, an expiry, or a cool-down on any node', async (t) => {
+    it('a request that waits for a free address is served after a release, an expiry, or a cool-down on any node', async (t) => {
       const all = await nodes(t);
       const [a, b, c] = all;
       await a.networks.add({ cidr: '10.5.0.0/30', name: 'one', gateway: 'first', cooldown_seconds: 1 });

@@ -232,7 +232,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
     });
 
     // 5 to 6 s on a quiet machine, 22 s on a busy one: 2,000 networks, for which three processes compete.
-    it('three concurrent nodes carve 1,000 networks of each IP family without overlap', async (t) => {
+    it('three nodes concurrently allocate 1,000 networks of each IP family from a container without overlap', async (t) => {
       const { place, servers } = await nodes(t);
       const third = await startServer({ args: args(place, 'c') });
       t.after(() => third.kill('SIGKILL'));
@@ -305,7 +305,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.ok(cut > 0 && cut < seen.length, `cut after ${cut} of ${seen.length}`);
     });
 
-    it('joins and leaves are recorded, and another node takes over webhooks from a killed node', async (t) => {
+    it('the audit log records nodes that join and leave, and another node takes over the webhooks of a killed node', async (t) => {
       const { servers } = await nodes(t, ['--network', '10.1.0.0/16', '--webhook-allow', '127.0.0.1']);
       const { url, received } = await startReceiver(t);
       const [a, b] = servers;
@@ -337,7 +337,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.deepEqual(order, events);
     });
 
-    it('nodes serve bulk requests for addresses, reconcile hundreds, and reject oversized requests', async (t) => {
+    it('cluster nodes allocate and reconcile hundreds of addresses in one request, and reject an oversized atomic request', async (t) => {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       const post = (server: Server, path: string, sent: object) =>

@@ -7,11 +7,11 @@ const [quorum, node, dnsmasq] = [QUORUM, AGENT_TO_SERVICE, 'dnsmasq'].map((about
   problem(about, 'fails', 'repair it'),
 );
 
-it('doctor does not repeat a lost quorum for each node that the agent uses', () => {
+it("doctor reports a lost quorum once, and omits the agent's resulting failures to use each node", () => {
   assert.deepEqual(withoutEffectsOfLostQuorum([quorum, node, node, node, dnsmasq]), [quorum, dnsmasq]);
 });
 
-it("doctor keeps the agent's problems if no quorum is lost, or if another node works", () => {
+it("doctor keeps reporting the agent's connection failures if a lost quorum does not explain them", () => {
   const spare = warning(AGENT_TO_SERVICE, 'has no quorum', 'the agent uses the other nodes');
   for (const findings of [
     [node, node],

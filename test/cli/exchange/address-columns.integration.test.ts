@@ -37,7 +37,7 @@ describe('ippool import of a subnet plan', () => {
     });
   }
 
-  it('import keeps a network with an invalid range, and a network that contains the others', async (t) => {
+  it('import keeps a network whose range is invalid, and turns a network that contains others into a container', async (t) => {
     const site = await startSite(t);
     const rows = ['10.7.0.0/16,10.7.0.1-255.254', '10.7.1.0/24,tbd', '10.7.2.0/24,10.7.3.1-9'];
     assert.match(await site.import(['Subnet,IP Range', ...rows].join('\n')), /line 3: without "tbd"/);
@@ -85,7 +85,7 @@ describe('ippool import of a subnet plan', () => {
     assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24', '10.7.1.0/24 10.7.1.10-10.7.1.250']);
   });
 
-  it('import limits a network to a range under an unknown heading only on request', async (t) => {
+  it("import uses a column with an unknown heading as a network's ranges only if --map says so", async (t) => {
     const site = await startSite(t);
     const text = 'Subnet,Host Range\n10.7.0.0/24,10.7.0.10-200';
     assert.match(await site.import(text), /--map 'Host Range=ranges'/);
@@ -94,7 +94,7 @@ describe('ippool import of a subnet plan', () => {
     assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24', '10.8.0.0/24 10.8.0.10-10.8.0.200']);
   });
 
-  it("import offers to read a small range as the network's usable range", async (t) => {
+  it("import treats a small range as addresses in use, and suggests the --map that makes it the network's allocation range", async (t) => {
     const site = await startSite(t);
     const text = 'Network,IP Range\n10.6.0.0/24,10.6.0.10-19';
     assert.match(await site.import(text, '--dry-run'), /counts as in use.*--map 'IP Range=ranges'/);
@@ -135,7 +135,7 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.held(), ['10.6.0.5', '10.6.0.6']);
   });
 
-  it('import gives an address to its own row, even if an earlier row lists it as a second address', async (t) => {
+  it('import gives an address to the row that has it as main address, although an earlier row lists it as secondary', async (t) => {
     const site = await startSite(t);
     await site.import('ip,vm_id,Secondary IP\n10.6.0.5,fir,10.6.0.6\n10.6.0.6,oak,10.6.0.5\n10.6.0.7,ash,10.6.0.8');
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak', '10.6.0.7 ash', '10.6.0.8']);
@@ -170,7 +170,7 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.added('excluded'), ['10.7.0.0/24 10.7.0.100-10.7.0.200']);
   });
 
-  it('import names a sheet whose addresses have no heading, and a gateway that the network lacks', async (t) => {
+  it('import warns about a sheet with addresses but no header, and about a gateway that the existing network lacks', async (t) => {
     const site = await startSite(t);
     const Lab = [
       ['IP', 'Gateway'],
@@ -183,7 +183,7 @@ describe('ippool import of several columns of addresses', () => {
 });
 
 describe('ippool import of a file without a usable row', () => {
-  it('importing a file without a usable row warns, and keeps the exit code and output', async (t) => {
+  it('importing a file without a usable row prints a warning, but keeps exit code 0 and the usual summary', async (t) => {
     const site = await startSite(t);
     for (const text of ['IP Address\n10.6.0.256', 'IP Address\n192.0.2.9', 'ip,hostname', '127.0.0.1 localhost']) {
       const { code, stdout, stderr } = await site.tryImport(text);

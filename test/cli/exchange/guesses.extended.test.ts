@@ -126,11 +126,11 @@ describe('ippool import of a list of machines', () => {
     });
   }
 
-  it('import does not report a refused row as an additional NIC', async () => {
+  it('import prints no note about an additional NIC for a row that it refuses', async () => {
     assert.equal((await site().tryImport(contentOf('01-same-name.csv'))).stdout, '');
   });
 
-  it('import keeps the hypervisors of VMs that have only numbers, with one host for each VM', async () => {
+  it('import keeps the Host column as the hypervisor, even if VMs are named by numbers and each has a different host', async () => {
     await site().import(`VM,Host,IP\n101,zeus,${A}\n102,hera,${B}\n103,ares,${C}`);
     assert.deepEqual(await site().held('host'), [`${A} zeus`, `${B} hera`, `${C} ares`]);
   });
@@ -166,7 +166,7 @@ describe('ippool import of a list of machines', () => {
     assert.deepEqual(await site().all(), [A]);
   });
 
-  it('import warns that a MAC also keeps its address from an earlier import', async () => {
+  it('import warns if a row gives a MAC a new address while the MAC still has an address from an earlier import', async () => {
     for (const [heading, mac, old] of [
       ['Name', M1, A],
       ['VM', M3, C],

@@ -17,7 +17,7 @@ async function start(t: TestContext) {
 }
 
 describe('a sheet for a site with agents', () => {
-  it('a sheet for a site with agents needs no VM column, and can be imported again after VMs start', async (t) => {
+  it('a VM imported by host name and MAC starts with the imported IP, and the sheet can be imported again afterward', async (t) => {
     const site = await start(t);
     const sheet = `Hostname,IP,MAC\nweb1,10.6.0.50,${MAC}`;
     await site.import(sheet);
@@ -38,7 +38,7 @@ describe('a sheet for a site with agents', () => {
     });
   }
 
-  it("status reports an imported VM's unknown host only in a network that agents serve", async (t) => {
+  it("status reports that an imported VM's host is unknown only if agents serve the VM's network", async (t) => {
     const site = await start(t);
     await site.client.networks.add({ cidr: '10.7.0.0/24' });
     await site.import(`VM,IP,MAC,Hypervisor\nweb1,10.7.0.50,${MAC},hv3`);

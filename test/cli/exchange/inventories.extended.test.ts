@@ -179,7 +179,7 @@ describe('ippool import of an inventory', () => {
 });
 
 describe('an imported VM that starts with its old MACs', () => {
-  it("an imported VM's start is refused, with a working remedy, if the file names its former host", async (t) => {
+  it("a VM that was imported with another hypervisor's name is refused at its start, with a command that fixes this", async (t) => {
     const site = await start(t);
     await site.import(`VM,Host,IP,MAC\nalder,srv1,${A},${M1}`);
     const remedy = 'vm move alder --to kvm1 --force';
@@ -188,7 +188,7 @@ describe('an imported VM that starts with its old MACs', () => {
     assert.deepEqual(await site.boot({ [M1]: 'lan' }), [`${M1} ${A}`]);
   });
 
-  it('an imported VM starts on any host if the column with its former host is ignored', async (t) => {
+  it("an imported VM can start on any hypervisor if the file's Host column was ignored with --map", async (t) => {
     const site = await start(t);
     await site.import(`VM,Host,IP,MAC\nalder,srv1,${A},${M1}`, '--map', 'Host=ignore');
     assert.deepEqual(await site.boot({ [M1]: 'lan' }), [`${M1} ${A}`]);

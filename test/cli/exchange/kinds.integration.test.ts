@@ -87,7 +87,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.held('description', 'vm_id'), ['10.6.0.5 Spare', '10.6.0.6 Spare']);
   });
 
-  it('a workbook record that spans rows is imported once, with every address of a merged VM', async (t) => {
+  it('import reads cells merged across workbook rows as one record, and imports every address beside a merged VM cell', async (t) => {
     const site = await startSite(t);
     const Lab = [
       ['VM', 'IP', 'Rack'],

@@ -24,7 +24,7 @@ describe('ippool import of more rows than a request holds', () => {
     assert.deepEqual(await site.added(), []);
   });
 
-  it('a large import refuses a row with neither address nor VM, which a rerun would duplicate', async (t) => {
+  it('a large import refuses a row with neither address nor VM, because repeating the import would allocate twice', async (t) => {
     const site = await startSite(t);
     const { code, stderr } = await site.tryImport(['ip,vm_id,network', ...ROWS, ',,default'].join('\n'));
     assert.deepEqual([code, await site.held()], [1, []]);

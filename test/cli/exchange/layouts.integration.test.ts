@@ -4,7 +4,7 @@ import { workbookOf } from '../../input/workbook.ts';
 import { startSite } from './site.ts';
 
 describe('ippool import of columns that other programs use differently', () => {
-  it("import reads Prefix, CIDR, or Prefix Length beside IP Address as the address's network", async (t) => {
+  it('import reads a Prefix, CIDR, or Prefix Length column as the network of the address in the IP Address column', async (t) => {
     const site = await startSite(t);
     await site.import('IP Address,Prefix\n10.6.0.5,10.6.0.0/24\n10.7.0.5,10.7.0.0/24');
     await site.import('IP Address,CIDR\n10.6.0.6,10.6.0.6/24');
@@ -31,7 +31,7 @@ describe('ippool import of columns that other programs use differently', () => {
     assert.deepEqual(await site.held('vm_id', 'nic', 'vrf'), ['10.6.0.5 fir default']);
   });
 
-  it('import keeps a network as a network if it contains only a single-address prefix', async (t) => {
+  it('import does not turn a network into a container because of a /32 address inside it', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import('Prefix,Status\n10.7.0.0/24,Active\n10.7.0.9/32,Active'), /Left out line 3/);
     assert.deepEqual(await site.added('kind'), ['10.7.0.0/24 network']);
@@ -43,7 +43,7 @@ describe('ippool import of columns that other programs use differently', () => {
     assert.deepEqual(await site.held('end_ip'), ['fd00::1a fd00::20', 'fd00::a0 fd00::af']);
   });
 
-  it('rows that request an address are allocated even if they also have a name or a VLAN', async (t) => {
+  it('allocate --from allocates an address for a row that has network-like columns, such as a description and a VLAN', async (t) => {
     const site = await startSite(t);
     const { code } = await site.run('allocate', '--from', site.write('network,description,vlan\ndefault,VIP,6'));
     assert.deepEqual([code, await site.held('description')], [0, ['10.6.0.2 VIP']]);
@@ -136,7 +136,7 @@ describe('ippool import recognizes', () => {
     assert.match(await site.import('port=0\nconf-dir=/etc/dnsmasq.d,*.conf'), /line 2: it refers to \/etc\/dnsmasq.d/);
   });
 
-  it('import recognizes a router that a dhcpd subnet inherits', async (t) => {
+  it("import takes a subnet's gateway from the routers option of the enclosing dhcpd shared-network", async (t) => {
     const site = await startSite(t);
     await site.import('shared-network lab { option routers 10.7.0.1; subnet 10.7.0.0 netmask 255.255.255.0 {} }');
     assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24 10.7.0.1']);

@@ -28,7 +28,7 @@ describe('partsOf', () => {
     assert.deepEqual(parts.map(sizesOf), [[2, 30_000, 0]]);
   });
 
-  it('each later part of a split import repeats the networks of its rows', async () => {
+  it('when an import is split into several requests, each request repeats the networks that its rows need', async () => {
     const parts = await collect(
       records('networks', 5, network),
       records('allocations', 90_000, (index) => ({ network: index < 80_000 ? 'n1' : 'n2' })),

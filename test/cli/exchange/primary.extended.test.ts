@@ -14,7 +14,7 @@ describe('the primary NIC', () => {
     }
   });
 
-  it('allocate --from warns about a primary column, and a later import applies it', async (t) => {
+  it('allocate --from warns that it ignores the "primary" column, and importing the same file then sets the primary NIC', async (t) => {
     const site = await startSite(t);
     const file = 'network,ip,vm_id,nic,primary\ndefault,10.6.0.5,a,eth0,true\n';
     const { code, stderr } = await site.run('allocate', '--from', site.write(file));

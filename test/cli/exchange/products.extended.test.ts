@@ -34,7 +34,7 @@ describe('ippool import of NetBox', () => {
     assert.deepEqual(await site.held('vm_id', 'nic'), ['10.6.0.7', '10.6.0.8 fir ens3', '10.6.0.9']);
   });
 
-  it('a NetBox import does not move a duplicate into another VRF', async (t) => {
+  it('a NetBox import skips a duplicate address instead of putting it into another VRF', async (t) => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: '10.6.0.0/24', vrf: 'red' });
     assert.match(await site.import('address,vrf\n10.6.0.9/24,red\n10.6.0.9/24,red'), /Left out line 3: .*earlier row/);
@@ -135,7 +135,7 @@ describe('ippool import of its own exports', () => {
     }
   });
 
-  it('a CSV export restores floating allocations, their hosts, and those in deprecated networks', async (t) => {
+  it('importing a CSV export restores floating addresses, VM hosts, and allocations in deprecated networks', async (t) => {
     const [source, site] = [await startSite(t), await startSite(t)];
     const { id: network } = await source.client.networks.add({ cidr: '10.7.0.0/24' });
     await source.client.allocations.create({ network, vm_id: 'fir', nic: 'vip', ip: '10.7.0.9', floating: true });

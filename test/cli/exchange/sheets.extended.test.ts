@@ -101,7 +101,7 @@ describe('ippool import of a sheet of addresses', () => {
       assert.equal((await site.tryImport('ip\n10.6.0.9', '--map', choice)).code, 2, choice);
   });
 
-  it('import treats a row with only an address as free on request', async (t) => {
+  it('import --skip-unnamed leaves an address free if its row has no name', async (t) => {
     const site = await startSite(t);
     const text = 'ip,hostname\n10.6.0.7,fir\n10.6.0.8,\n10.6.0.9,free';
     assert.match(await site.import(text, '--dry-run'), /line 3 and 1 more: .*--skip-unnamed[^]*3 allocations/);

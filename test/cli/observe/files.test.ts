@@ -64,14 +64,14 @@ describe('the files of ippool observe', () => {
     });
   }
 
-  it("observe also reads the files to which Kea's cleanup has moved leases, named or not", async () => {
+  it("observe also reads the leases that Kea's cleanup has moved to a second file, whether or not that file is given", async () => {
     const older = write('kea.csv.2', readFileSync(real('kea-leases4.csv')));
     const current = write('kea.csv', `${KEA}10.1.0.151,,,0,1,1,0,0,,0,\n`);
     assert.deepEqual(await idsIn(current), ['10.1.0.150']);
     assert.deepEqual(await idsIn(current, older), ['10.1.0.150']);
   });
 
-  it("observe does not mistake the lease label of ippool's own dnsmasq for a hostname", async () => {
+  it("observe does not report the placeholder name in a lease of ippool's own dnsmasq as a hostname", async () => {
     const file = write('leases', '0 * 10.0.0.1 ippool_10_0_0_1 *\n0 * 10.0.0.2 ippool_server *\n');
     const { resources } = await readFiles([file], NOW);
     assert.deepEqual(resources, [lease('10.0.0.1'), lease('10.0.0.2', { hostname: 'ippool_server' })]);
@@ -82,7 +82,7 @@ describe('the files of ippool observe', () => {
     assert.deepEqual((await readFiles([file], NOW)).resources, [lease('10.0.0.1'), lease('10.0.0.2')]);
   });
 
-  it("observe keeps one DHCP server's lease that another server has released", async () => {
+  it("observe keeps a lease from one DHCP server's file although another server's file lists that address as free", async () => {
     const released = write('other', 'lease 10.1.0.150 { binding state free; }');
     assert.deepEqual(await idsIn(real('dhcpd.leases'), released), ['10.1.0.151', '10.1.0.150']);
   });

@@ -9,14 +9,14 @@ const xmlOf = (outer: string, dhcp = '') => `<network><name>lab</name><bridge na
 const adopt = (stored: string, more = {}) => adoptedSegment({ name: 'lab', stored, isPersistent: true, ...more }, {});
 
 describe('adoptedSegment', () => {
-  it('an adopted libvirt network allocates from its former DHCP range, with the host as router', () => {
+  it('taking over a routed libvirt network uses its DHCP range for allocation, and the host as gateway', () => {
     const { is_local, networks } = adopt(xmlOf('<forward mode="route"/><domain name="lab.test"/>'));
     const ranges = ['10.0.0.100-10.0.0.199'];
     const network = { cidr: '10.0.0.0/24', name: 'libvirt-lab', gateway: '10.0.0.1', ranges, domain: 'lab.test' };
     assert.deepEqual([is_local, networks], [false, [network]]);
   });
 
-  it('an adopted isolated network announces no router', () => {
+  it("taking over an isolated libvirt network sets no gateway, and excludes the host's own IP", () => {
     const { is_local, networks } = adopt(xmlOf(''));
     assert.deepEqual([is_local, networks[0]?.gateway, networks[0]?.excluded], [true, 'none', ['10.0.0.1']]);
   });
@@ -29,12 +29,13 @@ describe('adoptedSegment', () => {
     [xmlOf(''), { live: xmlOf('').replace('"24"', '"16"') }, /edited/],
   ] as const;
   for (const [xml, more, message] of refusals) {
-    it(`adoption refuses a network with ${message.source}`, () => assert.throws(() => adopt(xml, more), { message }));
+    it(`setup refuses to take over a libvirt network with ${message.source}`, () =>
+      assert.throws(() => adopt(xml, more), { message }));
   }
 });
 
 describe('usedAddresses', () => {
-  it('adoption gives each VM the address that it has or would get, and reserves the others', () => {
+  it("taking over a libvirt network keeps each VM's leased or static address, and reserves the addresses of other clients", () => {
     const xml = xmlOf('', [1, 2, 9].map((number) => `<host mac="${mac(number)}" ip="10.0.0.1${number}"/>`).join(''));
     const leases = [1, 2, 3, 4, 8].map((number) => {
       return {

@@ -48,7 +48,7 @@ async function start(t: TestContext) {
 }
 
 describe('adoption on a bridge', () => {
-  it('bridge adoption finds addresses in every source, keeps those outside the range, and is idempotent', async (t) => {
+  it("setup on a bridge finds existing VMs' addresses in leases, the neighbor table, guest agents, and ipconfig, and keeps them", async (t) => {
     const site = await start(t);
     await site.import(`VM,IP,MAC\nshop,${ip(11)},${mac(1)}`);
     const stopped = { isRunning: false };
@@ -82,7 +82,7 @@ describe('adoption on a bridge', () => {
     await assert.rejects(site.allocate('c'), { code: 'pool_exhausted' });
   });
 
-  it('bridge adoption completes imported rows, and matches by name alone only on request', async (t) => {
+  it('setup on a bridge adds MACs to imported VMs, but matches a VM by name alone only with --match-names', async (t) => {
     const site = await start(t);
     await site.import(`VM,IP\nvm1,${ip(11)}\nVM2.example.com,${ip(12)}\n,${ip(13)}`);
     const vms = [vm(1, { macs: [mac(1), mac(9)] }), vm(2), vm(3)];
@@ -102,7 +102,7 @@ describe('adoption on a bridge', () => {
     assert.equal((await site.held('mac'))[1], `${ip(12)} ${mac(2)}`);
   });
 
-  it("bridge adoption reserves other clients' leases until their own host's setup adopts them", async (t) => {
+  it("setup on a bridge reserves the DHCP leases of other hosts' VMs until setup runs on those hosts", async (t) => {
     const site = await start(t);
     const leases = site.write(lease(2, 100) + lease(3, 101));
     // vm3 has migrated, and left its definition behind.
@@ -118,13 +118,13 @@ describe('adoption on a bridge', () => {
     assert.deepEqual(await site.client.networks.reservations('default'), []);
   });
 
-  it("a running VM whose address adoption did not find is not given a neighbor's address", async (t) => {
+  it('a running VM whose address setup did not find gets no address at which setup saw another device', async (t) => {
     const site = await start(t);
     await site.adopt([vm(1)], [seen(8, 100), seen(9, 101)], { leases: site.write(lease(9, 101)) });
     assert.equal(await site.allocate('uuid-1'), ip(102));
   });
 
-  it('adoption reports a stopped VM that is recorded on another host, unless it is seen running', async (t) => {
+  it('setup reports a stopped VM that ippool has on another host, unless the VM is seen on the network', async (t) => {
     const site = await start(t);
     await site.import(`VM,IP,MAC,Hypervisor\nshop,${ip(11)},${mac(1)},HV2`);
     const notes = async (host: string, neighbors = []) =>
@@ -133,7 +133,7 @@ describe('adoption on a bridge', () => {
     assert.deepEqual([await notes('HV2'), await notes('hv2', [seen(1, 11)])], ['', '']);
   });
 
-  it('bridge adoption names the settings that an existing network lacks', () => {
+  it('setup on a bridge prints the command that adds a missing gateway and DNS domain to an existing network', () => {
     const segment = { ...SEGMENT, networks: [{ cidr: '10.6.0.0/24', gateway: ip(1), domain: 'vm.test' }] };
     const network = { kind: 'network', id: 'net-1', cidr: '10.6.0.0/24', vrf: 'default', gateway: null };
     assert.match(
@@ -143,7 +143,7 @@ describe('adoption on a bridge', () => {
     assert.deepEqual(settingsNotes(segment, { networks: [{ ...network, ...segment.networks[0] }] }), []);
   });
 
-  it('adoption stops at each kind of conflict, unless the VM is skipped or the bridge is served', async (t) => {
+  it("setup stops if an existing VM's IP conflicts with ippool's data, unless the VM is skipped or the bridge is already served", async (t) => {
     const site = await start(t);
     await site.import(`VM,IP,MAC,Hypervisor\na,${ip(12)},${mac(2)},\nb,${ip(13)},${mac(3)},hv2\nprinter,${ip(14)},,`);
     await site.client.networks.reserve('default', { range: ip(15), reason: 'switch' });
@@ -173,7 +173,7 @@ describe('adoption on a bridge', () => {
     assert.equal((await site.held()).length, 3);
   });
 
-  it("adoption works with a host's token, but asks for an admin token for an imported VM", async (t) => {
+  it("setup can record existing VMs with a host's token, but asks for an admin token to take over an imported VM", async (t) => {
     const site = await start(t);
     const token = 'a'.repeat(40);
     const service = await startService({ memory: true, network: '10.6.0.0/24', 'admin-token-file': site.write(token) });
@@ -202,7 +202,7 @@ describe('adoption on a bridge', () => {
     await assert.rejects(site.adopt([vm(3)], [seen(3, 102)], {}, { client }), /IPPOOL_TOKEN/);
   });
 
-  it("adoption trusts a guest agent only about the permanent addresses of the guest's own NICs", () => {
+  it("setup takes from a QEMU guest agent only the permanent addresses of the guest's own NICs", () => {
     const reported = [
       ...[seen(1, 11), seen(2, 12), { mac: mac(1), ip: 'none' }],
       ...[64, 128].map((prefixLength) => ({ mac: mac(1), ip: `FD00::${prefixLength}`, prefixLength })),
@@ -215,7 +215,7 @@ describe('adoption on a bridge', () => {
 });
 
 describe('adoption of a libvirt network', () => {
-  it('adoption leaves imported addresses to be linked by MAC, unless they name another host', async (t) => {
+  it("setup leaves an imported address with a VM's MAC unchanged, and stops if the address is recorded for another host", async (t) => {
     const site = await start(t);
     const rows = [`shop,${ip(11)},${mac(1)},hv1`, `,${ip(12)},${mac(2)},`];
     await site.import(`VM,IP,MAC,Hypervisor\n${rows.join('\n')}`);
@@ -227,7 +227,7 @@ describe('adoption of a libvirt network', () => {
     await assert.rejects(stepsOn('hv2'), /ippool vm move shop --to hv2 --force/);
   });
 
-  it('adopting a libvirt network keeps a static host outside the DHCP range', async (t) => {
+  it("taking over a libvirt network keeps a VM's static address that is outside the DHCP range", async (t) => {
     const { client, held, allocate } = await start(t);
     await client.networks.update('default', { ranges: [RANGE] });
     const used = [{ ip: ip(20), vm: { id: 'uuid-1', name: 'vm1', mac: mac(1) } }];

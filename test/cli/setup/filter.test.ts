@@ -15,12 +15,12 @@ describe('the port filter that setup chooses where none can work', () => {
     [undefined, /package nftables/],
     ['nft', /Open vSwitch/],
   ] as const)
-    it(`setup turns an unusable port filter off, or refuses it if it was requested: ${cause.source}`, async () => {
+    it(`if VM ports cannot be filtered, setup turns filtering off by default and refuses a request for it: ${cause.source}`, async () => {
       for (const flag of [undefined, 'off']) assert.deepEqual(await choose(nft, flag), {});
       for (const flag of ['report', 'enforce']) await assert.rejects(choose(nft, flag), cause);
     });
 
-  it("setup leaves an existing bridge's port filter setting unchanged, even if no filter can work", async () => {
+  it("setup keeps a bridge's existing setting for filtering VM ports, even if filtering cannot work on the host", async () => {
     for (const setting of [{}, { filter: 'enforce' }])
       assert.deepEqual(await choose(undefined, undefined, [{ bridge: 'br0', ...setting }]), setting);
   });

@@ -25,7 +25,7 @@ describe('the DHCP that an adopted network gets back', () => {
     ['the removal of IPv4', ip('fd00::1', 64), '', ''],
   ] as const;
   for (const [edit, ips, ranges, hosts] of CASES) {
-    it(`undoing an adoption restores a valid DHCP configuration after ${edit}, and only once`, () => {
+    it(`undoing setup gives a libvirt network a valid DHCP configuration again after ${edit}, and is idempotent`, () => {
       const xml = unboundXml(`<network><name>lab</name><uuid>a</uuid>${ips}</network>`, SEGMENT);
       assert.equal(networkFactsOf(xml).ranges.join(), ranges);
       assert.equal(

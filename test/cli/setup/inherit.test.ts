@@ -72,14 +72,14 @@ describe('a host that joins', () => {
       /^$/,
     ],
   ] as const)
-    it(`a joining host ${title}`, async (t) => {
+    it(`a hypervisor that joins a site ${title}`, async (t) => {
       t.mock.method(Nftables.prototype, 'check', async () => undefined);
       const { segment, filter, notes } = await inherit(SEGMENT, NETWORKS, joining(others, options));
       assert.deepEqual([segment.keep_dhcp, filter], expected);
       assert.match(notes.join('\n'), note);
     });
 
-  it('a joining host inherits --all-guests from other nodes, unless it is set up or has the flag', () => {
+  it('a joining Proxmox node copies --all-guests from the other nodes, unless it is already set up or was given the flag', () => {
     const others = [other('report', { all_guests: false }), other('report', { all_guests: true })];
     assert.equal(inheritsAllGuests(joining(others)), true);
     assert.equal(inheritsAllGuests(joining(others.slice(0, 1))), false);

@@ -45,18 +45,18 @@ async function start(t: TestContext) {
 }
 
 describe('adoption on a host that joins', () => {
-  it('adoption prefers probe replies to the neighbor table, which it still uses for a paused guest', async (t) => {
+  it("setup finds a VM's IP by probing, and falls back on the neighbor table for a VM that does not reply", async (t) => {
     const { adopt } = await start(t);
     const { steps } = await adopt([vm(1), vm(2)], [seen(1, 2)], [seen(1, 5), seen(2, 3)]);
     assert.deepEqual(steps, ['Allocate 10.9.0.2 to vm1, which has it', 'Allocate 10.9.0.3 to vm2, which has it']);
   });
 
-  it('adoption on a joining host sends no probe if no VM is running', async (t) => {
+  it('setup on a joining host does not probe the network if no VM is running', async (t) => {
     const { adopt } = await start(t);
     assert.equal((await adopt([vm(1, { isRunning: false })], [])).sweeps, 0);
   });
 
-  it('adoption that cannot probe stops only if a running VM would lose its address', async (t) => {
+  it('if setup cannot probe the network, it stops only if the address of a running VM remains unknown', async (t) => {
     const { adopt } = await start(t);
     const obstacle = await sweepUnasked({ ...SEGMENT, networks: [{ cidr: '10.9.0.0/16' }] });
     await assert.rejects(
@@ -66,7 +66,7 @@ describe('adoption on a host that joins', () => {
     assert.equal((await adopt([vm(1), vm(2, { isRunning: false })], obstacle, [seen(1, 2)])).steps.length, 1);
   });
 
-  it('adoption recognizes leftover definitions of moved VMs, although it cannot see their owners', async (t) => {
+  it('setup on a joining host recognizes leftover definitions of VMs that now run on other hosts', async (t) => {
     const { admin, adopt } = await start(t);
     for (const [number, vm_id] of ['uuid-2', 'vm3', 'other'].map((id, index) => [index + 2, id]))
       await admin.allocations.create({ network: 'lan', ...seen(number, number), vm_id, host: 'hv1' });

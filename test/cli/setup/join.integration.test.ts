@@ -48,7 +48,7 @@ async function start(t: TestContext, { ca, cert, key }: Certificates, settings =
 }
 
 describe('joining', () => {
-  it('a join passes on a private CA that the service does not present, and refuses a cloned host', async (t) => {
+  it("a joining host gets the service's private CA, and a clone of that host is refused when it reuses the join secret", async (t) => {
     const files = makeCertificates(folderFor(t));
     const { open, secret, keyPath } = await start(t, files);
     const joining = await open(secret);
@@ -59,7 +59,7 @@ describe('joining', () => {
     await assert.rejects(open(secret, { machine: ['dmi:22222222'] }), /already been used/);
   });
 
-  it('a join sends nothing to a server that merely presents the right CA, and uses a client certificate', async (t) => {
+  it('a joining host does not send its join secret to a server that presents the right CA but is not signed by it', async (t) => {
     const [files, other] = [makeCertificates(folderFor(t)), makeCertificates(folderFor(t))];
     for (const { cert } of [files, other]) appendFileSync(cert, readFileSync(files.ca));
     const { url, open, secret } = await start(t, files, { 'tls-client-ca': files.ca });
@@ -129,7 +129,7 @@ describe('joining', () => {
   });
 
   it(
-    "a join lists each PostgreSQL node's own names with --tls-auto, and names a node with another CA",
+    "with --tls-auto on PostgreSQL, a join secret lists each node's own host names, and a node with another CA is reported",
     { skip: missingPostgres() },
     async (t) => {
       const [postgres, shared] = [await Postgres.start(), folderFor(t)];
@@ -165,7 +165,7 @@ describe('joining', () => {
     },
   );
 
-  it('a node that listens on all addresses is named by its unique URLs, or else by its ID', async (t) => {
+  it('a join secret lists a node that listens on all addresses by the URLs that only it has, or else by its node ID', async (t) => {
     const membership = new FakeMembership([]);
     const nodes = [
       { node: 'a', url: 'https://a.test:8080' },
@@ -184,7 +184,7 @@ describe('joining', () => {
     await assert.rejects(admin.hosts.add('hv2', { networks: ['lan'] }), /node 4 .*--advertise-url/);
   });
 
-  it("a join secret lists addresses in the host's networks first, however many the service has", async (t) => {
+  it("a join secret lists first the service's addresses that are in the joining host's networks", async (t) => {
     const others = Array.from({ length: 9 }, (_, index) => `IP:172.${17 + index}.0.1`);
     const names = ['DNS:hv1', 'IP:127.0.0.1', ...others, 'IP:172.16.0.11'].join();
     const { secret } = await start(t, makeCertificates(folderFor(t), { names }));
@@ -192,21 +192,25 @@ describe('joining', () => {
     assert.deepEqual([hosts.length, ...hosts.slice(0, 2)], [8, '172.16.0.11', 'hv1']);
   });
 
-  it('a join takes no settings from a 0.3.0 service, which has none', { skip: missingProgram(earlier) }, async (t) => {
-    const server = await startServer({
-      command: [process.execPath, join(earlier(), 'dist/main.js')],
-      args: ['--memory'],
-    });
-    t.after(() => server.stop());
-    const run = async (words: string, env = {}) =>
-      (await ippool([...words.split(' '), '--quiet', '--server', server.url], { env })).stdout.trim();
-    const IPPOOL_TOKEN = await run('token create root --role admin');
-    const secret = parseJoinSecret(await run(`host add hv2 --network default --url ${server.url}`, { IPPOOL_TOKEN }));
-    const joining = await HostJoin.open(secret, { tls: {}, machine: [], keyPath: join(folderFor(t), 'join.key') });
-    assert.deepEqual(joining.others, []);
-  });
+  it(
+    'a host can join a 0.3.0 service, which stores no settings of other hosts to inherit',
+    { skip: missingProgram(earlier) },
+    async (t) => {
+      const server = await startServer({
+        command: [process.execPath, join(earlier(), 'dist/main.js')],
+        args: ['--memory'],
+      });
+      t.after(() => server.stop());
+      const run = async (words: string, env = {}) =>
+        (await ippool([...words.split(' '), '--quiet', '--server', server.url], { env })).stdout.trim();
+      const IPPOOL_TOKEN = await run('token create root --role admin');
+      const secret = parseJoinSecret(await run(`host add hv2 --network default --url ${server.url}`, { IPPOOL_TOKEN }));
+      const joining = await HostJoin.open(secret, { tls: {}, machine: [], keyPath: join(folderFor(t), 'join.key') });
+      assert.deepEqual(joining.others, []);
+    },
+  );
 
-  it('a join explains invalid input, and keeps the earlier secret', async (t) => {
+  it('host add and --join explain invalid input, and a failed host add keeps the previous join secret valid', async (t) => {
     const { add, open, secret } = await start(t, makeCertificates(folderFor(t)));
     for (const [words, message] of [
       ['hv2', /--network/],

@@ -27,7 +27,7 @@ describe('placeSegment', () => {
     });
   }
 
-  it("setup never uses another host's local network, even in a VRF that the user chooses", () => {
+  it('setup refuses to use a network that is local to another host, even if the user chooses its VRF', () => {
     for (const segment of [NAT, SHARED]) {
       assert.throws(() => placeSegment(segment, { ...SITE, networks: [OF_HV1], vrf: 'default' }), {
         code: 'precondition_failed',

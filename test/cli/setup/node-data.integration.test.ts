@@ -72,7 +72,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     discard(folder);
   });
 
-  it("a recovery plans to restore a running node's newer data, and changes nothing yet", async () => {
+  it("a cluster recovery chooses the local node's data over an older backup, and changes no file while it plans", async () => {
     const files = readdirSync(data);
     const { chosen, notes } = await choose();
     assert.equal(chosen.summary.allocations, 2);
@@ -81,7 +81,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     assert.deepEqual(readdirSync(data), files);
   });
 
-  it('a recovery is refused while a node runs that only the backup or the succession file names', async () => {
+  it('a cluster recovery is refused while a node of the old cluster still runs, even one that is known only from saved files', async () => {
     await stop(1);
     // With another port of its own, the service does not take the loopback addresses for itself.
     const settings = { unit: { isActive: async () => false }, users: { port: 1 } };
@@ -96,7 +96,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     await Promise.all(NODES.map(stop));
   });
 
-  it("a recovery restores a given file, and saves the node's data at the announced path", async () => {
+  it("a cluster recovery restores the backup file that the user names, and saves the node's own data at a printed path", async () => {
     const source = await choose(await openBackup(backup.file));
     assert.equal(source.chosen.file, backup.file);
     await run(source);
@@ -104,7 +104,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     assert.equal((await openBackup(path)).summary.allocations, 2);
   });
 
-  it("a recovery uses the backup if the node's data is still unreadable after the node stops", async () => {
+  it("a cluster recovery falls back on the backup if the local node's data is unreadable even after the node has stopped", async () => {
     const database = join(data, 'etcd/member/snap/db');
     const sound = readFileSync(database);
     writeFileSync(database, Buffer.alloc(sound.length, 'damage'));
@@ -116,20 +116,20 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     await assert.rejects(run(source), /readable now/);
   });
 
-  it("a recovery does not abandon the node's data because etcd is missing, unless a file is given", async () => {
+  it("a cluster recovery stops if etcd is missing and the node's data cannot be read, unless the user names a backup file", async () => {
     const service = { config, binary: join(folder, 'missing') };
     await assert.rejects(chooseSource(backup, ca, service), /etcd cannot be run.*name the backup's file/);
     assert.equal((await chooseSource(await openBackup(backup.file), ca, service)).chosen.file, backup.file);
   });
 
-  it("a repeated recovery reuses the saved copy once etcd's folder has been moved", async () => {
+  it("a repeated cluster recovery uses the saved copy of the node's data after etcd's folder has been moved away", async () => {
     await run(await choose());
     renameSync(join(data, 'etcd'), join(data, 'former-node'));
     const { chosen, steps } = await choose();
     assert.deepEqual([chosen.summary.allocations, steps], [2, []]);
   });
 
-  it('a recovery finds the newer data by log position in a cluster, and by time for a single server', async () => {
+  it("a recovery compares the node's data with a cluster's backup by log position, and with a single server's backup by time", async () => {
     const head = { ...backup.head, position: formatPosition(POSITION_GAP) };
     for (const [changes, allocations] of [
       [{ head }, 1],
@@ -140,7 +140,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
       assert.equal((await choose(changes)).chosen.summary.allocations, allocations, JSON.stringify(changes));
   });
 
-  it('a recovery prefers the backup if its rank or CA differs, or if the node has stepped down', async () => {
+  it("a cluster recovery uses the backup if the node's data is from before another recovery, or belongs to another CA", async () => {
     const { certificate } = await openAuthority(join(folder, 'other'));
     assert.equal((await choose({ rank: 1 })).chosen.file, backup.file);
     assert.equal((await choose({}, certificate)).chosen.file, backup.file);

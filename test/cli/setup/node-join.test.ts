@@ -15,7 +15,7 @@ const OF_NODE = { ...OF_HOST, password: 'c' };
 const given = (join: string) => new Input({ join }, []);
 
 describe("a new node's secret on the command line", () => {
-  it('a new node accepts the whole command that cluster invite prints as its secret', () => {
+  it('a new node finds its join secret even if the user pastes the whole command that cluster invite printed', () => {
     assert.deepEqual(nodeSecretIn(given(`ippool setup server --join ${formatNodeSecret(OF_NODE)}\n`)), OF_NODE);
   });
 
@@ -25,7 +25,7 @@ describe("a new node's secret on the command line", () => {
       assert.throws(() => nodeSecretIn(given(text)), { code: 'usage', message: /--join needs one complete secret/ });
   });
 
-  it("a node's join secret is distinguished from a hypervisor's secret", () => {
+  it("a cluster node's join secret is not accepted as a hypervisor's, nor the reverse, and the error names the right command", () => {
     assert.throws(() => nodeSecretIn(given(formatJoinSecret(OF_HOST))), /hypervisor's secret.*cluster invite/);
     assert.throws(() => readJoinSecret(given(formatNodeSecret(OF_NODE))), /node's secret.*host add/);
   });
@@ -52,7 +52,7 @@ describe("the version of a new node's etcd", () => {
     assert.match(compare('3.5.16', '3.5.16', '3.4.23').join(), /node hv2 has 3\.4\.23.*upgrade/);
   });
 
-  it('the etcd version check names the patch release that 3.5 needs beside 3.6', () => {
+  it('joining a cluster that mixes etcd 3.5 and 3.6 names the 3.5 patch release that is required', () => {
     assert.throws(() => compare('3.6.1', '3.5.26', '3.5.16'), /Node hv2 has etcd 3\.5\.16.*3\.5\.26 or later/);
     assert.throws(() => compare('3.5.19', '3.5.26', '3.6.1'), /This machine has etcd 3\.5\.19.*3\.5\.26 or later/);
     assert.match(compare('3.6.1', '3.5.20').join(), /Node hv1 has etcd 3\.5\.20.*3\.5\.26 or later/);
@@ -90,13 +90,13 @@ describe('the steps of a join', () => {
   const UNDONE = 'The cluster has the same nodes as before. To try again, repeat the command';
   const fail = (message: string) => () => Promise.reject(new Error(message));
 
-  it('the steps of a join are undone only after a failure', async () => {
+  it("a node's steps to join a cluster are rolled back if one fails, and not otherwise", async () => {
     assert.deepEqual(await outcomeOf(() => undefined), ['enabled']);
     assert.deepEqual(await outcomeOf(fail('No start.')), ['undone', `No start. ${UNDONE}`]);
     assert.deepEqual(await outcomeOf(fail('No start'), fail('Still listed')), ['undone', 'No start. Still listed']);
   });
 
-  it('the steps of a join are undone after a signal, whether the current step ends or hangs', async () => {
+  it("a node's steps to join a cluster are rolled back after a signal, even if the current step hangs", async () => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
       for (const rest of [() => undefined, fail('Killed'), () => new Promise(() => undefined)])
         assert.deepEqual(await outcomeOf((signals) => signals.emit(signal) && rest()), [

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { networkSetupSteps } from '../../../src/cli/setup/networks.ts';
 import { startLan } from '../../agent/service.ts';
 
-it("setup makes a new network sticky for seven days, and keeps an existing network's setting", async (t) => {
+it('setup makes a new network keep released addresses for their VMs for seven days, and leaves an existing network alone', async (t) => {
   const { admin } = await startLan(t);
   const networks = [{ cidr: '10.9.0.0/29' }, { cidr: '10.8.0.0/29' }];
   const segment = { bridge: 'br0', is_local: false, vrf: 'default', created: [], networks };

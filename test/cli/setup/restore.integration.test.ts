@@ -73,7 +73,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await assertFails(server, 'ippool allocate --network lan --vm a', /run this on hv2: ippool setup libvirt --server/);
   });
 
-  it("after a restore, one command reconnects another host, keeps its token, and moves root's login", async () => {
+  it("after the service is restored elsewhere, one command reconnects a hypervisor, which keeps its token and root's login", async () => {
     const token = await hv2.run('cat /etc/ippool/agent.token');
     await hv2.run('ippool setup libvirt --server https://10.1.0.13:9000');
     assert.equal(await hv2.run('cat /etc/ippool/agent.token'), token);
@@ -82,7 +82,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await hv2.run('ippool token list');
   });
 
-  it("reconnecting uses the agent's token if root's login is unknown, unless a token is given", async () => {
+  it("reconnecting a hypervisor uses the agent's token if the service rejects root's login, unless a token is given", async () => {
     const secret = (await server.run('ippool token create later --role admin --quiet')).trim();
     await hv2.run(`echo ${secret} | ippool login https://10.1.0.13:9000 --cacert copies/tls/ca.pem`);
     await server.run('ippool token revoke later');
@@ -126,19 +126,23 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await server.machine.until('ippool list --network lan | grep 10.1.0.102');
   });
 
-  it("ippool restore refuses a node's folder, and advises setup server", { skip: missingEtcd() }, async () => {
-    await server.run(`echo IPPOOL_ETCD_BINARY=${etcdBinary()} >> /etc/default/ippool; ippool setup server --cluster
+  it(
+    "ippool restore refuses a cluster node's data folder, and advises setup server instead",
+    { skip: missingEtcd() },
+    async () => {
+      await server.run(`echo IPPOOL_ETCD_BINARY=${etcdBinary()} >> /etc/default/ippool; ippool setup server --cluster
       systemctl start ippool-backup; ippool network add 10.2.0.0/24 --name mistake; systemctl stop ippool`);
-    const { code, stderr } = await server.machine.run(
-      'ippool restore /var/lib/ippool-backups --data /var/lib/ippool --replace',
-    );
-    const [remedy] = /ippool setup server --restore \S+\.gz/.exec(stderr) ?? assert.fail(stderr);
-    assert.equal(code, 78);
-    await server.run(remedy);
-    const networks = JSON.parse(await server.run('ippool network list --json'));
-    assert.deepEqual(
-      networks.map(({ name }) => name),
-      ['', 'lan'],
-    );
-  });
+      const { code, stderr } = await server.machine.run(
+        'ippool restore /var/lib/ippool-backups --data /var/lib/ippool --replace',
+      );
+      const [remedy] = /ippool setup server --restore \S+\.gz/.exec(stderr) ?? assert.fail(stderr);
+      assert.equal(code, 78);
+      await server.run(remedy);
+      const networks = JSON.parse(await server.run('ippool network list --json'));
+      assert.deepEqual(
+        networks.map(({ name }) => name),
+        ['', 'lan'],
+      );
+    },
+  );
 });

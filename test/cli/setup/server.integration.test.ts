@@ -38,14 +38,14 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
     assert.equal(await state(), untouched);
   });
 
-  it('setup server stays on loopback if the first token cannot be saved', async () => {
+  it('setup server keeps the service on loopback if the first admin token cannot be saved', async () => {
     await host.run('mkdir /etc/ippool/.admin.token.tmp');
     await assertFails(host, SETUP, /admin\.token/);
     assert.equal(await listenerOf(host), '127.0.0.1:8080');
     await host.run('rmdir /etc/ippool/.admin.token.tmp; curl -f http://127.0.0.1:8080/api/v1/networks');
   });
 
-  it('a host keeps starting VMs if the service fails with the new settings of setup server', async () => {
+  it('if the service fails to start with the settings from setup server, it keeps running on loopback and VMs still start', async () => {
     await host.run('touch /var/lib/ippool/tls');
     await assertFails(host, SETUP, /Cannot write the CA/);
     assert.equal(await listenerOf(host), '127.0.0.1:8080');
@@ -63,7 +63,7 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
     assert.match(await host.run('ippool setup libvirt'), /^Nothing to do/);
   });
 
-  it('setup server covers a new address without a restart, and requires a token there', async () => {
+  it('after setup server, the service accepts TLS on a newly added IP address without a restart, and requires a token there', async () => {
     await host.run('ip address add 10.50.0.11/32 dev lo');
     await host.machine.until(
       'curl -si --cacert /etc/ippool/server-ca.pem https://10.50.0.11:8080/api/v1/networks | grep "^HTTP/1.1 401"',
@@ -133,7 +133,7 @@ describe('ippool setup server before setup libvirt', { skip }, () => {
     assert.deepEqual(JSON.parse(await host.run(`${SETUP} --json`)).steps, ['Log root in to https://127.0.0.1:9000']);
   });
 
-  it('the service from setup server remains when setup libvirt is undone', async () => {
+  it('undoing setup libvirt leaves the service that setup server has configured in place', async () => {
     await host.run('virsh undefine vm1; ippool setup libvirt --undo');
     assert.match(await host.run(SETUP), /^Nothing to do/);
   });
@@ -147,7 +147,7 @@ describe('ippool setup server before setup libvirt', { skip }, () => {
 });
 
 describe('ippool setup server after a restore', { skip }, () => {
-  it('after restoring a backup without tokens, the service stays closed until setup server runs again', async (t) => {
+  it('after a backup without tokens is restored, the service does not listen until setup server runs again', async (t) => {
     const host = await Hypervisor.make();
     t.after(() => host.stop());
     await host.run(`ippool setup libvirt; ippool backup early.backup; ${SETUP}`);
