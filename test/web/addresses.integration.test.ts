@@ -101,7 +101,7 @@ describe("the list of a network's addresses", () => {
     assert.deepEqual([vm_id, hostname], ['lb-3', '']);
   });
 
-  it('the service searches, sorts, and pages the address list of a /64 for the console', async (t) => {
+  it('the console can search, sort, and page the address list of a /64 with 1,000 allocations', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const client = new Client({ server: server.url });

@@ -37,7 +37,7 @@ describe('the calls of a page', () => {
     assert.deepEqual(paths, ['/audit', '/networks/default/summary']);
   });
 
-  it('a page repeats its API calls only for changes that the event stream has omitted', async (t) => {
+  it('a console page reloads its list of changes from the API only if the event stream has omitted some', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const client = new Client({ server: server.url });

@@ -6,7 +6,7 @@ import { seen, startObservedSite } from '../service/sightings/site.ts';
 import { macOf, startSite } from '../service/hosts/site.ts';
 
 describe('the latest changes', () => {
-  it('the list of latest changes has one entry for each user request, and none for holds', async (t) => {
+  it("the console's list of latest changes has one entry per user request, and omits internal holds on released addresses", async (t) => {
     const { admin, register } = await startSite(t);
     await admin.networks.add({ name: 'six', cidr: 'fd00::/64', unique_mac: true });
     const networks = ['lan', 'six'];
@@ -32,7 +32,7 @@ describe('the latest changes', () => {
     );
   });
 
-  it("the list of latest changes omits the agents' internal provider, but shows a user's provider", async (t) => {
+  it("the console's list of latest changes shows a provider that a user added, but not the one that ippool adds for agents", async (t) => {
     const { admin, hv1 } = await startObservedSite(t);
     await hv1.see(seen(2, 9));
     await admin.providers.set({ name: 'mine', type: 'push' });

@@ -11,7 +11,7 @@ import { reportsPage } from './pages/reports.ts';
 import { consoleSite } from './site.ts';
 
 describe('the overview of a cluster', () => {
-  it('the overview shows three cluster members, one stopped, in three calls, and explains a lost quorum', async (t) => {
+  it("the console's overview shows which of three cluster members is stopped, and explains a lost quorum", async (t) => {
     const { browser } = await consoleSite();
     const cluster = await OwnMembers.prepare(3, [], REAL_LIMITS_ENV);
     t.after(() => cluster.remove());

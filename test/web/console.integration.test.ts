@@ -7,7 +7,7 @@ import { networksPage } from './pages/networks.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
 describe('the console', () => {
-  it('the console adds, edits, and reserves, and shows markup in each field as text', async () => {
+  it('the console adds and edits a network and reserves a range, and shows HTML in those fields as plain text', async () => {
     const { open } = await consoleSite();
     const { page, problems } = await open('#/networks?add=1');
     const { form, act, link, shows, visit, countImages, reservation } = networkPage(page);
@@ -68,7 +68,7 @@ describe('the console', () => {
     await shows('Add a network');
   });
 
-  it('the root URL serves the console to HTML clients, and links to others or with --no-console', async () => {
+  it('the root URL serves the console to browsers, and JSON to other clients or with --no-console', async () => {
     const { server } = await consoleSite();
     assert.equal((await (await fetch(server.url)).json()).name, 'ippool');
     const html = { headers: { Accept: 'text/html' } };

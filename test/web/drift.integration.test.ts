@@ -21,7 +21,7 @@ async function start(provider: string, subnets: readonly Resource[]) {
 }
 
 describe('the page of drift', () => {
-  it('the drift page imports after a dry run, shows both sides of a change, and corrects the plan', async () => {
+  it('the drift page imports a discovered subnet after a preview, shows when its CIDR changes, and updates the network', async () => {
     const { client, page, problems, report, card, pressIn, form } = await start('one', [
       subnet('grows', '192.168.30.0/24'),
     ]);
@@ -71,7 +71,7 @@ describe('the page of drift', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the drift page remedies the selected drifts, or exactly those that the filters match', async () => {
+  it('the drift page applies a fix to the selected differences, or to exactly those that match the filters', async () => {
     const subnets = [50, 51, 52, 53].map((n) => subnet(`bulk-${n}`, `192.168.${n}.0/24`));
     const { client, report, press, select, selection, severity, form } = await start('bulk', subnets);
     await push(client, 'apart', [subnet('apart', '192.168.59.0/24')]);
@@ -96,7 +96,7 @@ describe('the page of drift', () => {
     );
   });
 
-  it('the drift dialog stays open and says why if a remedy is refused after its dry run', async () => {
+  it("the console's drift dialog stays open and says why if a fix is refused after its preview succeeded", async () => {
     const { client, report, pressIn, form } = await start('late', [subnet('goes', '192.168.70.0/24')]);
     await client.drift.remedy({ remedy: 'import', dry_run: false }, { provider: 'late' });
     await report([]);

@@ -15,7 +15,7 @@ describe('the filters of networks', () => {
     ['#/drift', '10.20.1.0/25', 'label=team%3Ddata&region=eu-west-1,us-east-1', 'platform=none'],
     ['#/discovery/resources', 'analytics', 'label=team%3Ddata&within=10.20.6.0/23', 'containing=192.0.2.1'],
   ] as const) {
-    it(`the network filters select the rows of the page ${list}`, async () => {
+    it(`filtering by network attributes shows only the matching rows on the console page ${list}`, async () => {
       const { page, problems } = await (await sampleSite()).open(`${list}?${passes}`);
       const { row, visit, shows } = tablePage(page);
       await row(shown).first().waitFor();
@@ -25,7 +25,7 @@ describe('the filters of networks', () => {
     });
   }
 
-  it('the network filters select tenants with a matching network, and tokens that can access one', async (t) => {
+  it("the console's network filters also select the tenants that have a matching network, and the tokens that can access one", async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const { secret } = await new Client({ server: server.url }).tokens.create({ name: 'root', role: 'admin' });

@@ -45,7 +45,7 @@ describe('a new installation', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the first steps ask for a network only if none exists, and use its ID if its CIDR is ambiguous', async (t) => {
+  it("the console's getting-started panel asks for a network only if none exists, and uses the ID of an ambiguous network", async (t) => {
     const { client, page } = await openNewSite(t, '#/');
     await client.networks.remove('default');
     await vmPage(page).shows('There is no network yet');
@@ -97,7 +97,7 @@ describe('a new installation', () => {
     assert.doesNotMatch((await page.locator('main > .command code').textContent())!, /cacert/);
   });
 
-  it('the first steps lead through adding a network, a hypervisor, and a VM with a working gateway', async (t) => {
+  it("the console's getting-started panel leads through adding a network, a hypervisor, and a VM with a working gateway", async (t) => {
     const { client, page, problems } = await openNewSite(t, '#/');
     const { act, form, link, nic, shows } = vmPage(page);
     await act('Add a network', 'Add', { CIDR: '10.5.0.0/24' });

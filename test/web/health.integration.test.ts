@@ -38,7 +38,7 @@ describe('the page of health', () => {
     }
   });
 
-  it('the health page groups findings by rule, and opens the notes on request', async () => {
+  it('the health page groups findings by rule, and keeps groups of minor findings collapsed until they are opened', async () => {
     const { page, problems } = await (await sampleSite()).open('#/health');
     const { group } = healthPage(page);
     await group('Networks that are nearly full').getByText('2 findings').waitFor();

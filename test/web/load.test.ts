@@ -47,21 +47,21 @@ describe('a load', () => {
     assert.deepEqual(times, [100, 1000, 2000, 4000, 8000, 16_000, 24_000, 26_700, 30_100]);
   });
 
-  it('a page uses its longest refresh delay from the start if there are very many changes', async (t) => {
+  it('a console page uses its longest refresh delay from the start if there are very many changes', async (t) => {
     const { times, pass, change } = start(t);
     await change(401, 10_000);
     await pass(10_000);
     assert.deepEqual(times, [8000, 10_700]);
   });
 
-  it('a page waits 20 s between refreshes, but no longer, at thousands of changes a second', async (t) => {
+  it('a console page refreshes every 20 s when there are thousands of changes a second', async (t) => {
     const { times, pass, change } = start(t);
     await change(5000, 25_000);
     await pass(10_000);
     assert.deepEqual(times, [20_000, 25_700]);
   });
 
-  it("a page shows the user's own change without delay, whether the response or the event comes first", async (t) => {
+  it("a console page refreshes promptly after the user's own change, whether the response or the event arrives first", async (t) => {
     const { load, times, pass, change } = start(t);
     await change(1000, 1000);
     load.hurry();

@@ -65,7 +65,7 @@ describe('the forms for networks', () => {
     ]);
   });
 
-  it('the network page does not mistake a blocked network for a draining one', async () => {
+  it('the network page shows a blocked network as blocked, and offers Drain only after it is made active', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.172.1.0/24', status: 'blocked' });
     const { page } = await open(`#/networks/${id}`);
@@ -91,7 +91,7 @@ describe('the forms for networks', () => {
 });
 
 describe('the lists of networks', () => {
-  it('network lists can be saved from the tree, and filtered by metadata in the utilization report', async () => {
+  it('the network tree and the utilization report export only the networks that match a metadata filter', async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.174.0.0/24', platform: 'exported' });
     await client.networks.add({ cidr: '10.174.1.0/24' });

@@ -32,7 +32,7 @@ async function namesIn(page: Page): Promise<string[]> {
 }
 
 describe('the form of a network', () => {
-  it('the network form covers the whole API schema, and warns if nobody can approve its subnet', async (t) => {
+  it('the network form has a field for every API setting, and warns if nobody can approve the proposed cloud subnet', async (t) => {
     const { client, page } = await startWithCloud(t, 'one');
     const { form, press, visit, askForSubnet } = networksPage(page);
     const preview = async (fields = {}) => {
@@ -58,7 +58,7 @@ describe('the form of a network', () => {
     assert.deepEqual(await namesIn(page), settingsIn(NetworkChange, 'dry_run', 'kind', 'vrf', 'keep_allocations'));
   });
 
-  it('the network form defaults to the first address as gateway and to sticky, and folds rare settings', async () => {
+  it('the network form defaults to the first address as gateway, keeps released addresses for a day, and hides rare settings', async () => {
     const { client, open } = await consoleSite();
     const { page } = await open('#/networks?add=1');
     const { form, act } = networksPage(page);
@@ -136,7 +136,7 @@ describe('the form of a network', () => {
     assert.equal(changed.expires_at, undefined);
   });
 
-  it("the network form keeps the sticky period, and asks before overwriting another user's change", async () => {
+  it("the network form keeps the duration of sticky addresses when toggled, and warns before overwriting another user's change", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.152.0.0/24', sticky_seconds: 604_800 });
     const { page } = await open(`#/networks/${id}`);

@@ -5,7 +5,7 @@ import { networksPage } from './pages/networks.ts';
 import { consoleSite } from './site.ts';
 
 describe('the page of networks', () => {
-  it('the networks page carves a chosen block, splits it, and edits and deletes several networks', async () => {
+  it('the networks page creates a network in a chosen free block, splits it, and edits and deletes several networks', async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.62.0.0/16', kind: 'container', name: 'tree' });
     await client.networks.add({ cidr: '10.62.0.0/24', name: 'taken' });

@@ -9,7 +9,7 @@ import { lastTuesday, REUSED } from './sample.ts';
 import { consoleSite, SAMPLE_TIME, sampleSite } from './site.ts';
 
 describe('a newcomer who does not begin on the overview', () => {
-  it('a new user reaches the forecast from the lists of full networks, and through the search', async () => {
+  it('the console links to the forecast of full networks from the network lists and from the search', async () => {
     const { page, problems } = await (await sampleSite()).open('#/networks');
     const { link, visit, filling } = overviewPage(page);
     for (const hash of ['#/networks', '#/reports/utilization']) {
@@ -22,7 +22,7 @@ describe('a newcomer who does not begin on the overview', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("a new user can pick last Tuesday by the weekday's name", async () => {
+  it('the console shows who had an address last Tuesday when the user picks that day by its name', async () => {
     const { page } = await (await sampleSite()).open('#/api');
     const { press, visit, owners, heading } = allocationsPage(page);
     await page.clock.setFixedTime(SAMPLE_TIME); // midnight may have passed since

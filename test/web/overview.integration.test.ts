@@ -12,7 +12,7 @@ import { reportsPage } from './pages/reports.ts';
 import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
 describe('the overview', () => {
-  it('the overview says what needs attention, and can be narrowed down with one click', async () => {
+  it("the console's overview lists what needs attention, and can be filtered with one click", async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.60.0.0/16', kind: 'container', name: 'overview' });
     await client.networks.add({ cidr: '10.60.0.0/29', name: 'tiny', account: 'onprem:first' });
@@ -53,7 +53,7 @@ describe('the overview', () => {
     assert.notEqual(await tile.getByText('1 not in step').evaluate(colorOf), await tile.evaluate(colorOf));
   });
 
-  it('the overview folds all but five problems, and shows a command where no page can help', async (t) => {
+  it("the console's overview shows five problems and collapses the rest, with a CLI command where no page can help", async (t) => {
     const { client, page, problems } = await openNewSite(t, '#/api');
     const guest_problems = Array.from({ length: 7 }, (_, index) => `Guest ${index} has ${MARKUP}`);
     await client.hosts.report('hv-1', { bindings: [] });
@@ -91,7 +91,7 @@ describe('the overview', () => {
     );
   });
 
-  it('the command palette opens the suspected leaks, and the page says why there are none', async (t) => {
+  it("the console's command palette opens the list of leaked addresses, which explains why it is empty", async (t) => {
     const { page } = await openNewSite(t, '#/');
     const { shows, toggleFilters } = allocationsPage(page);
     await palette(page).search('leak');
@@ -104,7 +104,7 @@ describe('the overview', () => {
     await first.waitFor({ state: 'hidden' });
   });
 
-  it('the overview warns of a replaced service that still responds', async (t) => {
+  it("the console's overview warns if the old service still responds after a recovery has replaced it", async (t) => {
     const { client, page } = await openNewSite(t, '#/access/roles');
     const replaced_services = [{ url: 'https://hv1:8080', has_stepped_down: false }];
     const json = { ...(await client.summary({ vms: true })), replaced_services };

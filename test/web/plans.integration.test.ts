@@ -30,7 +30,7 @@ describe('the page of plans', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the plans page rebases a plan whose space was taken, discards it, and shows markup as text', async () => {
+  it('the plans page recomputes a subnet plan whose space was taken, discards it, and shows HTML as plain text', async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.71.0.0/23', kind: 'container' });
     const { id } = await client.plans.create({

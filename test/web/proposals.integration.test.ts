@@ -99,7 +99,7 @@ describe('a proposal', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the console shows that a proposal waits for a freeze or why it failed, and retries it', async (t) => {
+  it('the console shows that a proposal waits for a frozen provider, or why it failed, and can retry it', async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'none');
     const providers = discoveryPage(page);
     await providers.visit('#/discovery');

@@ -10,7 +10,7 @@ import { proposalsPage } from './pages/proposals.ts';
 import { sync } from './sample-discovery.ts';
 
 describe('a realized network', () => {
-  it('the console adds a network with a cloud subnet after a dry run, and deletes the subnet first', async (t) => {
+  it('the console creates a network with its cloud subnet after a preview, and deletes the subnet before the network', async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'none');
     const { visit, form, askForSubnet, link } = networksPage(page);
     await visit('#/networks?add=1');
@@ -57,7 +57,7 @@ describe('a realized network', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the console proposes cloud subnet changes from a carve, a plan, or drift, including deletions', async (t) => {
+  it('the console proposes changes to cloud subnets when the user allocates a network, applies a plan, or fixes drift', async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'one');
     const { visit, press, form, askForSubnet } = networksPage(page);
     await visit('#/networks');

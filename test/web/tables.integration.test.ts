@@ -56,7 +56,7 @@ describe('the tables of the console', () => {
     }
   });
 
-  it('console tables export all matches of a search, and list them on request', async () => {
+  it('console tables export all matches of a search, and show all of them on request', async () => {
     const { page, problems } = await site.open('#/allocations?text=vm-&within=10.96.0.0/22');
     const { press, csv } = allocationsPage(page);
     const lines = (await csv()).trim().split('\r\n');

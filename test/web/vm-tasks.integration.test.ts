@@ -219,7 +219,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the VM dialog replaces only the address that it has announced', async () => {
+  it('the VM dialog says which address will be replaced, and replaces only that address', async () => {
     const { client, open, network } = await siteWith(7);
     const { network: other } = await siteWith(8);
     await client.vms.set('paired', { nics: [{ name: 'eth0', networks: [network, other] }] });
@@ -237,7 +237,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(ipsOf(await client.vms.get('paired')).sort(), ['10.182.7.9', '10.182.8.1']);
   });
 
-  it('the VM dialog refuses an edit in which a new NIC would inherit from a removed one', async () => {
+  it('the VM dialog refuses an edit in which a new NIC would keep the address of a NIC that is being removed', async () => {
     const { client, open, network, nics } = await siteWith(9);
     await client.vms.set('heir', { nics: [...nics, { name: 'eth1', networks: [network] }] });
     const before = await client.vms.get('heir');
@@ -257,7 +257,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(await client.vms.get('heir'), before);
   });
 
-  it('the VM dialog sends only changed fields, so a missing VM stays missing until it is moved', async () => {
+  it('the VM dialog sends only changed fields, so editing a description does not clear a VM\'s "missing" state', async () => {
     const { client, open, network, nics } = await siteWith(10);
     await client.vms.set('leaked', { host: 'hv-a', nics });
     await client.reconcile({ network, live: ['another'], force: true });
@@ -282,7 +282,7 @@ describe('one dialog of the console', () => {
     assert.equal(await isMissing(), undefined);
   });
 
-  it('the console forces a VM move only past the warnings that the user has confirmed', async () => {
+  it('the console forces a move of VMs to another host only for the warnings that the user has confirmed', async () => {
     const { client, open, network, nics } = await siteWith(11);
     for (const host of ['hv-source', 'hv-sink'])
       await client.hosts.report(host, { bindings: [{ networks: [network] }] });

@@ -63,7 +63,7 @@ describe('the pages of VMs', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("a VM's page shows markup as text, says what a format omits, and keeps a deleted VM's history", async () => {
+  it("a VM's page shows HTML as plain text, says what a config format omits, and keeps the history after the VM is deleted", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.181.0.0/28' });
     await client.allocations.create({ network, vm_id: 'marked-vm', nic: 'eth0', hostname: MARKUP });
@@ -150,7 +150,7 @@ describe('the page of hypervisors', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the hypervisors page shows an agent's version, the reasons for its holds, and its missing VMs", async () => {
+  it("the hypervisors page shows an agent's version, why its host still holds released addresses, and its missing VMs", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.181.2.0/28', unique_mac: true, strategy: 'lowest' });
     const agent = client.hosts.as({ version: '2.3.4', machine: [] });
