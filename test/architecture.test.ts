@@ -22,7 +22,8 @@ function upward(rows: [string, string[]][]): string[] {
 describe('the import tables', () => {
   it('each part of src/ may import only the parts listed before it', () => assert.deepEqual(upward(PARTS), []));
 
-  it('a service folder imports only the folders before it', () => assert.deepEqual(upward(Object.entries(ROOMS)), []));
+  it('each folder of src/service may import only from the folders listed before it', () =>
+    assert.deepEqual(upward(Object.entries(ROOMS)), []));
 
   it('each part of src/ may import only from lower layers of ARCHITECTURE.md', () => {
     const layers = new Map(

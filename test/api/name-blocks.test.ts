@@ -15,18 +15,18 @@ function digestOf(vrf, ...changes) {
 describe('blocks of names', () => {
   const digest = digestOf('default', '10.0.0.2 a', '10.0.0.3 b');
 
-  it('blocks of DNS names with the same content have the same digest, in any order and release', () => {
+  it('the checksum of a block of DNS names does not depend on their order, and is stable across releases', () => {
     assert.equal(digestOf('default', '10.0.0.4 c', '10.0.0.3 x', '10.0.0.2 a', '10.0.0.4', '10.0.0.3 b'), digest);
     assert.equal(digest, 'df9697ae8ae49e55');
   });
 
-  it('a block of DNS names has another digest if names are swapped, missing, or in another VRF', () => {
+  it('the checksum of a block of DNS names changes if names are swapped, missing, or in another VRF', () => {
     assert.notEqual(digestOf('default', '10.0.0.2 b', '10.0.0.3 a'), digest);
     assert.notEqual(digestOf('default', '10.0.0.2 a'), digest);
     assert.notEqual(digestOf('red', '10.0.0.2 a', '10.0.0.3 b'), digest);
   });
 
-  it('a block of DNS names changes its digest with aliases, and has the former digest without them', () => {
+  it('the checksum of a block of DNS names changes with each alias, and is restored when the aliases are removed', () => {
     const block = new NameBlock('default');
     block.set('10.0.0.2', 'a');
     const digests = [['b', ['www']], ['b', ['shop']], [undefined, ['b']], ['b']].map((names) => {
@@ -36,7 +36,7 @@ describe('blocks of names', () => {
     assert.deepEqual([new Set(digests).size, digests.at(-1)], [4, digest]);
   });
 
-  it('blocks of DNS names keep adjacent addresses together, and their number is limited', () => {
+  it('DNS names are grouped into a limited number of blocks, which keep adjacent addresses together', () => {
     const countFor = (stride) => {
       const blocks = new NameBlocks('default');
       for (let n = 0n; n < 1024n; n++) blocks.blockOf(n * stride).set(String(n), 'vm');

@@ -37,7 +37,7 @@ describe('GET /api/v1/openapi.json', () => {
     );
   });
 
-  it('openapi.json describes an endpoint for each handler that the application serves', async () => {
+  it('openapi.json describes every route that the application serves', async () => {
     const cluster = new Cluster({
       membership: new FakeMembership([]),
       node: '1',
@@ -78,7 +78,7 @@ describe('GET /api/v1/openapi.json', () => {
 });
 
 describe('GET /api/v1/openapi-hook.json', () => {
-  it("openapi-hook.json is valid OpenAPI 3.0, with a hook's seven calls under their usual IDs", async () => {
+  it('openapi-hook.json is valid OpenAPI 3.0, and describes the seven calls for hooks under the same IDs as openapi.json', async () => {
     const { handler } = await createTestApp();
     const { body: document, text } = await request(handler).get('/api/v1/openapi-hook.json').expect(200);
     const validator = new Validator();

@@ -155,7 +155,7 @@ const LARGE = new Set([
 ]);
 
 describe('every response', () => {
-  it('the OpenAPI document fully describes every response, and every described response occurs', async (t) => {
+  it('every API response matches the OpenAPI document, and every documented response can occur', async (t) => {
     t.mock.method(WebhookSender.prototype, 'send', () => Promise.reject(new Error('it responded with 500')));
     const running = await start();
     const document = await documentOf(running.handler);

@@ -24,12 +24,12 @@ describe('the loss of a node', () => {
     uuuud: 'would be survived (4 of 5 nodes work, and 3 are needed)',
     duuud: 'would stop the service (hv1, hv5 are down, and 3 of the 5 nodes are needed)',
   }))
-    it(`the loss of a node ${text}`, () => {
+    it(`the cluster status says that the loss of a node ${text}`, () => {
       const survival = survivalOf(clusterOf(states));
       assert.deepEqual([describeSurvival(survival), survival.isPair === true], [text, states === 'uu']);
     });
 
-  it('surviving the loss of a node is not promised while another node reaches too few peers', () => {
+  it('a cluster does not claim to survive the loss of a node if broken links would then prevent a quorum', () => {
     const withCut = (states: string) => {
       const cluster = clusterOf(states);
       cluster.members[1].cannot_reach = ['hv3'];

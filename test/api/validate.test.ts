@@ -43,7 +43,7 @@ describe('checker', () => {
 });
 
 describe('the pattern of vm_id', () => {
-  it('vm_id refuses words that are path segments of other routes, but not longer words', () => {
+  it("validation refuses a vm_id that is also a word in a route's path, but accepts an ID that only contains such a word", () => {
     const check = checker(VmId);
     for (const word of ROUTE_WORDS) {
       assert.equal('problem' in check(word), true);

@@ -78,7 +78,7 @@ describe('serve --tls-auto', () => {
     assert.equal(await statusOf(await serve(t, second), first), 200);
   });
 
-  it('a --tls-auto node passes the liveness probe of the other cluster nodes', async (t) => {
+  it('cluster nodes can check that a node is alive when that node uses --tls-auto', async (t) => {
     t.mock.method(AbortSignal, 'timeout', () => t.signal);
     // The probe skips the usual spellings of loopback.
     const url = (await serve(t, folder(t))).replace('127.0.0.1', '[::ffff:127.0.0.1]');
@@ -126,7 +126,7 @@ describe('RenewingCertificate', () => {
     assert.equal(new X509Certificate(certificate.current.cert!).subjectAltName, 'IP Address:192.0.2.2');
   });
 
-  it('the certificate keeps an address whose link is down until the next renewal', async (t) => {
+  it("the server's certificate keeps a vanished IP address until the next regular renewal", async (t) => {
     let [now, addresses] = [20_000 * DAY, ['192.0.2.1', '192.0.2.2']];
     const options = { names: () => addresses, now: () => now };
     const certificate = await RenewingCertificate.issue({ authority: await openAuthority(folder(t)), ...options });

@@ -226,7 +226,7 @@ describe('bench', { concurrency: 2 }, () => {
     assert.deepEqual(readdirSync(folder), []);
   });
 
-  it('the benchmark measures carving networks and listing a tree', async () => {
+  it('the benchmark measures allocating networks from a container, and listing the network tree', async () => {
     const report = await reportOf('tree');
     for (const table of TREE) assertTable(report, table);
   });
@@ -244,7 +244,7 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(report, { heading: 'The diff', rows: ['nothing is linked', 'everything is linked'], columns: 4 });
   });
 
-  it('the benchmark measures the cost of holds', async () => {
+  it('the benchmark measures the CPU cost of holds, which block a released address while a guest may still use it', async () => {
     const report = await reportOf('holds');
     assertTable(report, { heading: "The service's CPU", rows: ['add', 'restart', 'remove'], columns: 4 });
   });
@@ -254,7 +254,7 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(report, { heading: 'CPU time of an import', rows: ['CSV', 'RVTools'], columns: 3 });
   });
 
-  it('the benchmark measures the costs that must not grow', async () => {
+  it('the benchmark measures the costs that must stay constant as the amount of data grows', async () => {
     const report = await reportOf('growth');
     assert.equal(report.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 7, report);
   });
@@ -274,7 +274,7 @@ describe('bench', { concurrency: 2 }, () => {
     assert.equal(sizes.length, 4);
   });
 
-  it('the benchmark measures the cost of sightings', async () => {
+  it("the benchmark measures the CPU cost of agents' reports of the addresses that they see in use", async () => {
     const report = await reportOf('sightings');
     assertTable(report, { heading: "The service's CPU", rows: ['its own guests', 'every address'], columns: 3 });
   });
@@ -313,12 +313,16 @@ describe('bench', { concurrency: 2 }, () => {
     { part: 'server', heading: 'A server after 500 days', counts: ['metric series', 'files on disk'], skip: false },
     { part: 'agent', heading: 'An agent after', counts: ['files on disk'], skip: missingHypervisor() },
   ]) {
-    it(`a soak of the ${part} finds no growing count`, { skip }, async () => {
-      const { code, stdout, stderr } = await bench('soak', '--only', part, '--quick', '--markdown');
-      assert.equal(code, 0, stdout + stderr);
-      const steady = rowsOf(stdout, heading).flatMap((row) => (row.at(-1) === 'ok' ? row[0] : []));
-      assert.deepEqual(steady, ['open files', 'processes', ...counts]);
-    });
+    it(
+      `a short soak test of the ${part} finds no leak of open files, processes, or other counted resources`,
+      { skip },
+      async () => {
+        const { code, stdout, stderr } = await bench('soak', '--only', part, '--quick', '--markdown');
+        assert.equal(code, 0, stdout + stderr);
+        const steady = rowsOf(stdout, heading).flatMap((row) => (row.at(-1) === 'ok' ? row[0] : []));
+        assert.deepEqual(steady, ['open files', 'processes', ...counts]);
+      },
+    );
   }
 
   it('the benchmark names an invalid argument', async () => {
@@ -367,7 +371,7 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(stdout, { heading: 'Resident memory', rows: ['agent', 'server', 'server, restarted'], columns: 4 });
   });
 
-  it('the benchmark measures every row of the footprint table', async () => {
+  it("the benchmark measures every row of the table that shows ippool's resource usage", async () => {
     const { code, stdout, stderr } = await bench('footprint', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     const rows = rowsOf(stdout, 'Footprint on Node.js 24');
@@ -378,13 +382,17 @@ describe('bench', { concurrency: 2 }, () => {
     }
   });
 
-  it('the hook benchmark gets every first DISCOVER of its VMs answered', { skip: missingHost() }, async () => {
-    const { code, stdout, stderr } = await bench('boot', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    const rows = ['first start of a VM', 'later start', 'first start, all four calls', 'first start, with 20 leases'];
-    assertTable(stdout, { heading: 'The libvirt hook', rows, columns: 4 });
-    assert.deepEqual(rowsOf(stdout, 'A storm of starts')[0]?.slice(0, 4), ['20', '0', '20', '20']);
-  });
+  it(
+    "in the benchmark of many simultaneous VM starts, every VM's first DHCP request is answered",
+    { skip: missingHost() },
+    async () => {
+      const { code, stdout, stderr } = await bench('boot', '--quick', '--markdown');
+      assert.equal(code, 0, stderr);
+      const rows = ['first start of a VM', 'later start', 'first start, all four calls', 'first start, with 20 leases'];
+      assertTable(stdout, { heading: 'The libvirt hook', rows, columns: 4 });
+      assert.deepEqual(rowsOf(stdout, 'A storm of starts')[0]?.slice(0, 4), ['20', '0', '20', '20']);
+    },
+  );
 
   it('the benchmark measures an idle Proxmox node', { skip: missingHypervisor() }, async () => {
     const { code, stdout, stderr } = await bench('proxmox', '--quick', '--markdown');
@@ -392,7 +400,7 @@ describe('bench', { concurrency: 2 }, () => {
     assert.equal(rowsOf(stdout, 'The agent of a Proxmox node').length, 2);
   });
 
-  it('the benchmark connects a fleet of agents', async () => {
+  it('the benchmark measures the cost of connecting many agents to one service', async () => {
     const { code, stdout, stderr } = await bench('fleet', '--quick', '--allocations', '100', '--markdown');
     assert.equal(code, 0, stderr);
     const rows = rowsOf(stdout, 'Connecting 4 agents');
@@ -402,7 +410,7 @@ describe('bench', { concurrency: 2 }, () => {
       assertTable(stdout, { heading, rows: ['10 hosts, ms', '11 hosts, ms', '11 hosts ÷ 10'], columns: 2 });
   });
 
-  it('the benchmark measures the cost of the port filter', async () => {
+  it('the benchmark measures what filtering the packets of VM ports costs', async () => {
     const { code, stdout, stderr } = await bench('filter', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.match(stdout, /IPv6 packet with enforce.*\d/);
@@ -420,7 +428,7 @@ describe('bench', { concurrency: 2 }, () => {
     for (const row of rows) for (const cell of row.slice(3)) assert.match(cell, /^\d/, row.join(' | '));
   });
 
-  it('the benchmark measures how long each operation holds up a hook', async () => {
+  it('the benchmark measures how long each API operation holds up the address requests of hypervisor hooks', async () => {
     const { code, stdout, stderr } = await bench('isolation', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.equal(rowsOf(stdout, 'The cost of 200 empty networks').at(-1)?.[1], 'yes');

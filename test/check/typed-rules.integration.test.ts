@@ -84,7 +84,7 @@ describe('the lint rules that need types', () => {
     assert.deepEqual(missed, []);
   });
 
-  it("the type-aware linter obeys disable comments, warns of unused ones, and skips tests and ESLint's", (t) => {
+  it('the type-aware linter obeys its disable comments, warns of unused ones, and ignores test files and ESLint comments', (t) => {
     const comment = '// oxlint-disable-next-line typescript/only-throw-error -- a reason\n';
     const findings = lint(t, {
       'src/used.ts': `${comment}throw 1`,

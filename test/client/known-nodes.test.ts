@@ -27,11 +27,11 @@ describe('the nodes that a client knows', () => {
     assert.deepEqual(after(THREE, B, { b: [B], c: [C] }), [B, C]);
   });
 
-  it("a client's node list keeps a missing node if the service cannot tell whether it was removed", () => {
+  it('a client keeps a node in its list if the service omits the node but cannot tell whether it was removed', () => {
     assert.deepEqual(after(THREE, B, { b: [B] }, false), [A, B, C]);
   });
 
-  it("a client's node list shrinks to a single server that has taken over a node's URL", () => {
+  it("a client forgets the other nodes if a single server now answers at one node's URL", () => {
     assert.deepEqual(after(THREE, B, { '': [B] }), [B]);
   });
 
@@ -40,7 +40,7 @@ describe('the nodes that a client knows', () => {
     assert.deepEqual(after(given(PROXY, A), A, { a: [A], b: [B] }), [PROXY, A, B]);
   });
 
-  it('a client keeps the URL at which it reached a node while the node has it, even on loopback', () => {
+  it('a client keeps using the URL at which it reached a node, even a loopback address, while the node still has that URL', () => {
     assert.deepEqual(after(THREE, A, { a: [A], b: [PROXY, B], c: ['https://new:8080'] }), [A, B, 'https://new:8080']);
     assert.deepEqual(after([{ name: 'a', urls: [LOCAL, A] }, THREE[1]], B, { b: [B], a: [A] }), [LOCAL, B]);
   });
@@ -53,7 +53,7 @@ describe('the file with the nodes', () => {
     return join(folder, 'nodes.json');
   };
 
-  it('the saved node list applies only to the URLs from which it was learned', (t) => {
+  it('a client uses its saved list of nodes only with the server URLs from which it learned the list', (t) => {
     const path = pathFor(t);
     saveNodes(path, [A], THREE);
     assert.deepEqual([readNodes(path, [A]), readNodes(path, [PROXY])], [THREE, given(PROXY)]);

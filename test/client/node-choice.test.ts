@@ -41,7 +41,7 @@ describe('a command with several nodes', () => {
       assert.deepEqual(sent, ['GET a', 'GET a', 'GET b', 'POST b']);
     });
 
-    it(`a command stays on a node that is ${failure} once it has sent a change`, async () => {
+    it(`once a command has sent a change, it does not switch to another node, even if its node is ${failure}`, async () => {
       const { states, sent, send } = clusterOf({ a: 'ready', b: 'ready' });
       await send('GET');
       states.a = failure;
@@ -50,14 +50,14 @@ describe('a command with several nodes', () => {
     });
   }
 
-  it('a command uses any responding node if none is ready, and waits only once for the others', async () => {
+  it('a command uses any node that responds if no node is ready, and probes the nodes only once', async () => {
     const { states, sent, probed, send } = clusterOf({ a: 'down', b: 'not ready' });
     assert.deepEqual([await send('GET'), sent, probed], [503, ['GET b'], ['a', 'b']]);
     states.a = 'ready';
     assert.equal(await send('GET'), 200);
   });
 
-  it('a command waits only briefly for a silent node once another has reported a lost quorum', async (t) => {
+  it('a command waits only briefly for an unresponsive node after another node has reported a lost quorum', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { sent, probed, send } = clusterOf({ a: 'alone, not ready', b: 'silent' });
     void send('GET');

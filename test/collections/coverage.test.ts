@@ -11,7 +11,7 @@ const span = fc
 const steps = fc.array(fc.record({ span, undo: fc.boolean(), which: fc.nat(50) }), { maxLength: 60, size: 'max' });
 
 describe('collections.Coverage', () => {
-  it('Coverage covers the union of its spans, and finds the span with the highest rank', () => {
+  it('Coverage tracks the union of overlapping ranges, and finds the highest-ranked range', () => {
     fc.assert(
       fc.property(steps, fc.nat(SPACE), (all, from) => {
         const coverage = new Coverage(({ offset, last }) => Number(last - offset));

@@ -9,7 +9,7 @@ describe('a search in slabs with filters', () => {
   /** Behind eight bytes, as in a record. */
   const put = (slabs: SlabAllocator, text: string) => slabs.put(Buffer.from('\0'.repeat(8) + text), 8 + text.length);
 
-  it('a filtered text search finds the same slots as a full scan, while slots are added and removed', () => {
+  it('a text search with n-gram filters finds the same entries as a full scan, while entries are added and removed', () => {
     const text = (maxLength: number) =>
       fc.string({ unit: fc.constantFrom('a', 'A', 'b', '-'), minLength: 1, maxLength, size: 'max' });
     fc.assert(
@@ -28,7 +28,7 @@ describe('a search in slabs with filters', () => {
     );
   });
 
-  it('a filtered text search skips the blocks that cannot contain the text', () => {
+  it('a text search with n-gram filters skips the blocks that cannot contain the text', () => {
     const slabs = new SlabAllocator();
     const slots = Array.from({ length: 100_000 }, (_, n) => put(slabs, `vm-${n}`));
     const search = () => [...slabs.containing(new BytePattern('VM-76543'))];

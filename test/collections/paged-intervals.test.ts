@@ -17,7 +17,7 @@ describe('Pages', () => {
     assert.deepEqual([...pages.from(40_001n)], [after]);
   });
 
-  it('paged intervals keep no trace of an interval that a shorter one replaces', () => {
+  it('PagedIntervals keeps nothing of an interval that a shorter interval with the same start replaces', () => {
     const pages = pagesOf(0n, 10_000n);
     const short = { offset: 5n, last: 5n };
     pages.set({ offset: 5n, last: 9000n });

@@ -27,7 +27,7 @@ function finish<Result>(steps: Generator<number, Result, void>): { result: Resul
 }
 
 describe('RepeatedHashes', () => {
-  it('RepeatedHashes agrees with a full count, after any replacements and beside a paused search', () => {
+  it('RepeatedHashes finds the same duplicates as a full count, even if lists are replaced while a search is paused', () => {
     const value = fc.oneof(fc.nat(8), fc.integer({ min: 1000, max: 1000 + 10 * LISTS }));
     const replacement = fc.tuple(fc.nat(LISTS - 1), fc.nat(10), fc.array(value, { maxLength: 3 }));
     const round = fc.tuple(fc.array(replacement, { maxLength: 14 }), fc.nat(6));
@@ -50,7 +50,7 @@ describe('RepeatedHashes', () => {
     );
   });
 
-  it('RepeatedHashes scans all lists only for a new hash, and only once', () => {
+  it('RepeatedHashes scans all lists once for a hash that is new, and not at all for a known hash', () => {
     const hashes = new RepeatedHashes();
     const EACH = 250;
     const valuesOf = (index: number) => Array.from({ length: EACH }, (_, n) => 1000 + EACH * index + n);
@@ -61,7 +61,7 @@ describe('RepeatedHashes', () => {
     assert.deepEqual(passes, [0, 1]);
   });
 
-  it('RepeatedHashes reports more work for hashes that it must count, as with two addresses per VM', () => {
+  it('RepeatedHashes reports its extra work when many hashes repeat, as with two addresses per VM', () => {
     const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index >> 1)));
     const { work } = finish(new RepeatedHashes().find(lists));
     assert.ok(work >= 8 * 400, `${work} hashes`);

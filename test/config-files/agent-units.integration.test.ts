@@ -30,7 +30,7 @@ describe('the units of a hypervisor', { skip: missingTools({ 'systemd-analyze': 
       for (const key of ['Requires', 'Requisite', 'BindsTo', 'PartOf']) assert.deepEqual(words(unit, key), []);
   });
 
-  it('the systemd units leave dnsmasq to the agent, so that the service stays sandboxed', () => {
+  it("only the agent's systemd unit may signal dnsmasq, so that the service's unit needs no privileges", () => {
     assert.deepEqual(words('ippool', 'DynamicUser'), ['yes']);
     assert.deepEqual(words('ippool', 'CapabilityBoundingSet'), []);
     assert.deepEqual(words('ippool', 'UMask'), ['0077']);

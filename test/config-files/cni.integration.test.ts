@@ -85,7 +85,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     assert.equal(call('DEL'), undefined);
   });
 
-  it('the CNI plugin passes on any interface name unchanged, so that GC recognizes it', async () => {
+  it('the CNI plugin passes unusual interface names on unchanged, so that garbage collection recognizes them', async () => {
     const valid = ['nätā', '$a`b\\"'].map((ifname) => ({ containerID: 'c1', ifname }));
     for (const { ifname } of valid) assert.ok(call('ADD', configWith(), { CNI_IFNAME: ifname }).ips);
     call('GC', { ...configWith(), 'cni.dev/valid-attachments': valid });
@@ -227,7 +227,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
       const options = { skip: skip || missingProgram(cnitool) };
 
       it(
-        `the CNI plugin serves a KubeVirt pod with repeated routes through libcni and the ${type} of ${source}`,
+        `the CNI plugin configures a KubeVirt pod although routes are listed twice, through libcni and the ${type} plugin of ${source}`,
         options,
         async () => {
           const network = `${source}-${type}`;
@@ -278,7 +278,7 @@ for (const commit of ['568267cc', '8ca1b2e1', '82748a21', 'b32a0571']) {
     `the CNI plugin of release ${commit}`,
     { skip: missingTools({ curl: 'curl', awk: 'mawk' }) || missingProgram(earlier) },
     () => {
-      it("an earlier CNI plugin works with the current server, which finds the old server's attachments", async (t) => {
+      it("an earlier release's CNI plugin works with the upgraded server, which still knows the pods attached before", async (t) => {
         const folder = mkdtempSync(join(tmpdir(), 'ippool-cni-'));
         const args = ['--data', join(folder, 'data')];
         let server = await startServer({ args, command: [process.execPath, earlier('dist/main.js')] });

@@ -58,7 +58,7 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
     await (await terminalWithTools(t)).follow(scriptOf('docs/guides/terraform.md'));
   });
 
-  it('the Terraform module survives a refused change, an external release, and a new ID', async (t) => {
+  it('the Terraform module recovers from a refused change, an address released outside Terraform, and a changed VM ID', async (t) => {
     const { terminal, client, tofu, addressesOf } = await startProject(t);
     await client.networks.add({ cidr: 'fd00:1::/64', name: 'v6' });
     const declare = (id: string, nic: string) =>
@@ -89,7 +89,7 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
     assert.match(tofu('destroy -auto-approve'), /Destroy complete/);
   });
 
-  it('Terraform sets the primary NIC and names without replacing the guest, and returns the settings', async (t) => {
+  it("the Terraform module changes a VM's primary NIC and DNS names without replacing the VM, and outputs network settings", async (t) => {
     const { terminal, client, tofu } = await startProject(t);
     await client.networks.update('default', { point_to_point: true, domain: 'vm.test', ntp_servers: ['10.9.0.123'] });
     terminal.write('outputs.tf', 'output "settings" { value = module.vm.settings }');
@@ -147,30 +147,34 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
   });
 
   for (const [what, inputs] of Object.entries({ 'without a VRF': '', 'with a VRF': 'vrf = "default"' })) {
-    it(`Terraform reads 568267cc's state ${what}`, { skip: missingProgram(earlierModule) }, async (t) => {
-      const { terminal, client, tofu, addressesOf } = await startProject(t);
-      terminal.write('main.tf', withGuest(inputs, { source: earlierModule() }));
-      tofu('init');
-      tofu('apply -auto-approve');
-      const addresses = await addressesOf('a');
+    it(
+      `the Terraform module upgrades the state written by release 568267cc ${what}`,
+      { skip: missingProgram(earlierModule) },
+      async (t) => {
+        const { terminal, client, tofu, addressesOf } = await startProject(t);
+        terminal.write('main.tf', withGuest(inputs, { source: earlierModule() }));
+        tofu('init');
+        tofu('apply -auto-approve');
+        const addresses = await addressesOf('a');
 
-      terminal.write('main.tf', withGuest(inputs));
-      tofu('get');
-      assert.match(tofu('apply -auto-approve'), /Plan: 0 to add, 1 to change, 0 to destroy/);
-      tofu('plan -detailed-exitcode');
-      assert.deepEqual(await addressesOf('a'), addresses);
-      assert.equal(terminal.run('cp terraform.tfstate upgraded').status, 0);
+        terminal.write('main.tf', withGuest(inputs));
+        tofu('get');
+        assert.match(tofu('apply -auto-approve'), /Plan: 0 to add, 1 to change, 0 to destroy/);
+        tofu('plan -detailed-exitcode');
+        assert.deepEqual(await addressesOf('a'), addresses);
+        assert.equal(terminal.run('cp terraform.tfstate upgraded').status, 0);
 
-      tofu('apply -auto-approve -replace=module.vm.restapi_object.vm');
-      assert.deepEqual(await addressesOf('a'), addresses);
-      tofu('destroy -auto-approve');
-      await assert.rejects(client.vms.get('a'), { status: 404 });
+        tofu('apply -auto-approve -replace=module.vm.restapi_object.vm');
+        assert.deepEqual(await addressesOf('a'), addresses);
+        tofu('destroy -auto-approve');
+        await assert.rejects(client.vms.get('a'), { status: 404 });
 
-      // The upgraded resource also releases the addresses if it is destroyed without a replacement.
-      await client.vms.set('a', { nics: [{ name: 'eth0', networks: ['default'] }] });
-      assert.equal(terminal.run('cp upgraded terraform.tfstate').status, 0);
-      tofu('destroy -auto-approve');
-      await assert.rejects(client.vms.get('a'), { status: 404 });
-    });
+        // The upgraded resource also releases the addresses if it is destroyed without a replacement.
+        await client.vms.set('a', { nics: [{ name: 'eth0', networks: ['default'] }] });
+        assert.equal(terminal.run('cp upgraded terraform.tfstate').status, 0);
+        tofu('destroy -auto-approve');
+        await assert.rejects(client.vms.get('a'), { status: 404 });
+      },
+    );
   }
 });

@@ -109,7 +109,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal((await call('GET', 'vm-m')).status, 404);
   });
 
-  it("vm-hook.sh warns if it releases nothing because the host's name or the VM's address differs", async () => {
+  it('vm-hook.sh warns that it released nothing if ippool has the VM on another host or with another address', async () => {
     const ip = ipIn((await hookWith({ IPPOOL_HOST: 'hv1' }, 'start', 'vm-h')).stdout);
     for (const verb of ['stop', 'destroy']) {
       const { code, stdout, stderr } = await hookWith(
@@ -130,7 +130,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await allocations(), []);
   });
 
-  it('vm-hook.sh gets the new address after a replacement, even if a stop releases it', async (t) => {
+  it("after a VM's address is replaced, vm-hook.sh gets the new address at the next start, even if the stop released it", async (t) => {
     const own = await startServer({ args: ['--memory', '--network', '10.9.7.0/24'] });
     t.after(() => own.kill('SIGKILL'));
     const run = async (verb: string) =>
@@ -258,7 +258,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     });
   }
 
-  it('vm-hook.sh accepts a 404 only if it is about the allocation, not for a wrong URL', async () => {
+  it('vm-hook.sh destroy fails on a 404 that comes from a wrong URL, not from a missing allocation', async () => {
     const { code } = await runHook({ folder, url: `${server.url}/elsewhere` }, ['destroy', 'vm-1']);
     assert.equal(code, 1);
   });

@@ -105,7 +105,7 @@ describe('config/vm-run.sh', { skip }, () => {
     for (const id of new Set(await allocated())) await api('DELETE', `vms/${id}`);
   });
 
-  it('vm-run.sh gives the command a tap with the gateway, and releases at once after kill -9 of QEMU', async () => {
+  it("vm-run.sh runs a command with a tap device that has the gateway's IP, and releases the VM's IP when QEMU is killed", async () => {
     await start('a', 'IPPOOL_TOKEN=secret');
     const { ip, mac, gateway, index, host: name } = JSON.parse(await api('GET', 'allocations'))[0];
     const tap = await run(`ip -json address show to ${gateway}/32 | jq -r '.[].ifname // empty'`);
@@ -129,7 +129,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('a killed vm-run.sh keeps the address while QEMU runs, and reap releases it afterward', async () => {
+  it('if vm-run.sh is killed, the VM keeps its address while QEMU runs, and "vm-run.sh reap" releases it afterward', async () => {
     await start('a');
     await kill('script');
     await run('vm-run.sh reap');
@@ -160,7 +160,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('vm-run.sh keeps the address of a detached QEMU that opens its tap late', async () => {
+  it('vm-run.sh keeps the address of a daemonized QEMU that opens its tap device late', async () => {
     await run(`vm-run.sh run a -- sh -c 'echo $VM_TAP > tap'; vm-run.sh reap`);
     await assertRefused('vm-run.sh run a -- true', 125, /a may still be starting/);
     await run(`VM_TAP=$(cat tap) ${DETACHED}`);
@@ -172,7 +172,7 @@ describe('config/vm-run.sh', { skip }, () => {
     ['vm-run-0.4.0.sh', 'vm-run.sh'],
     ['vm-run.sh', 'vm-run-0.4.0.sh'],
   ])
-    it(`${reaper} honors the locks of ${starter}, and cleans up after it`, async () => {
+    it(`${reaper} respects the lock of a VM that ${starter} has started, and later cleans up that VM`, async () => {
       host.install('vm-run-0.4.0.sh', quoted(join(cached('release-b32a0571'), 'config/vm-run.sh')));
       // Nothing opens the tap, so only the lock protects the VM, and afterward only the line in the lock's file.
       await assertRefused(`${starter} run a -- ${reaper} run a -- true`, 125, /a is already running on this host/);
@@ -182,7 +182,7 @@ describe('config/vm-run.sh', { skip }, () => {
       await assertNothingLeft();
     });
 
-  it('vm-run.sh reaps a never-opened tap after a minute, or at once if the command has failed', async () => {
+  it('vm-run.sh cleans up a tap device that was never opened after a minute, or at once if the command has failed', async () => {
     await run('vm-run.sh run a -- true');
     await aMinuteLater('vm-run.sh reap');
     await assertNothingLeft();
@@ -191,7 +191,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('vm-run.sh does not cut off a detached QEMU that reopens its tap, even if closed at both checks', async () => {
+  it('vm-run.sh does not delete the tap device of a running QEMU that closes and reopens it during a cleanup', async () => {
     await run(`vm-run.sh run a -- ${DETACHED} -monitor tcp:127.0.0.1:4444,server=on,wait=off`);
     const tap = await run('ls /run/ippool-vm-run');
     const tell = (command: string, flag: string) =>
@@ -206,7 +206,7 @@ describe('config/vm-run.sh', { skip }, () => {
     }
   });
 
-  it('vm-run.sh deletes the tap if the service is down when the VM ends, and reaps the address later', async () => {
+  it('if the service is down when a VM ends, vm-run.sh deletes the tap device, and a later cleanup releases the address', async () => {
     await start('a', 'IPPOOL_SECONDS=1');
     await host.crash();
     try {
@@ -223,7 +223,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('vm-run.sh reaps after a reboot, but not VMs of other hosts or of other callers', async () => {
+  it('after a reboot, "vm-run.sh reap" releases its own VMs, but not those of other hosts or other programs', async () => {
     await api('POST', 'ip/allocate', { vm_id: 'elsewhere', host: 'h2', lifetime: 'run' });
     await api('POST', 'ip/allocate', { vm_id: 'hooked', host: await run('uname -n') });
     await start("'a+{b}' --bridge br0", 'IPPOOL_NETWORK=shared');
@@ -247,7 +247,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('vm-run.sh keeps the address of a VM that is declared before or while it runs', async () => {
+  it('vm-run.sh keeps the address after the VM ends if the VM was entered with vm set, before or during the run', async () => {
     await run('ippool vm set before --network default');
     const declared = await allocated('ip');
     assert.deepEqual([await run(`vm-run.sh run before -- sh -c 'echo $VM_IP; exec "$@"' sh ${BRIEF}`)], declared);
@@ -259,7 +259,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.deepEqual([await allocated(), await taps()], [['before', 'during'], []]);
   });
 
-  it('vm-run.sh keeps an address that another caller allocates too while the VM runs', async () => {
+  it('vm-run.sh keeps the address after the VM ends if another program has also requested it for that VM', async () => {
     await start('a');
     await api('POST', 'ip/allocate', { vm_id: 'a' });
     await kill('qemu');
@@ -267,7 +267,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.deepEqual([await allocated(), await taps()], [['a'], []]);
   });
 
-  it("vm-run.sh refuses another host's VM ID unless it takes the VM over; that host then leaves it alone", async () => {
+  it('vm-run.sh refuses a VM ID that another host uses, unless --take-over is given', async () => {
     // h2 has its own interfaces and locks. Only its curl enters the network of the service.
     await run(
       `mkdir -p h2; printf '#!/bin/sh\\nexec nsenter -t 1 -n /usr/bin/curl "$@"\\n' > h2/curl; chmod +x h2/curl`,
@@ -298,7 +298,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('vm-run.sh refuses a lease, which would expire while the VM runs, unless another caller made it', async () => {
+  it('vm-run.sh refuses an address that would expire while the VM runs, unless another program has allocated it', async () => {
     await api('POST', 'networks', {
       name: 'leased',
       cidr: '10.2.0.0/24',
@@ -312,7 +312,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await run(line);
   });
 
-  it('vm-run.sh takes a released subnet from the tap of a dead VM, but not from a running VM', async () => {
+  it("vm-run.sh reuses a released subnet that is still on a dead VM's tap device, but not one on a running VM's", async () => {
     await api('POST', 'networks', { name: 'single', cidr: '10.3.0.0/30', subnet_length: 30 });
     await run(`IPPOOL_NETWORK=single vm-run.sh run a --keep -- ${DETACHED}`);
     await api('DELETE', 'vms/a');
@@ -405,7 +405,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.deepEqual(await taps(), []);
   });
 
-  it("vm-run.sh refuses a subnet with the host's address or next hop, and warns of other overlaps", async (t) => {
+  it("vm-run.sh refuses a VM subnet that contains the host's own address or next hop, and warns of other overlaps", async (t) => {
     await api('POST', 'networks', { name: 'lan', cidr: '172.16.0.0/24', subnet_length: 30, strategy: 'lowest' });
     await run('ip link add lan0 up type bridge');
     t.after(() => run('ip link delete lan0'));
@@ -447,7 +447,7 @@ describe('config/vm-run.sh', { skip }, () => {
     ['vm-run.sh', 'run a -- false'],
     ['vm-hook.sh', 'destroy a'],
   ] as const) {
-    it(`${script} ${words} warns about IPPOOL_SERVER, and about the default host name with a remote service`, async () => {
+    it(`${script} ${words} warns if IPPOOL_SERVER is set instead of IPPOOL_URL, or if a host named localhost uses a remote service`, async () => {
       const warningsWith = async (variables: string) => {
         const line = `hostname localhost.localdomain; ${variables} ${quoted(join(dirname(VM_RUN), script))} ${words}`;
         return (await host.machine.run(`unshare --uts sh -c ${quoted(line)}`)).stderr;
@@ -504,7 +504,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it("vm-run.sh changes nothing on an older service, which would move another host's VM", async () => {
+  it("vm-run.sh refuses to work with a service older than 0.4.0, which would let it take another host's VM", async () => {
     const url = 'http://127.0.0.1:8081';
     await host.machine.start(`node ${quoted(cached('release-82748a21'))}/dist/main.js --memory --port 8081`, 'old.log');
     await until(`curl -sf ${url}/readyz`);
@@ -513,7 +513,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.equal(await run(`curl -s ${url}/api/v1/allocations`), '[]');
   });
 
-  it('vm-run.sh shares, loses, and leaks no address when 60 VMs run, 10 at a time, during reaping', async () => {
+  it('60 VMs started by vm-run.sh, 10 at a time and during cleanups, share no address and leak none', async () => {
     write(
       'job',
       `mkdir "used/$VM_IP"

@@ -99,7 +99,7 @@ describe('the etcd of a node', () => {
     assert.ok(flags({ file }).includes('--listen-peer-urls=http://localhost:5001'));
   });
 
-  it("a node's etcd listens on all addresses with tls_auto, because its own may be missing at boot", () => {
+  it("with tls_auto, a node's etcd listens on all addresses, because the node's own IP may be missing at boot", () => {
     const file = read({ raft_addr: '10.0.0.1:5001', initial_members: { '1': '10.0.0.1:5001' }, tls_auto: true });
     assert.ok(flags({ file }).includes('--listen-peer-urls=http://0.0.0.0:5001'));
   });

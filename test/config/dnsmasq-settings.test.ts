@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { loadConfig, type Raw } from '../../src/config/load.ts';
 
 describe('the setting dnsmasq', () => {
-  it('the dnsmasq setting is off by default, and otherwise serves the default VRF', () => {
+  it('writing dnsmasq files is off by default, and covers the default VRF when it is turned on', () => {
     assert.equal(loadConfig({}, undefined, {}).dnsmasq, undefined);
     assert.deepEqual(loadConfig({}, undefined, { IPPOOL_DNSMASQ: 'dir' }).dnsmasq, { dir: 'dir', vrf: 'default' });
   });

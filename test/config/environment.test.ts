@@ -7,7 +7,7 @@ import { tableRows } from '../support/page.ts';
 const read = (env: Record<string, string>, flags = {}) => loadConfig(flags, undefined, env, 'ippool');
 
 describe('the environment of the service', () => {
-  it('link variables that Kubernetes and Docker set are not mistaken for ports', () => {
+  it('a value such as tcp://10.96.0.5:8080, which Kubernetes and Docker put into IPPOOL_PORT, is ignored with a warning', () => {
     for (const name of ['IPPOOL_PORT', 'IPAM_PORT']) {
       const config = read({ [name]: 'tcp://10.96.0.5:8080' });
       assert.equal(config.port, 8080);
@@ -45,7 +45,7 @@ describe('the environment of the service', () => {
 });
 
 describe('under the name ipam', () => {
-  it("run as ipam, the server uses go-ipam's data folder unless a setting names another", () => {
+  it("a server started under the program name ipam uses go-ipam's data folder by default", () => {
     const folder = (program: string, flags = {}) => loadConfig(flags, undefined, {}, program).data;
     assert.equal(folder('/usr/local/bin/ipam'), './ipam-data');
     assert.equal(folder('/usr/local/bin/ippool'), './ippool-data');

@@ -47,7 +47,7 @@ const BAD: Readonly<Record<string, readonly unknown[]>> = {
 };
 
 describe('loadConfig refuses', () => {
-  it('loadConfig rejects an etcd-prefix below any key name that a cluster uses', () => {
+  it('loadConfig rejects an etcd-prefix that lies inside the keys of another ippool cluster', () => {
     for (const name of Object.values(names)) {
       if (typeof name !== 'string' || !name.endsWith('/')) continue;
       assert.equal(refusal({ 'etcd-prefix': `/ippool/v1/${name}` }).details.field, '--etcd-prefix');

@@ -356,7 +356,7 @@ const ROWS: readonly Row[] = [
 ];
 
 describe('setting sources', () => {
-  it('every setting has a row in the precedence test', () => {
+  it('the test of precedence among flags, environment, and file covers every setting', () => {
     // The binary of the node's own etcd member is read together with the cluster file: see the next test. The files of the
     // server's certificate are read together: see server-tls.test.ts; those of a provider: oidc-settings.test.ts.
     // Redis depends on the limits: limit-settings.test.ts. The VRF of dnsmasq depends on its folder: dnsmasq-settings.test.ts.

@@ -14,7 +14,7 @@ describe('the build context of the image', () => {
   );
   const isIncluded = (path: string): boolean => included.some((pattern) => pattern.test(path));
 
-  it("the image's build context contains only the paths that .dockerignore lists as exceptions", () => {
+  it(".dockerignore excludes everything from the image's build context except a list of paths", () => {
     assert.equal(first, '*');
     for (const line of exceptions) assert.match(line, /^![\w./*-]+$/);
   });

@@ -190,7 +190,7 @@ for (const [page, header, checks] of [
     });
 
     for (const [beginning, check] of Object.entries(checks)) {
-      it(`this documented difference is real: ${beginning}`, async (t) => {
+      it(`ippool differs from another product as the migration guide says: ${beginning}`, async (t) => {
         await check(await startSite(), t);
       });
     }

@@ -78,13 +78,13 @@ describe('a page that a file in src/ or config/ names', () => {
 });
 
 describe('a page that an earlier release names', () => {
-  it('still exists, and has the section that the release names', () => {
+  it('every manual page and section that an earlier release refers to still exists', () => {
     assert.deepEqual(brokenReferences(ROOT, ['test/docs/released']), []);
   });
 });
 
 describe('the table of folders in ARCHITECTURE.md', () => {
-  it('the folder table in ARCHITECTURE.md lists exactly the files and folders of src/, and the rooms', () => {
+  it('the folder table in ARCHITECTURE.md lists exactly the entries of src/ and the folders of src/service', () => {
     const listed = tableRows('ARCHITECTURE.md', 'in `src/`').flatMap(([cell = '']) =>
       [...cell.matchAll(/`([^`]+)`/g)].map(([, name]) => name),
     );

@@ -143,7 +143,7 @@ describe('a damaged file gives a result or a coded error', () => {
     () => Promise.resolve(file).then(readPlan),
   ];
   for (const [name, sample] of Object.entries(samples)) {
-    it(`a damaged file gives a result or a coded error: ${name}`, async () => {
+    it(`reading a randomly damaged input file either succeeds or fails with one of ippool's own errors: ${name}`, async () => {
       await fc.assert(
         fc.asyncProperty(edits, async (all) => {
           const damaged = all.reduce((bytes, [position, removed, inserted]) => {

@@ -85,7 +85,7 @@ describe('net.firstAttemptIn', () => {
     ['blue', 1_098_775_271],
     ['green', 9_369_183],
   ] as const) {
-    it(`MAC derivation starts at attempt ${attempt} in the VRF ${vrf}`, () => {
+    it(`deriving a MAC from an IP starts at attempt ${attempt} in the VRF ${vrf}`, () => {
       assert.equal(firstAttemptIn(vrf), attempt);
     });
   }
@@ -132,7 +132,7 @@ describe('net.macOf', () => {
     });
   }
 
-  it('a derived MAC is a locally administered unicast address in the x2 quadrant, in normal form', () => {
+  it('a MAC derived from an IP is a locally administered unicast address whose first octet ends in 2', () => {
     fc.assert(
       fc.property(asked, ([family, address, attempt]) => {
         const mac = deriveMac(family, address, attempt);
@@ -143,7 +143,7 @@ describe('net.macOf', () => {
     );
   });
 
-  it('MAC derivation keeps the prefix 02:69 for the first attempt of IPv4 addresses', () => {
+  it('only the first MAC that is derived from an IPv4 address has the prefix 02:69', () => {
     fc.assert(
       fc.property(asked, ([family, address, attempt]) => {
         const mac = deriveMac(family, address, attempt);
@@ -154,7 +154,7 @@ describe('net.macOf', () => {
     );
   });
 
-  it('each attempt derives a different MAC', () => {
+  it('each further attempt to derive a MAC from the same IP gives a different MAC', () => {
     fc.assert(
       fc.property(asked, attempt, ([family, address, first], second) => {
         if (first === second) return;

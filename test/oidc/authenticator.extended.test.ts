@@ -62,7 +62,7 @@ describe('people who sign in with OpenID Connect', () => {
     }
   });
 
-  it('an access token and an ID token with different subjects are reported once', async () => {
+  it("the log warns once if a user's access token and ID token have different subjects", async () => {
     const warnings: object[] = [];
     const watch = new IdentityWatch({ warn: (facts) => warnings.push(facts) });
     const verify = (sub: string) => Promise.resolve({ iss: 'okta', sub, email: 'a@example.com', roles: 'viewer' });
@@ -81,7 +81,7 @@ describe('people who sign in with OpenID Connect', () => {
     await assert.rejects(authenticator.bySession(await site.sign({ ...claims, azp: 'other' })), refused);
   });
 
-  it("a signed-out user's token is refused everywhere, even where ID tokens are access tokens", async () => {
+  it('after a user signs out, the ID token is refused both as a session and as an access token', async () => {
     const { issuer, clientId } = site;
     const signOuts = new SignOuts();
     const authenticator = await peopleOf(issuer, { audience: clientId, clientId }, signOuts);

@@ -22,14 +22,14 @@ describe('the claims of a person', () => {
     assert.deepEqual(rolesOf('operator'), ['operator', undefined]);
   });
 
-  it('a user is identified by issuer and subject, unless a client obtained the token for itself', () => {
+  it('an OpenID Connect token identifies a person by issuer and subject, unless a client program obtained it for itself', () => {
     const claims = { iss: 'https://login.test', sub: '1', preferred_username: 'alice', roles: 'admin' };
     assert.equal(principalOf({ ...claims, client_id: 'cli', azp: 'cli' }, names).person, 'https://login.test#1');
     assert.equal(principalOf({ ...claims, client_id: '1' }, names).person, undefined);
     assert.equal(principalOf({ ...claims, azp: '1' }, names).person, undefined);
   });
 
-  it('a user is identified by the first configured claim, in both kinds of Okta token', () => {
+  it("Okta's access token and ID token identify the same person, by the first configured claim that each contains", () => {
     const okta = { ...names, identity: ['uid', 'sub'] };
     const common = { iss: 'https://login.test', roles: 'approver' };
     const access = { ...common, sub: 'alice@example.com', uid: '00u1', cid: 'cli' };
@@ -58,7 +58,7 @@ describe('the claims of a person', () => {
     }
   });
 
-  it("a user's claims must name one tenant if users belong to tenants, unless the user is an admin", () => {
+  it('if a tenant claim is configured, a user who is not an admin must belong to exactly one tenant', () => {
     const tenants = { ...names, tenant: 'org' };
     assert.equal(principalOf({ sub: '1', roles: 'operator', org: 'blue' }, tenants).tenant, 'blue');
     assert.equal(principalOf({ sub: '1', roles: 'admin', org: 'blue' }, tenants).tenant, undefined);

@@ -81,7 +81,7 @@ describe('the Debian package', { skip }, () => {
     assert.match(await succeed(`zsh -f -c ${quoted(zsh)}`), /ippool doctor END/);
   });
 
-  it('the Debian package upgrades while networks are served, and leaves the units enabled', async () => {
+  it('the Debian package can be upgraded on a host that is set up, and leaves the systemd units enabled', async () => {
     await setOnly('setup.json', '{"segments":[{"bridge":"br0"}]}');
     await succeed(`systemctl enable ${UNITS.join(' ')}; ${INSTALL}`);
     assert.equal(await succeed(ENABLED), `${UNITS.join('\n')}\n`);
@@ -120,7 +120,7 @@ describe('the Debian package', { skip }, () => {
     assert.equal(await succeed(ENABLED), `${UNITS.join('\n')}\n`);
   });
 
-  it('the package is removed with its units once nothing is served, and even a purge keeps the data', async () => {
+  it('removing the Debian package from a host that serves no network removes its units, and even a purge keeps the data', async () => {
     await setOnly('setup.json', '{"segments":[]}');
     await succeed('ippool network add 10.1.0.0/24 --db /var/lib/ippool');
     const checksums = 'find /etc/ippool /var/lib/ippool -type f -exec cksum {} + | sort';

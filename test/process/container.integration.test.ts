@@ -39,7 +39,7 @@ describe('serverOfContainer', () => {
     ['--host', '::1'],
     ['--socket', join(folder, 'api')],
   ] as const) {
-    it(`serverOfContainer skips the port of the metrics with ${args.join(' ').replace(folder, '')}`, async (t) => {
+    it(`serverOfContainer finds the API's port, not the metrics port, with ${args.join(' ').replace(folder, '')}`, async (t) => {
       const server = await startServer({
         command: [process.execPath, program],
         args: ['--memory', '--metrics-port', `127.0.0.1:${await freePort()}`, ...args],

@@ -22,7 +22,7 @@ async function runUntil(fixture: Fixture, marks: readonly string[]) {
 }
 
 describe('a run with a budget', () => {
-  it('a test run with a spent budget runs only the essential files, and --resume runs the others', async (t) => {
+  it('a test run with no time budget left runs only the essential files, and --resume runs the others', async (t) => {
     const fixture = new Fixture(t, { 'a.test.ts': PASSES, 'b.faults.test.ts': PASSES });
     const { status, stdout } = await fixture.run([...TIERS, '--budget', '0', '--essential']);
     assert.deepEqual([status, endsIn(stdout)], [0, ['a passed']]);
@@ -30,7 +30,7 @@ describe('a run with a budget', () => {
     assert.deepEqual(endsIn((await fixture.run([...TIERS, '--resume'])).stdout), ['b passed']);
   });
 
-  it('the time budget stops an unfinished file without failing, and lets an essential file finish', async (t) => {
+  it('when its time budget ends, the test runner stops ordinary files without failing, and lets essential files finish', async (t) => {
     const outlastsB = `it('ends after b', async () => {
       const isRunning = () => fs.existsSync('/proc/' + fs.readFileSync(path('pid'), 'utf8'));
       while (fs.existsSync(path('pid')) ? isRunning() : process.uptime() < 10) await new Promise((resolve) => setTimeout(resolve, 50));

@@ -13,7 +13,7 @@ describe('the costs of the test files', () => {
     assert.deepEqual(missing, [], `Rename or remove these in test/runner/costs.json: ${missing.join(' ')}`);
   });
 
-  it('recorded test costs are replaced only for the measured files and size', (t) => {
+  it('saving measured test durations replaces only the entries of the measured files, at the measured test size', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-costs-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const [path, a, b] = [join(folder, 'costs.json'), 'test/errors.test.ts', 'test/timing/retry.test.ts'];
@@ -26,7 +26,7 @@ describe('the costs of the test files', () => {
     assert.deepEqual(readCosts(path), { quick: { [a]: { cpu: 1.2, elapsed: 5.7 }, [b]: old }, full: { [a]: old } });
   });
 
-  it('a test file is killed after several times its recorded cost, and a new file has a limit too', () => {
+  it('the test runner kills a file after several times its recorded duration, and has a time limit for new files too', () => {
     const costs = { short: { elapsed: 0.1 }, long: { cpu: 1, elapsed: 600 } };
     assert.ok(limitOf(costs, 'quick', 'short') >= 300);
     assert.ok(limitOf(costs, 'quick', 'long') >= 4 * 600);

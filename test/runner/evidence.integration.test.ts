@@ -54,7 +54,7 @@ describe('a failed test', { skip: missingMachine() }, () => {
     assert.match((await new Fixture(t, { 'a.faults.test.ts': test }).run(FAULTS)).stdout, /^ +hv1 100$/m);
   });
 
-  it('a failed test shows the log of a host that it stopped before a concurrent test passed', async (t) => {
+  it('a failed test shows the log of a host that it has already stopped, even if a concurrent test passed meanwhile', async (t) => {
     const test = `${HOSTS} describe('at once', { concurrency: true }, () => {
       let onStopped, onPassed;
       const [stopped, passed] = [new Promise((resolve) => (onStopped = resolve)), new Promise((resolve) => (onPassed = resolve))];
@@ -69,7 +69,7 @@ describe('a failed test', { skip: missingMachine() }, () => {
     assert.match((await new Fixture(t, { 'a.faults.test.ts': test }).run(FAULTS)).stdout, /^ +hv1 100$/m);
   });
 
-  it('a failed test with many rounds keeps only the folders of its last servers', async (t) => {
+  it('a failed test that started many servers keeps only the folders of the last 40', async (t) => {
     const test = `import { discard, evidenceFolder } from '${SUPPORT}/evidence.ts';
       it('fails', () => {
         for (let round = 100; round < 200; round++) {

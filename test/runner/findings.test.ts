@@ -12,10 +12,10 @@ describe('a failure that concerns an address', () => {
     'a canceled test': ['Promise resolution is still pending', false],
   } as const;
   for (const [name, [error, expected]] of Object.entries(failures))
-    it(`${name} is ${expected ? '' : 'not '}an address failure`, () =>
+    it(`for the test runner, ${name} is ${expected ? '' : 'not '}a sign that an address was shared or lost`, () =>
       assert.equal(concernsAddress('a guest > boots', error), expected));
 
-  it('every failure of a test about an address, a lease, or a refusal concerns an address', () => {
+  it('the test runner treats any failure as a possible address conflict if the title mentions an address, lease, or refusal', () => {
     for (const title of ['keeps its address', 'renews the lease', 'refuses a clone', 'starts no second guest'])
       assert.ok(concernsAddress(title, new Error('timed out')), title);
   });

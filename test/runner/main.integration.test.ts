@@ -73,7 +73,7 @@ describe('the test runner', () => {
   });
 
   const skip = missingMachine();
-  it("the runner counts the CPU time of a test machine's processes, which nobody waits for", { skip }, async (t) => {
+  it('the test runner counts the CPU time of background processes inside a simulated machine', { skip }, async (t) => {
     const test = `import { Machine } from '${SUPPORT}/programs/machine.ts';
       it('keeps a machine busy', async (t) => {
         const machine = await Machine.make();
@@ -85,7 +85,7 @@ describe('the test runner', () => {
     assert.ok(Number(/^ +([\d.]+) +[\d.]+ {2}total$/m.exec(stdout)?.[1]) >= 4, stdout);
   });
 
-  it('the runner replays the journal of a server in an isolated test file', async (t) => {
+  it('the test runner fails a test whose server leaves a journal that does not replay, also in a file run in its own process', async (t) => {
     const test = `import { open } from '${join(import.meta.dirname, '../../src/library/open.ts')}';
       it('loses its journal', async () => {
         const pool = await open({ data: path('data') });
@@ -147,7 +147,7 @@ describe('the test runner', () => {
     }),
   };
   for (const [name, test] of Object.entries(endings)) {
-    it(`the test runner runs the rest of a batch after a file that ${name}`, async (t) => {
+    it(`the test runner still runs the other files of a shared process after a file that ${name}`, async (t) => {
       const { stdout } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
       assert.ok(endsIn(stdout).includes('1000 FAILED'), stdout);
       assert.match(stdout, new RegExp(`^ℹ pass ${TWO_EACH - 1}$`, 'm'));

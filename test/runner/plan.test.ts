@@ -19,7 +19,7 @@ const task = (file: string, more: Partial<Task> = {}): Task => ({
 const filesIn = (batches: readonly Batch[]) => batches.map((batch) => batch.map(({ file }) => file));
 
 describe('shards', () => {
-  it('test shards have equal CPU times, also for their heavy files', () => {
+  it('test files are divided into shards of equal CPU time, with the heavy files spread evenly', () => {
     const light = Object.entries({ a: 1, b: 9, c: 4, d: 4 }).map(([file, cpu]) =>
       task(file, { cost: { cpu, elapsed: 10 } }),
     );
@@ -57,7 +57,7 @@ describe('the plan of a run', () => {
     ]);
   });
 
-  it('the runner gives the step-counting test its own process', () => {
+  it('the test runner gives a separate process to the test that counts execution steps', () => {
     const files = [
       'a.test.ts',
       'test/http/large-ranges.extended.test.ts',
@@ -100,7 +100,7 @@ describe('the plan of a run', () => {
     ]);
   });
 
-  it('the commit shuffles test files of similar length, so a budget does not always skip the same', () => {
+  it('the commit ID shuffles test files of similar duration, so that the time budget does not always skip the same files', () => {
     const tasks = [...'abcdefgh'].map((name, index) => task(`${name}.faults.test.ts`, busy(1 + index)));
     const order = (commit: string) => filesIn(plan(tasks, 2, commit)).flat();
     assert.deepEqual(order('1'), order('1'));
@@ -148,12 +148,12 @@ describe('the schedule', () => {
     assert.deepEqual((await run(tasksFor('abcdefg'), { isIdle: true })).slice(-2), ['abcdef', 'bcdefg']);
   });
 
-  it('the scheduler runs one guest or cluster file per core, and lets other files overtake', async () => {
+  it('the test scheduler runs at most one VM or cluster test per core, and meanwhile starts other files', async () => {
     const tasks = [...tasksFor('XY', { kind: 'guest' }), task('Z', { kind: 'cluster' }), task('a')];
     assert.deepEqual(await run(tasks), ['X', 'XY', 'XYa', 'YaZ']);
   });
 
-  it('the scheduler does not limit ordinary files by the slots for guests and clusters', async () => {
+  it("the test scheduler's limit for VM and cluster tests does not apply to ordinary files", async () => {
     assert.deepEqual(await run(tasksFor('abc', { kind: undefined })), ['a', 'ab', 'abc']);
   });
 

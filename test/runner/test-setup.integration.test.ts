@@ -72,7 +72,7 @@ describe('scripts/test-setup.sh', { skip: missingTools({ 'apt-get': 'apt', 'dpkg
     }
   });
 
-  it('test-setup.sh lists an optional package that is missing, and fails only for other programs', (t) => {
+  it('test-setup.sh only lists an optional package that it cannot install, but fails for a required program', (t) => {
     const { install, oldPackage, archive } = site(t);
     const optional = oldPackage.replace('cached', 'optional');
     const { status, stdout } = install(optional);
@@ -115,7 +115,7 @@ const COMPUTED = {
 } as const;
 
 describe('the programs that scripts/test-setup.sh chooses', () => {
-  it('test-setup.sh chooses three programs for CI, and none for tests that need only Node', () => {
+  it('test-setup.sh installs only actionlint, Node.js, and shellcheck for .ci and for tests that need only Node', () => {
     assert.deepEqual(programsFor('.ci', 'test/net').sort(), ['actionlint', 'nodejs-org-24', 'shellcheck']);
   });
 
@@ -126,7 +126,7 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
     assert.deepEqual(programs, ['release-568267cc', 'npm-568267cc']);
   });
 
-  it('test-setup.sh combines the needs of given folders and files, but not those of their neighbors', () => {
+  it('test-setup.sh installs the programs for the given test folders and files, but not for the files beside them', () => {
     const programs = programsFor('./test/provider/neighbor/', 'test/site-dns/powerdns.integration.test.ts');
     const some = ['iproute2', 'chroot-neighbor', 'powerdns', 'bind', 'chroot-openstack', 'moto', 'valgrind'];
     assert.deepEqual(
@@ -135,7 +135,8 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
     );
   });
 
-  it('each installed program has a test', () => assert.deepEqual(programsFor('test', '.ci'), programsFor()));
+  it('every program that test-setup.sh installs is needed by a test or by CI', () =>
+    assert.deepEqual(programsFor('test', '.ci'), programsFor()));
 
   it('test-setup.sh knows every program that test code takes from the cache', () => {
     const [known, reached] = [[...programsFor(), ...Object.keys(COMPUTED)], wordsOf('sources_of test', [])];

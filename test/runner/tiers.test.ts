@@ -8,7 +8,7 @@ import { kindOf, MODULES } from './kinds.ts';
 import { filesOf, needsOnlyNode, type Size, type Tier, tierOf } from './tiers.ts';
 
 describe('the tiers', () => {
-  it("a test tier selects a folder's files by suffix, and always includes a named file", (t) => {
+  it("the test runner selects a tier's files in a folder by their suffix, and always includes a file that is named explicitly", (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-tiers-'));
     t.after(() => rmSync(folder, { recursive: true }));
     for (const name of ['a.test.ts', 'b.integration.test.ts', 'c.faults.test.ts', 'helper.ts'])

@@ -110,7 +110,7 @@ describe('npm start, again', () => {
     await run.end('SIGKILL');
   });
 
-  it('npm start can run twice at the same time after a kill: one sets up, both serve', async () => {
+  it('npm start can run twice at once in an unbuilt checkout: one run installs and compiles, and both serve', async () => {
     for (const made of ['node_modules', 'dist']) {
       rmSync(join(checkout.dir, made), { recursive: true, force: true });
     }

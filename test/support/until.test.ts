@@ -59,14 +59,14 @@ describe('eventually', () => {
     await assert.rejects(failure, { cause, message: /Promise\.reject.*\nLast error: Error: refused\na log/ });
   });
 
-  it('eventually() lets the runner see that addresses were compared', async () => {
+  it('a timeout of eventually() preserves the compared addresses, so that the test runner can classify the failure', async () => {
     const failure = eventually(() => assert.equal('10.0.0.2', '10.0.0.3'), ONCE);
     await assert.rejects(failure, (error) => concernsAddress('', error));
   });
 });
 
 describe('untilLoopIdle', () => {
-  it('untilLoopIdle waits for work of any number of turns, even if a promise has yet to start it', async () => {
+  it('untilLoopIdle waits for work that takes many event loop turns, even if a promise has yet to start it', async () => {
     let turns = 0;
     void Promise.resolve().then(async () => {
       for (; turns < 500; turns++) await new Promise(setImmediate);

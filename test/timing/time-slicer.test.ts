@@ -27,7 +27,7 @@ describe('TimeSlicer', () => {
     assert.equal(mostInOneTurn, 1000);
   });
 
-  it('TimeSlicer defers slices, except urgent ones', async () => {
+  it('TimeSlicer can postpone ordinary work, while urgent work still runs', async () => {
     const log = [];
     const slices = [nextSlice().then(() => log.push('usual')), nextUrgentSlice().then(() => log.push('urgent'))];
     for (let turns = 0; turns < 5; turns++) {

@@ -98,7 +98,7 @@ describe('a webhook', () => {
     await closed;
   });
 
-  it('a webhook connects to the checked address, although the name resolves to another a moment later', async () => {
+  it('a webhook connects to the IP address that passed the target check, even if the name then resolves to loopback', async () => {
     const answers = ['9.9.9.9', '127.0.0.1'].map((address) => ({ address, family: 4 }));
     const resolver = (_: string, __: object, done: (error: null, addresses: object[]) => void) => {
       done(null, [answers.shift() ?? { address: '127.0.0.1', family: 4 }]);

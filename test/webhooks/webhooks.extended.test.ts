@@ -57,7 +57,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.deepEqual(received, events.slice(1));
   });
 
-  it('webhooks get proposals, so that approvers learn of them', async (t) => {
+  it('a webhook is notified of a new proposal, so that approvers learn of it', async (t) => {
     const { hook, post, remove } = await start(t);
     const { url, received, until } = await startReceiver(t);
     await hook(url, { types: ['proposal_made'] });
@@ -173,7 +173,7 @@ describe('webhooks', { concurrency: true }, () => {
     ['900000', 'is not in the history'],
     ['0000000000000009-0', 'is from another store'],
   ]) {
-    it(`a webhook resumes at the first event that it may lack, and lists a gap, if its position ${what}`, async (t) => {
+    it(`a webhook resumes at the first event that it may have missed, and reports the gap, if its saved position ${what}`, async (t) => {
       const { give, get, post, pass, clock, webhooks, deliveries, store } = await startStopped(t);
       const { url, received, until } = await startReceiver(t);
       const { webhook } = (await webhooks.add(SCOPE, { url, secret: SECRET, types: ['ip_allocated'] })).added;
@@ -263,7 +263,7 @@ describe('webhooks', { concurrency: true }, () => {
 });
 
 describe('webhooks of a busy service', () => {
-  it('a busy service sends one webhook message per turn, and the rest when it is idle', async (t) => {
+  it('a busy service sends one webhook message per event loop turn, and the rest when it is idle', async (t) => {
     const load = { idle: 0, active: 0, utilization: 0.9 };
     let turns = 0;
     // A turn begins with a comparison of two measurements.

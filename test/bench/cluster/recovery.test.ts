@@ -15,16 +15,17 @@ describe('bench.longestGap', () => {
     ['allows for acknowledgements at both ends of the period', [100, 140, 200], 60],
   ];
   for (const [what, acknowledged, expected] of table) {
-    it(`the longest gap ${what}`, () => assert.equal(longestGap(acknowledged, 100, 200), expected));
+    it(`the benchmark's longest gap between acknowledgements ${what}`, () =>
+      assert.equal(longestGap(acknowledged, 100, 200), expected));
   }
 });
 
 describe('bench.ratesOf', () => {
-  it('the benchmark computes rates per second from quarter seconds, excluding the end of the last', () => {
+  it('the benchmark computes a rate per second from the acknowledgements in each quarter of a second', () => {
     assert.deepEqual(ratesOf([1000, 1249, 1250, 1700, 1999, 2000], 1000, 2000), [8, 4, 4, 4]);
   });
 
-  it('benchmark rates ignore acknowledgements outside the period, and in an incomplete quarter second', () => {
+  it("the benchmark's rates ignore acknowledgements outside the measured period, or in an incomplete last interval", () => {
     assert.deepEqual(ratesOf([999, 1000, 1500, 1600], 1000, 1600), [4, 0]);
   });
 });

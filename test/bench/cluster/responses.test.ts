@@ -23,25 +23,25 @@ describe('bench.Answers', () => {
     assert.deepEqual(figures(reported(['.2', 'a'], ['.2', 'b'])), { count: 2, duplicates: 1, moved: 0 });
   });
 
-  it("the response check counts every response that contradicts an address's first owner", () => {
+  it('the benchmark counts a duplicate for every response that gives an address to someone other than its first owner', () => {
     const responses = reported(['.2', 'a'], ['.2', 'b'], ['.2', 'c'], ['.2', 'b'], ['.2', 'a']);
     assert.deepEqual(figures(responses), { count: 3, duplicates: 3, moved: 0 });
   });
 
-  it('the response check counts an owner whose address has changed', () => {
+  it('the benchmark counts an owner that got two different addresses as moved', () => {
     assert.deepEqual(figures(reported(['.2', 'a'], ['.3', 'a'])), { count: 1, duplicates: 0, moved: 1 });
   });
 
-  it('the response check keeps both addresses of a moved owner, so either can be a duplicate', () => {
+  it('the benchmark counts a duplicate if either address of an owner that has moved is given to another owner', () => {
     assert.equal(reported(['.2', 'a'], ['.3', 'a'], ['.2', 'b']).duplicates, 1);
     assert.equal(reported(['.2', 'a'], ['.3', 'a'], ['.3', 'b']).duplicates, 1);
   });
 
-  it('the response check counts an owner that moves to a used address as both a move and a duplicate', () => {
+  it("the benchmark counts both a move and a duplicate if an owner's second address belongs to another owner", () => {
     assert.deepEqual(figures(reported(['.2', 'a'], ['.3', 'b'], ['.2', 'b'])), { count: 2, duplicates: 1, moved: 1 });
   });
 
-  it('the response check counts allocations that end up missing or changed, unless never answered', () => {
+  it('the benchmark counts an acknowledged allocation as lost if the final list lacks it or shows another owner', () => {
     const responses = reported(['.2', 'a'], ['.3', 'b'], ['.4', 'c']);
     const allocation = (ip: string, vm_id: string) => ({ ip, vm_id });
     assert.equal(responses.lostIn([allocation('.2', 'a'), allocation('.3', 'b'), allocation('.4', 'c')]), 0);

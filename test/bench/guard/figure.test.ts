@@ -29,7 +29,7 @@ const VERDICTS: readonly [string, readonly Attempt[], number, boolean, number][]
 
 describe('bench.guard', () => {
   for (const [what, attempts, made, within, ratio] of VERDICTS) {
-    it(`a cost guard ${what}`, async () => {
+    it(`a benchmark's check against a cost limit ${what}`, async () => {
       const result = await after(...attempts);
       assert.equal(result.made, made);
       assert.deepEqual(result.figures.map(isWithin), [within]);
@@ -37,7 +37,7 @@ describe('bench.guard', () => {
     });
   }
 
-  it('a cost guard repeats while any figure is above its limit, and judges each figure separately', async () => {
+  it('a benchmark measures again while any cost is above its limit, and judges each cost separately', async () => {
     const disturbed = [
       [1.6, 1],
       [4, 1],

@@ -14,11 +14,11 @@ describe('the verdicts of a soak', () => {
     assert.deepEqual(verdictsOf('full', leak), ['GROWS', 'GROWS']);
   });
 
-  it('a quick soak test checks only counts', () => {
+  it('a quick soak test looks for growth only in counts, and leaves other measurements unchecked', () => {
     assert.deepEqual(verdictsOf('quick', leak), ['not checked', 'GROWS']);
   });
 
-  it('the soak test allows growth only until the period in which a limit is reached', () => {
+  it('the soak test accepts a value that grows up to a known limit, but reports growth that continues afterward', () => {
     const reading = (period: number): Reading => ({ files: Math.min(period, 8), disk: period });
     assert.deepEqual(verdictsOf('full', reading, { files: 8, disk: 8 }), ['ok', 'GROWS']);
   });

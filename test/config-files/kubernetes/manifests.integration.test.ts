@@ -59,7 +59,7 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     assert.ok(![...objects, ...manifests.flatMap((each) => each.objects)].some(({ kind }) => kind === 'Secret'));
   });
 
-  it('the manifest checks fail for an unknown field, or an added privilege', () => {
+  it('the checks of Kubernetes manifests detect an unknown field and an added privilege', () => {
     const [set] = statefulSets(manifests[0]?.objects ?? []);
     const pod = set?.spec?.template.spec;
     const [container] = pod?.containers ?? [];

@@ -79,7 +79,7 @@ describe('the CNI routes', () => {
     assert.match((await site.call('ADD', { config: { cniVersion: '1.0.0' } })).warnings.join(), /set cniVersion/);
   });
 
-  it("CNI replaces a /128's gateway with a direct route, unless the plugin would then choose a gateway", async () => {
+  it('CNI returns a direct route instead of a gateway for a /128, unless the bridge plugin is set to act as gateway', async () => {
     const site = await start();
     await site.patch('/networks/lan6', { point_to_point: true });
     const ipam = { network: 'lan6', routes: [{ dst: '::/0' }] };
@@ -125,7 +125,7 @@ describe('the CNI routes', () => {
     assert.deepEqual((await site.call('ADD', { ipam })).ips[0], { address: '10.1.0.2/24', gateway: '10.1.0.1' });
   });
 
-  it('a CNI attachment keeps its address over a restart, and CHECK confirms it', async () => {
+  it('a container gets the same address from CNI after DEL and ADD, and CHECK confirms its address', async () => {
     const site = await start();
     assert.equal(await site.call('DEL'), 'ok');
     const address = await site.add();
@@ -141,7 +141,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.add(), address);
   });
 
-  it('CNI gives an address to only one attachment', async () => {
+  it("CNI does not give one container's address to another interface, or to the same container ID on another host", async () => {
     const site = await start();
     await site.add();
     assert.equal((await site.call('ADD', { host: 'b' })).details, 'host_mismatch');
@@ -165,7 +165,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.add(launcher('p4', 'a')), address);
   });
 
-  it("CNI finds a KubeVirt guest's attachment without the arguments that Multus passes only to ADD", async () => {
+  it('CNI CHECK and DEL find a KubeVirt guest without the arguments that Multus passes only to ADD', async () => {
     const site = await start();
     const address = await site.add(launcher('p1', 'a'));
     await site.add(launcher('p2', 'b'));
@@ -234,7 +234,7 @@ describe('the CNI routes', () => {
     await site.add(clone);
   });
 
-  it('an address attached by CNI is kept when a VM declaration omits it', async () => {
+  it('an address that CNI allocated is not released when a PUT of the VM omits it', async () => {
     const site = await start();
     await site.add({ ifname: 'eth1' });
     assert.deepEqual((await site.declare('c1', [nic('eth0', { networks: ['wan'] })])).released, []);
@@ -288,7 +288,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), ['10.1.0.2']);
   });
 
-  it('CNI uses the address of a declared VM, and leaves the VM unchanged', async () => {
+  it('CNI ADD returns the address that was already entered for the VM, and DEL leaves it allocated', async () => {
     const site = await start();
     await site.declare('c1', [nic('eth0', { networks: ['wan'] }), nic('eth1', { ips: ['10.1.0.50'] })]);
     const before = await site.get('/allocations');
@@ -298,7 +298,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(summary(await site.get('/allocations')), summary(before));
   });
 
-  it('CNI takes a requested address from the first source that specifies one', async () => {
+  it('CNI takes a requested address from runtimeConfig first, then from args.cni, and then from CNI_ARGS', async () => {
     const site = await start();
     const [args, cni] = ['IP=10.1.0.30', { cni: { ips: ['10.1.0.20'] } }];
     const runtimeConfig = { ips: ['10.1.0.10/24'] };
@@ -310,7 +310,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.add({ id: 'z', args }), '10.1.0.30/24');
   });
 
-  it("CNI GC collects only this host's attachments of this configuration, and only if given a list", async () => {
+  it('CNI GC releases only containers of the calling host and configuration, and only if it gets a list of valid ones', async () => {
     const site = await start();
     const callers = [
       { id: 'stale' },
@@ -330,7 +330,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), all.slice(2));
   });
 
-  it('CNI attachments follow a renumbering', async () => {
+  it("during a renumbering, CNI ADD returns a container's new IP, CHECK accepts the old one, and DEL releases both", async () => {
     const site = await start();
     const old = await site.add();
     assert.equal((await site.post('/networks/lan/renumbering', { to: 'wan' })).status, 200);

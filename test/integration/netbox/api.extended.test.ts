@@ -92,7 +92,7 @@ describe('the NetBox API', () => {
     assert.deepEqual(await netbox.expect(404, 'GET', path), { detail: 'Not found.' });
   });
 
-  it('the NetBox API gives each owner of an address a different ID, even within a millisecond', async () => {
+  it('the NetBox API gives an address a new ID each time it is allocated, even within one millisecond', async () => {
     const { netbox } = await startNetbox();
     const body = { address: '172.16.0.9/24' };
     const stale = await netbox.create('/ip-addresses/', body);
@@ -138,7 +138,7 @@ describe('the NetBox API', () => {
     }
   });
 
-  it('a NetBox ID search visits a delegated prefix or a range only once', async (t) => {
+  it("the NetBox API's lookup by ID does not iterate over the addresses inside a delegated prefix or a range", async (t) => {
     const { netbox, add, give, pool } = await startNetbox();
     const network = pool.network((await add('fd00::/48', { name: 'delegating' })).id);
     for (const size of [{ prefix_length: 64 }, { prefix_length: 56 }, { count: 1000 }, { prefix_length: 64 }])

@@ -40,7 +40,7 @@ describe('the conventions of NetBox', () => {
     assert.ok((await netbox.expect(400, 'GET', '/ip-addresses/?ordering=id&offset=100000')).offset);
   });
 
-  it('the NetBox API finds a page of a sorted list that is read in slices', async () => {
+  it('the NetBox API returns the right page of a sorted list whose rows are collected in several batches', async () => {
     const url = new URL('http://localhost/?ordering=-n&offset=2&limit=2');
     const page = new NetboxPage<number>({ url, select: (view) => view, slicer: new TimeSlicer() }, { n: (n) => n });
     for (const first of [1200, 0, 600]) await page.add(Array.from({ length: 600 }, (_, n) => first + n));
@@ -86,14 +86,14 @@ describe('the conventions of NetBox', () => {
     assert.equal((await netbox.list('/prefixes/?description=lab+')).length, 1);
   });
 
-  it('adopting a network by the NetBox API does not activate it, as clients send "active" by default', async () => {
+  it('creating an existing network through the NetBox API does not activate it, although clients send "active" by default', async () => {
     const { netbox, add, get } = await startNetbox();
     await add('10.1.0.0/24', { name: 'closed', status: 'blocked' });
     await netbox.create('/prefixes/', { prefix: '10.1.0.0/24', status: 'active' });
     assert.equal((await get('/networks/closed')).body.status, 'blocked');
   });
 
-  it('the NetBox API carves from a container, which only some lists show', async () => {
+  it('the NetBox API allocates prefixes from a container, and includes containers in only some lists', async () => {
     const { netbox } = await startNetbox();
     const { status } = (await netbox.expect(200, 'OPTIONS', '/prefixes/')).actions.POST;
     assert.deepEqual(status.choices[0], { value: 'container', display_name: 'Container' });

@@ -100,7 +100,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     await proxmox.deleteIp('10.250.0.2');
   });
 
-  it('Proxmox SDN adopts an existing ippool network, and leaves it as it was', async () => {
+  it('adding and then deleting a Proxmox SDN subnet for an existing ippool network leaves that network as it was', async () => {
     const { proxmox, add, network } = await start();
     const before = await add('10.250.0.0/24', { gateway: 'first', labels: { team: 'web' } });
     await proxmox.addSubnet('10.250.0.1', [DHCP]);
@@ -111,7 +111,7 @@ describe('the NetBox API with Proxmox SDN', () => {
   });
 
   for (const isReserved of [false, true]) {
-    it(`Proxmox SDN adopts a network with another gateway${isReserved ? ' in a reservation' : ''}, and restores that gateway`, async () => {
+    it(`a Proxmox SDN subnet replaces an existing network's gateway${isReserved ? ' in a reservation' : ''}, and deleting the subnet restores it`, async () => {
       const { proxmox, add, network, post, get } = await start();
       const before = await add('10.250.0.0/24', { gateway: 'last' });
       const path = `/networks/${before.id}/reservations`;
@@ -128,7 +128,7 @@ describe('the NetBox API with Proxmox SDN', () => {
   }
 
   for (const more of [{ ttl: 60 }, { vm_id: 'web' }]) {
-    it(`Proxmox SDN keeps a gateway that only a reservation with ${Object.keys(more).join()} would protect`, async () => {
+    it(`Proxmox SDN is refused a new gateway if only a reservation with ${Object.keys(more).join()} would protect the old gateway`, async () => {
       const { proxmox, add, network, post } = await start();
       const { id } = await add('10.250.0.0/24', { gateway: 'last' });
       const reservation = { range: '10.250.0.250-10.250.0.254', reason: 'tests', ...more };
@@ -154,7 +154,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     });
   }
 
-  it("the guide's command frees an address that Proxmox SDN leaked, so a restored guest gets another", async () => {
+  it("the NetBox guide's command frees an address that Proxmox SDN has leaked, so that a restored guest gets a new one", async () => {
     const { proxmox } = await start();
     await proxmox.addSubnet('10.250.0.1', [DHCP]);
     // Proxmox asks its IPAM only for a MAC that is not in this cache (Ipams.pm), and only its own deletion clears it (Subnets.pm).
@@ -215,7 +215,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     assert.deepEqual(await netbox.addresses('q=10.250.0.100'), ['10.250.0.100/24']);
   });
 
-  it("Proxmox SDN does not delete an address that has gone to another program's VM", async () => {
+  it("the NetBox API refuses Proxmox SDN's request to delete or change an address that now belongs to another program's VM", async () => {
     const { proxmox, give, ips } = await start();
     await proxmox.addSubnet('10.250.0.1');
     await give({ network: '10.250.0.0/24', vm_id: 'libvirt-1' });
@@ -224,7 +224,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     assert.deepEqual(await ips('?vm_id=libvirt-1'), ['10.250.0.2']);
   });
 
-  it('Proxmox SDN continues with the next range, and the reason phrase says when all are full', async () => {
+  it('Proxmox SDN gets an IP from the next DHCP range when one is full, and a readable 409 when all are full', async () => {
     const { proxmox } = await start();
     const ranges: Range[] = [
       ['10.250.0.50', '10.250.0.50'],

@@ -5,7 +5,7 @@ import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { BLUE, startBlue, startOvn } from './clusters.ts';
 
 describe('a network of OVN-Kubernetes', () => {
-  it('an OVN network becomes one network per IP family in its own VRF, with a tag for each cluster', async () => {
+  it('registering an OVN network adds one ippool network per IP family in a separate VRF, tagged with each Kubernetes cluster', async () => {
     const { get, east, cluster } = await startBlue();
     assert.equal((await east.register({ ...BLUE, exclude_ips: null, exclude_subnets: ['10.50.0.1/32'] })).status, 204);
     assert.equal((await cluster('east', { network: 'red' }).register()).status, 204, 'the same subnets');
@@ -47,13 +47,13 @@ describe('a network of OVN-Kubernetes', () => {
     assert.equal((await east.send('put', '/allocations')).status, 404);
   });
 
-  it('an OVN network accepts 32 clusters', async () => {
+  it('at most 32 Kubernetes clusters can register the same OVN network', async () => {
     const { cluster } = await startOvn();
     for (let nth = 1; nth <= 33; nth++)
       assert.equal((await cluster(`c${nth}`).register()).status, nth < 33 ? 204 : 409);
   });
 
-  it('an OVN network keeps a cluster while it has addresses, and is deleted with its last cluster', async () => {
+  it('a Kubernetes cluster cannot leave an OVN network while it has addresses there, and the last to leave deletes the network', async () => {
     const { east, west, pool } = await startBlue();
     await east.allocate('a');
     assert.equal((await east.deregister()).status, 409);
@@ -65,7 +65,7 @@ describe('a network of OVN-Kubernetes', () => {
     assert.equal([...pool.networks].length, 1);
   });
 
-  it('an OVN network remains if a VM has an address in it through the native API', async () => {
+  it("an OVN network is not deleted with its last cluster if a VM has an address in it through ippool's own API", async () => {
     const { east, west, give, ips } = await startBlue();
     await give({ network: 'blue-ipv4', vm_id: 'vm-1' });
     for (const each of [east, west]) assert.equal((await each.deregister()).status, 204);
@@ -84,7 +84,7 @@ describe('a network of OVN-Kubernetes', () => {
     assert.equal((await east.allocate('b')).status, 503);
   });
 
-  it('an OVN network can be used only by a token that is named after the cluster and may see the VRF', async () => {
+  it("the OVN API accepts only a token that has the Kubernetes cluster's name and may access the network's VRF", async () => {
     const { api, cluster, east } = await startBlue();
     let root = '';
     const post = async (path: string, body: object) =>

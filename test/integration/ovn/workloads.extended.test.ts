@@ -96,7 +96,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.deepEqual(await ips('?vrf=ovn-blue'), ['10.50.0.5']);
   });
 
-  it('an OVN workload is told to retry if one IP family is exhausted, and takes none of the other', async () => {
+  it('an OVN workload gets 503 with Retry-After if one IP family is exhausted, and no IP of the other family', async () => {
     const { east, stats } = await startBlue();
     for (let nth = 0; nth < 5; nth++) await east.allocate(`w${nth}`);
     const { status, headers } = await east.allocate('late');
@@ -104,7 +104,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal((await stats('blue-ipv6')).allocated_ips, 5);
   });
 
-  it("an OVN workload shares its VM's addresses during a migration, and lists only its own cluster", async () => {
+  it('the source and target pods of a VM that migrates between OVN clusters share its addresses until both are released', async () => {
     const { east, west, ips } = await startBlue();
     const source = await east.allocate('pod-1', VM);
     const target = await west.allocate('pod-2', VM);
@@ -139,7 +139,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.deepEqual(await to.east.list(), await from.east.list());
   });
 
-  it('an OVN address loses no workload, and gets no third, when two nodes change it at once', async (t) => {
+  it('an OVN address is shared by exactly two workloads when three request it at once through different nodes', async (t) => {
     const shelf = new Shelf();
     const open = (node: string, pool = new AddressSpace()) => {
       const store = logStore(t, new MemoryEngine(shelf), { node, reducers: reducersOf(pool) });

@@ -23,7 +23,7 @@ describe('the replay at the end of a server process', () => {
     return server;
   }
 
-  it('the replay check finds a differing state after a kill, even if the folder has been deleted', async (t) => {
+  it("the test helper that replays a server's journal detects a changed record after a kill, even if the folder was deleted", async (t) => {
     const data = folder(t);
     const server = await serve(data);
     rewriteLastRecord(data, 'vm-2', 'vm-9');
@@ -31,7 +31,7 @@ describe('the replay at the end of a server process', () => {
     await assert.rejects(server.kill('SIGKILL'), DIFFERS);
   });
 
-  it('the replay check finds a lost record after a stop', async (t) => {
+  it("the test helper that replays a server's journal detects a lost record after the server stops", async (t) => {
     const data = folder(t);
     const server = await serve(data);
     const journal = join(data, 'journal-0.jsonl');
@@ -39,7 +39,7 @@ describe('the replay at the end of a server process', () => {
     await assert.rejects(server.stop(), /lacks records that the server has applied/);
   });
 
-  it('the replay check finds a contradiction after a crash, without the live state', async (t) => {
+  it("the test helper that replays a server's journal detects contradictory records after a crash", async (t) => {
     const data = folder(t);
     const server = await serve(data);
     rewriteLastRecord(data, 'ip_allocated', 'ip_released');
@@ -51,7 +51,7 @@ describe('the replay at the end of a server process', () => {
 
 // The runner installs this check, so the test needs `npm test -- FILE` rather than `node --test FILE`.
 describe('the replay at the end of a server in the process of the test', () => {
-  it("the replay check finds a differing state of a server that runs in the test's process", async (t) => {
+  it("the test helper that replays a journal detects a changed record of a server in the test's own process", async (t) => {
     const data = folder(t);
     const pool = await open({ data });
     await pool.ip.allocate({ vm_id: 'vm-2' });
