@@ -30,7 +30,7 @@ describe('allocations.allocate', () => {
     assert.deepEqual(counts(), { total: 5, allocated: 1, available: 4 });
   });
 
-  it('a second request of the same owner waits for the first, and gets the same address', async () => {
+  it("a VM's second allocation request waits until its first is stored, and gets the same address", async () => {
     const { allocate, commit, store } = await startService();
     const first = allocate('a');
     const second = allocate('a');
@@ -69,7 +69,7 @@ describe('allocations.allocate', () => {
     assert.equal(ipOf(await second), '10.0.0.2');
   });
 
-  it('requests of different owners do not wait for each other, and get different addresses', async () => {
+  it('concurrent allocation requests of different VMs do not wait for each other, and get different addresses', async () => {
     const { allocate, store } = await startService();
     const all = ['a', 'b', 'c', 'd', 'e'].map((vm_id) => allocate(vm_id));
     await settled();
@@ -78,7 +78,7 @@ describe('allocations.allocate', () => {
     assert.equal(new Set((await Promise.all(all)).map(ipOf)).size, 5);
   });
 
-  it('frees the address of a failed commit, and nothing else', async () => {
+  it('if an allocation cannot be stored, its address becomes free again, and concurrent allocations keep their addresses', async () => {
     const { allocate, commit, counts, visible, hold, network } = await startService();
     await hold('a');
     const [b, c] = [allocate('b'), allocate('c')];
@@ -144,7 +144,7 @@ describe('allocations.allocate', () => {
     assert.equal(ipOf(await allocation), '10.0.0.3');
   });
 
-  it('an allocation gives up after repeated conflicts, and frees its in-flight address', async () => {
+  it('an allocation request fails after repeated write conflicts with other nodes, and frees the address that it had chosen', async () => {
     const { allocate, store, counts, network } = await startService();
     const ended = rejects(allocate('a'), 'conflict');
     let conflicts = 0;
@@ -160,7 +160,7 @@ describe('allocations.allocate', () => {
     assert.equal(network.free.next(0n), 2n);
   });
 
-  it('updates a hostname durably, and commits nothing when nothing changes', async () => {
+  it('a repeated allocation request stores a changed hostname before showing it, and writes nothing if the hostname is the same', async () => {
     const { allocate, get, hold, commit, store } = await startService();
     await hold('a', 'old');
     assert.equal((await allocate('a')).allocation.attributes.hostname, 'old');
@@ -181,7 +181,7 @@ describe('allocations.allocate', () => {
 });
 
 describe('allocations.get', () => {
-  it('reads an allocation only after catching up with the store', async () => {
+  it("a node that is asked for a VM's allocation first reads the latest changes, and so finds one made by another node", async () => {
     const { get, store } = await startService();
     store.atBarrier = () => store.deliver({ type: 'ip_allocated', ip: '10.0.0.5', vm_id: 'z', ...ELSEWHERE });
     assert.equal(ipOf(await get('z')), '10.0.0.5');

@@ -5,7 +5,7 @@ import { settled } from '../../support/manual-store.ts';
 import { SCOPE, startService, requestOf } from '../../support/service.ts';
 
 describe('bulk.allocate', () => {
-  it('a bulk request stops writing to an unavailable store, and reports the error for every item', async () => {
+  it('a bulk allocation request stops writing when the store is unavailable, and reports the error for every item', async () => {
     const { bulk, store } = await startService('10.0.0.0/16');
     const requests = Array.from({ length: 1200 }, (_, i) => requestOf(`vm-${i}`));
     let failed = 0;
@@ -28,7 +28,7 @@ describe('bulk.allocate', () => {
     assert.equal(failed, 501);
   });
 
-  it('a bulk request starts only a few items at a time if they cannot share a commit', async () => {
+  it('a bulk allocation request starts only 50 items at a time if each item needs a separate commit', async () => {
     const { bulk, store, durable } = await startService('10.0.0.0/16', { atOnce: 250 });
     const requests = Array.from({ length: 600 }, (_, i) => requestOf(`vm-${i}`));
     const first = bulk.allocate(SCOPE, requests).next();
@@ -37,7 +37,7 @@ describe('bulk.allocate', () => {
     assert.equal((await durable(first)).value.length, 50);
   });
 
-  it('a bulk request does not wait until all its owners are idle at the same time', async () => {
+  it('a bulk allocation request makes progress even if other requests keep its VMs busy all the time', async () => {
     const { allocate, bulk, hold, store } = await startService();
     for (const vm of ['a', 'b']) await hold(vm);
     // While one change of an owner is in flight, the next one waits, so both owners are always busy.

@@ -70,7 +70,7 @@ describe('a lease', () => {
     assert.equal(store.commits.length, 0);
   });
 
-  it('an expired lease is released before another owner gets "exhausted"', async () => {
+  it('an allocation in a full network gets the address of an expired lease instead of failing with "pool_exhausted"', async () => {
     const { ask, pass, commit, durable } = await startLeased('10.0.0.0/30');
     await rejects(ask('b'), 'pool_exhausted');
     pass(MINUTE);
@@ -88,7 +88,7 @@ describe('a lease', () => {
     assert.equal(again.allocation.allocated_at, NOW + MINUTE);
   });
 
-  it('an expired lease does not prevent a change of its network', async () => {
+  it('a network whose only allocation is an expired lease can be deleted without force', async () => {
     const { networks, pass, durable, pool } = await startLeased();
     await rejects(networks.remove(SCOPE, 'default', false), 'network_in_use');
     pass(MINUTE);
@@ -96,7 +96,7 @@ describe('a lease', () => {
     assert.equal(pool.find('default'), undefined);
   });
 
-  it('a lease is released only once, either by its owner or by the sweeper', async () => {
+  it('a lease is released only once if its owner and the periodic cleanup try to release it at the same time', async () => {
     for (const first of ['owner', 'sweeper']) {
       const { release, releaseByIp, sweep, pass, commit, store, visible } = await startLeased();
       if (first === 'sweeper') pass(MINUTE);

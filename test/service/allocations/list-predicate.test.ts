@@ -88,7 +88,7 @@ const condition = fc.oneof<fc.Arbitrary<ListFilter>[]>(
 const anyFilter = fc.tuple(condition, fc.option(condition, { freq: 2 })).map(([a, b]) => ({ ...a, ...b }));
 
 describe('a filtered list of allocations', () => {
-  it('a filtered list matches a full scan, including allocations added since the last list', async () => {
+  it('filtering the allocation list gives the same result as checking every allocation, also after more allocations are added', async () => {
     const round = fc.tuple(fc.array(anyAllocation, { minLength: 4 }), fc.array(anyFilter, { minLength: 8 }));
     await fc.assert(
       fc.asyncProperty(fc.array(round, { minLength: 3, maxLength: 3 }), async (rounds) => {
@@ -117,7 +117,7 @@ describe('a filtered list of allocations', () => {
     'missing VM': [{ missing_since: NOW }, { isMissing: true }],
   };
   for (const [name, [rare, filter]] of Object.entries(RARE)) {
-    it(`a list filtered by a rare ${name} reads only the matching allocation`, async (t) => {
+    it(`listing allocations by a rare ${name} reads only the matching allocation, not the thousands of others`, async (t) => {
       const { add, list } = await startSite(3000, { expires_at: NOW + 3_600_000 });
       add(5001, rare);
       const read = t.mock.method(AllocationRecords.prototype, 'read');
@@ -140,13 +140,13 @@ describe('a filtered list of allocations', () => {
     assert.deepEqual(found, ['vm-3001', 'v']);
   });
 
-  it('a filtered allocation list counts each skipped allocation as a little work, so that it still pauses for other requests', async () => {
+  it('listing allocations with a filter counts the skipped ones when it decides whether to pause for other requests', async () => {
     const { network } = await startSite(4000);
     const work = workOf(network, { tag: 'gold' });
     assert.ok(work >= 500 && work < 550, `${work} glances`);
   });
 
-  it('a filtered allocation list counts the search for widely scattered allocations toward its next pause', async () => {
+  it('listing allocations with a filter counts the gaps between scattered addresses when it decides whether to pause for other requests', async () => {
     const { pool } = await createTestApp({ cidr: '10.0.0.0/8' });
     for (let n = 0; n < 100; n++)
       pool.apply({ type: 'ip_allocated', ...ELSEWHERE, ip: `10.${n}.0.5`, vm_id: `vm-${n}` });
@@ -154,7 +154,7 @@ describe('a filtered list of allocations', () => {
     assert.ok(work >= 100 * 32, `${work} glances`);
   });
 
-  it('the first text search of allocations counts the building of its index toward its next pause', async () => {
+  it('the first text search of allocations counts the work of building its index when it decides whether to pause for other requests', async () => {
     const { network } = await startSite(5);
     const [first, second] = [workOf(network, { text: 'none' }), workOf(network, { text: 'none' })];
     assert.ok(first > second + 1000, `${first} glances, and then ${second}`);

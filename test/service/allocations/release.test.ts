@@ -32,7 +32,7 @@ describe('allocations.release', () => {
     assert.deepEqual(counts(), { total: 5, allocated: 1, available: 4 });
   });
 
-  it('a second release finds nothing, whether by owner or by address', async () => {
+  it('a second concurrent release of one allocation, by VM or by address, waits for the first and fails with "allocation_not_found"', async () => {
     const { hold, release, releaseByIp, commit } = await startService();
     await hold('a');
     const first = release('a');
@@ -58,7 +58,7 @@ describe('allocations.release', () => {
     await rejects(get('a'), 'allocation_not_found');
   });
 
-  it('a release reports "not found" or "another address" only after catching up with the store', async () => {
+  it('a node reads the latest changes of other nodes before it rejects a release for an unknown allocation or a wrong address', async () => {
     const { hold, release, releaseByIp, store, commit } = await startService();
     await rejects(release('a'), 'allocation_not_found');
     await rejects(releaseByIp('10.0.0.2'), 'allocation_not_found');

@@ -30,7 +30,7 @@ async function start() {
 }
 
 describe('waiting.allocate', () => {
-  it('a full wait queue makes room for a new caller, and limits each caller to its share', async () => {
+  it('when the queue of requests waiting for a free address is full, a new client displaces a request of a client that has many', async () => {
     const { request, begun, end } = await start();
     const refused: string[] = [];
     const come = (actor: string) => request(actor, full).catch(() => refused.push(actor));
@@ -47,7 +47,7 @@ describe('waiting.allocate', () => {
     assert.equal(refused.filter((actor) => actor === 'c').length, 1);
   });
 
-  it('does not allocate for a waiting client that disconnects while earlier ones are served', async () => {
+  it('a client that disconnects while it is queued for a free address is not allocated one', async () => {
     const { request, begun, end } = await start();
     const earlier = request('a', full);
     await begun(1);

@@ -22,7 +22,7 @@ describe('cluster.status', () => {
     assert.equal(found.cluster, 'cafe');
   });
 
-  it('the cluster status reports no leader if no member follows one', async () => {
+  it('the cluster status reports no leader if no etcd member knows of one', async () => {
     const lost = member('1');
     const alone = { ...lost, state: { ...lost.state!, leader: undefined } };
     assert.equal((await cluster(new FakeMembership([alone])).status(SCOPE)).leader, undefined);
@@ -68,7 +68,7 @@ describe('a probe', () => {
 
 describe('the removal of the leader', () => {
   for (const step of ['remove', 'fenceOff'] as const)
-    it(`removing the leader survives an election that interrupts ${step}`, async () => {
+    it(`removing the cluster's leader retries the step ${step} and succeeds if an election interrupts that step`, async () => {
       const members = new FakeMembership([member('1'), member('2'), member('3')]);
       const call = members[step].bind(members);
       let attempts = 0;
@@ -96,7 +96,7 @@ describe('a change of the members that etcd refuses', () => {
     assert.deepEqual(members.calls, ['add 2 10.0.0.2:5001']);
   });
 
-  it('a membership change that etcd rejects is refused at once if a member is down, else after retries', async () => {
+  it('adding a cluster node that etcd rejects is refused at once if a member is down, and otherwise only after retries', async () => {
     const down = refusing(9, member('2', DOWN));
     await assert.rejects(cluster(down.members, { settleMs: 60_000 }).add(SCOPE, '3', 'a:1'), {
       code: 'quorum_at_risk',
@@ -207,7 +207,7 @@ describe('cluster.remove', () => {
 });
 
 describe('cluster.add', () => {
-  it('cluster.add refuses an existing node or address', async () => {
+  it('adding a node to the cluster is refused if a member already has that name or address', async () => {
     const members = new FakeMembership([member('1')]);
     await assert.rejects(cluster(members).add(SCOPE, '1', 'x:1'), { code: 'node_exists' });
     await assert.rejects(cluster(members).add(SCOPE, '2', '10.0.0.1:5001'), { code: 'node_exists' });
@@ -227,7 +227,7 @@ describe('cluster.add', () => {
     assert.deepEqual(members.calls, ['add 2 10.0.0.2:5001', 'promote a2', 'promote a2', 'promote a2']);
   });
 
-  it('finds etcd learners that another node has added, if nodes run their own members', async () => {
+  it('a cluster node promotes an etcd learner that another node has added, but only if ippool runs the etcd members itself', async () => {
     const members = new FakeMembership([member('1'), member('2', { isLearner: true })]);
     await cluster(members).tend();
     assert.deepEqual(members.calls, []);

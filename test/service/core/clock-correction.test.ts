@@ -99,7 +99,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(expiryOf('vm-1'), undefined);
   });
 
-  it('no lease ends between a clock correction and the next sweep, whatever is requested', async () => {
+  it('when a system clock that said 1970 is set, requests that arrive before the next periodic cleanup make no lease expire', async () => {
     const { ask, setClock, sweep, expiryOf, listing } = await boot();
     const before = ipOf(await ask('vm-1', 3600));
     setClock(TODAY);
@@ -199,7 +199,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(expiryOf('vm-1'), TODAY + HOUR);
   });
 
-  it('keeps the old time if a clock correction cannot be stored, and tries again', async () => {
+  it('if the correction of an unset system clock cannot be stored, the service keeps its old time until a retry succeeds', async () => {
     const { ask, setClock, sweep, clock, expiryOf, store } = await boot();
     await ask('vm-1', 3600);
     setClock(TODAY);

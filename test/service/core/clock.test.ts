@@ -147,7 +147,7 @@ describe('clock.jump', () => {
     assert.deepEqual(clock.jump, { from: RIGHT, to: RIGHT + YEAR });
   });
 
-  it('there is no clock jump if the wall clock is not ahead of the elapsed time', () => {
+  it('clock.jump reports nothing if the system clock is corrected to a time before the newest stored record', () => {
     const { clock, time } = start(1_000_000);
     clock.notBefore(RIGHT);
     clock.now();

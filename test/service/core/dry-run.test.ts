@@ -6,7 +6,7 @@ import { settled } from '../../support/manual-store.ts';
 import { rejects, requestOf, SCOPE, startService } from '../../support/service.ts';
 
 describe('a dry run', () => {
-  it('a dry run is refused by a quota, as the real request is', async () => {
+  it('a dry run of an allocation is refused if the quota is used up, as the real request is', async () => {
     const { dryAllocations, hold, store } = await startService('10.0.0.0/29', { max_addresses: 1 });
     const dry = dryAllocations as Allocations;
     await dry.allocate(SCOPE, requestOf('b'));
@@ -17,7 +17,7 @@ describe('a dry run', () => {
 });
 
 describe('a shared store that was full', () => {
-  it('a request fails at once if a shared store that was full earlier becomes unreachable', async () => {
+  it('an allocation request fails at once with "store_unavailable" if the store is unreachable, even if it was full earlier', async () => {
     const { ask, commit, durable, pass, store } = await startService('10.0.0.0/29', { timeoutMs: 60_000 });
     const refused = rejects(ask('a'), 'storage_full');
     await settled();

@@ -41,7 +41,7 @@ describe('expired leases', () => {
     assert.deepEqual(visible(), ['a', 'b']);
   });
 
-  it('expired leases are released before decisions that depend on them, despite repeated conflicts', async () => {
+  it('a VM\'s request fails with "conflict" instead of reusing its expired lease if releasing that lease keeps conflicting', async () => {
     const { ask, pass, durable, commit, store } = await startService();
     await durable(ask('a', { ttl: 10 }));
     pass(11_000);

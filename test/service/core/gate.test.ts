@@ -74,7 +74,7 @@ describe('the gate', () => {
     assert.deepEqual(await durable(Promise.all([large, later])), [undefined, ['a', 'b']]);
   });
 
-  it('a large commit waits for every commit in flight, and for another large commit', async () => {
+  it('a large commit waits for all commits being written, large or small, and is rejected if one of them took its address', async () => {
     const { gate, store, commit, durable, visible } = await startService();
     void gate.commit([allocated('10.0.0.2', 'a')]);
     void gate.commit([allocated('10.0.0.3', 'b')]);
@@ -133,7 +133,7 @@ describe('a change that conflicts with a stream of allocations', () => {
       ),
   };
   for (const [name, change] of Object.entries(changes)) {
-    it(`a change is not starved by a stream of conflicting allocations: ${name}`, async (t) => {
+    it(`an administrative change is stored within four disk syncs despite many conflicting allocations: ${name}`, async (t) => {
       const commit = t.mock.method(Transactions.prototype, 'commit');
       const { add, ask, durable, store, tokens } = await startService('10.0.0.0/24');
       await add('10.1.0.0/24', 'other');

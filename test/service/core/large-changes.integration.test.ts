@@ -52,14 +52,14 @@ describe('a change of a network with many allocations', () => {
     resize: ({ reshaping }: Service) => reshaping.resize(SCOPE, 'large', { cidr: parseCidr('10.1.0.0/21')! }, COMMIT),
   };
   for (const [name, change] of Object.entries(changes)) {
-    it(`a change of a large network never reads all allocations in one turn: ${name}`, async (t) => {
+    it(`reshaping a large network spreads the reading of its allocations over several turns of the event loop: ${name}`, async (t) => {
       const service = await start();
       assert.ok((await mostReads(t, service, () => change(service))) < COUNT);
       assert.equal(service.pool.network('large').count, name === 'merge' ? 2 * COUNT : COUNT);
     });
   }
 
-  it('a large network change lets other networks allocate, and is invisible until it is durable', async () => {
+  it('moving a large network to another VRF does not block allocations in other networks, and is invisible until it is stored', async () => {
     const service = await start();
     const { pool, commit, allocate, ask, durable } = service;
     const moved = changes.move(service);
@@ -81,7 +81,7 @@ describe('a change of a network with many allocations', () => {
     assert.equal((await durable(inside)).network.vrf, 'blue');
   });
 
-  it('a large network change includes what another node allocates while it is prepared', async () => {
+  it('splitting a large network preserves an allocation that another node makes while the split is being prepared', async () => {
     const service = await start();
     const split = changes.split(service);
     await settled();
@@ -102,7 +102,7 @@ describe('a change of a network with many allocations', () => {
     assert.deepEqual([service.pool.hasStoredIds, service.pool.network('large').count], [false, COUNT]);
   });
 
-  it('refuses to merge large networks if a VM is in both', async () => {
+  it('merging two large networks is refused if one VM has an address in both', async () => {
     const service = await start();
     service.store.deliver({ type: 'ip_allocated', ...ELSEWHERE, network: 'next', ip: '10.1.31.9', vm_id: 'large-7' });
     await rejects(changes.merge(service), 'network_in_use');
@@ -216,7 +216,7 @@ describe('an allocation among many networks', () => {
     return service;
   }
 
-  it('an allocation looks for a generated MAC only in the networks that have that MAC', async (t) => {
+  it('checking that a generated MAC is unique searches only the networks that already have that MAC', async (t) => {
     const { ask, durable, pool } = await startMany();
     const auto = async (vm_id: string) =>
       (await durable(ask(vm_id, { ip: '10.0.0.9', attributes: { mac: 'auto' } }))).allocation;

@@ -99,7 +99,7 @@ describe('while a large commit is being applied', () => {
     await assertStored(service);
   });
 
-  it('during a large commit, its network waits, so that no address is given twice', async (t) => {
+  it('requests in a network wait while a large batch of allocations is applied to it, so that no address is given twice', async (t) => {
     const service = await start(t);
     const { allocations, allocate, store } = service;
     const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
@@ -210,7 +210,7 @@ describe('a large commit in a store that the test controls', () => {
     await allocated;
   });
 
-  it('a failed large commit shows nothing, and frees its addresses before its network allocates', async () => {
+  it('if a large batch of allocations cannot be stored, none of it appears, and the next request can get one of its addresses', async () => {
     const { ask, askAll, commit, durable, store, pool } = await start();
     const failed = rejects(askAll(...requests()), 'storage_full');
     await until(() => store.commits.length === 1, EVERY_TURN);
@@ -223,7 +223,7 @@ describe('a large commit in a store that the test controls', () => {
     assert.deepEqual([pool.network('large').count, pool.network('large').free.count], [1, 4093n]);
   });
 
-  it('frees the addresses of a refused import in slices, and counts them as available meanwhile', async () => {
+  it('the addresses chosen for a large import that is refused are freed in small steps, and count as available meanwhile', async () => {
     const { imports, pool } = await start();
     const { free } = pool.network('large');
     const rows = importRows();

@@ -90,7 +90,7 @@ describe('a read of networks that are replaced meanwhile', () => {
     ['a split of the network that it names', split('low'), { network: 'low' }, 400],
     ['a move of the network that it names', move, { network: 'low' }, MANY],
   ] as const) {
-    it(`a list shows each allocation once despite ${name} during the read`, async () => {
+    it(`the allocation list shows each allocation once despite ${name} while the list is being read`, async () => {
       const { service, ips } = await start();
       const listed: string[] = [];
       for await (const slice of service.listing.list(SCOPE, filter)) {
@@ -102,7 +102,7 @@ describe('a read of networks that are replaced meanwhile', () => {
     });
   }
 
-  it('a list shows a network once if it grows into the place of a deleted one during the read', async () => {
+  it('the allocation list repeats nothing if a network grows into the CIDR of a deleted network while the list is being read', async () => {
     const { service, ips } = await start();
     const listed: string[] = [];
     for await (const slice of service.listing.list(SCOPE, {})) {
@@ -124,7 +124,7 @@ describe('a read of networks that are replaced meanwhile', () => {
     await rejects(slices.next(), 'conflict');
   });
 
-  it("verification does not mistake a release after a network's move for a history mismatch", async (t) => {
+  it('the consistency check reports no false mismatch if a network changes its VRF and an address is released during the check', async (t) => {
     const { service, ips } = await start();
     const { store, verification } = service;
     const late = 540; // the last allocation that is compared with the history

@@ -26,7 +26,7 @@ async function startDual() {
 }
 
 describe('allocations.allocateAll', () => {
-  it('allocates IPv4 and IPv6 in one commit', async () => {
+  it('a dual-stack request stores its IPv4 and IPv6 allocations in one commit', async () => {
     const { both, commit, store, durable } = await startDual();
     const allocated = both('a');
     await settled();
@@ -43,7 +43,7 @@ describe('allocations.allocateAll', () => {
     );
   });
 
-  it('a batch allocates nothing if one address is unavailable, and blocks no address afterwards', async () => {
+  it('a batch of allocation requests allocates nothing if one address is unavailable, and leaves the other addresses free', async () => {
     const { both, ask, durable, store, network, other } = await startDual();
     await durable(both('a'));
     await durable(both('b'));
@@ -55,7 +55,7 @@ describe('allocations.allocateAll', () => {
     assert.equal(ipOf(await durable(ask('c'))), '10.0.0.4');
   });
 
-  it('a batch allocates nothing if the commit fails, and blocks no address afterwards', async () => {
+  it('a batch of allocation requests allocates nothing if its commit fails, and leaves all its addresses free', async () => {
     const { both, commit, network, other } = await startDual();
     const allocated = both('a');
     await settled();
@@ -66,7 +66,7 @@ describe('allocations.allocateAll', () => {
     assert.deepEqual([network.count, other.count], [0, 0]);
   });
 
-  it("a batch returns the owner's existing allocations, and allocates the missing ones", async () => {
+  it("a batch of allocation requests returns the VM's existing allocations, and allocates the missing ones", async () => {
     const { ask, both, durable } = await startDual();
     await durable(ask('a'));
     const allocated = await durable(both('a'));
@@ -82,7 +82,7 @@ describe('allocations.allocateAll', () => {
     assert.deepEqual(again.map(ipOf), allocated.map(ipOf));
   });
 
-  it('a batch waits for in-flight changes of all its owners, in all networks', async () => {
+  it("a dual-stack request waits for the VM's pending request in one of the networks, and returns the same address there", async () => {
     const { ask, both, commit, durable, store } = await startDual();
     const one = ask('a', { network: 'six' });
     await settled();
@@ -94,7 +94,7 @@ describe('allocations.allocateAll', () => {
     assert.equal(ipOf(await one), ipOf(allocated[1] ?? assert.fail()));
   });
 
-  it('allocates a list of addresses to one VM, all or none', async () => {
+  it('a request for several addresses for one VM allocates all of them, or none if the network has too few', async () => {
     const { askAll, durable, network } = await startService();
     const list = (vm_id: string, count: number) =>
       askAll(
@@ -107,7 +107,7 @@ describe('allocations.allocateAll', () => {
     assert.deepEqual((await durable(list('b', 2))).map(ipOf), ['10.0.0.5', '10.0.0.6']);
   });
 
-  it('a batch refuses a duplicate owner before allocating anything', async () => {
+  it('a batch of allocation requests that names one owner twice is refused before anything is allocated', async () => {
     const { askAll, store, network } = await startService();
     assert.equal(await indexOf(askAll(requestOf('a'), requestOf('b'), requestOf('a')), 'invalid_request'), 2);
     const key = { owner: { vm_id: '', nic: '', key: 'k' } };
@@ -116,19 +116,19 @@ describe('allocations.allocateAll', () => {
     assert.equal(network.free.count, 5n);
   });
 
-  it('a batch does not treat two requests without an owner as duplicates', async () => {
+  it('a batch of allocation requests may contain two requests without an owner, which do not count as duplicates', async () => {
     const { askAll, durable } = await startService();
     const allocated = await durable(askAll(requestOf(''), requestOf('')));
     assert.deepEqual(allocated.map(ipOf), ['10.0.0.2', '10.0.0.3']);
   });
 
-  it('a batch chooses no address that one of its later requests asks for', async () => {
+  it('a batch of allocation requests does not automatically pick an address that a later request in the batch asks for', async () => {
     const { askAll, durable } = await startService();
     const allocated = await durable(askAll(requestOf('a'), requestOf('b', { ip: '10.0.0.2' })));
     assert.deepEqual(allocated.map(ipOf), ['10.0.0.3', '10.0.0.2']);
   });
 
-  it('a batch refuses a duplicate address, also while others allocate', async () => {
+  it('a batch of allocation requests that asks for one address twice is refused, also while other clients allocate', async () => {
     const { askAll, ask, store, commit, network } = await startService();
     assert.equal(
       await indexOf(askAll(requestOf('a', { ip: '10.0.0.4' }), requestOf('b', { ip: '10.0.0.4' })), 'invalid_request'),
@@ -155,7 +155,7 @@ describe('allocations.allocateAll', () => {
 });
 
 describe('a named address', () => {
-  it('of two requests for one address, the first wins; the second gets an error with the owner', async () => {
+  it('when two VMs ask for one address at once, the first gets it, and the second gets an error that names the first', async () => {
     const { ask, durable, commit, store } = await startService();
     const first = ask('a', { ip: '10.0.0.4' });
     const second = ask('b', { ip: '10.0.0.4' });
@@ -170,7 +170,7 @@ describe('a named address', () => {
     });
   });
 
-  it('a requested address goes to the second request if the first fails', async () => {
+  it("when two VMs ask for one address at once, the second VM gets it if the first VM's allocation cannot be stored", async () => {
     const { ask, commit } = await startService();
     const first = ask('a', { ip: '10.0.0.4' });
     const second = ask('b', { ip: '10.0.0.4' });
@@ -182,7 +182,7 @@ describe('a named address', () => {
     assert.equal(ipOf(await second), '10.0.0.4');
   });
 
-  it('a requested address is refused to an owner with another address, which the error names', async () => {
+  it("a VM's request for a specific address is refused if the VM already has another one, which the error names", async () => {
     const { ask, hold } = await startService();
     await hold('a');
     await assert.rejects(ask('a', { ip: '10.0.0.4' }), (error) => {

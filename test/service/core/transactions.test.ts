@@ -77,7 +77,7 @@ describe('a request of a cluster that cannot write', () => {
     await Promise.race([refused, settled().then(() => assert.fail('a request still waits'))]);
   };
 
-  it('if the cluster cannot write, a request queued behind the same owner is answered in time', async () => {
+  it('if the cluster cannot write, allocation requests queued behind another request of the same VM fail within their time limit', async () => {
     const { ask, commit, store } = await startService(undefined, PATIENCE);
     await inTime(ask('a'), ask('a'), ask('a'));
     assert.equal(store.commits.length, 1);
@@ -86,7 +86,7 @@ describe('a request of a cluster that cannot write', () => {
     assert.deepEqual(store.commits, [], 'nothing is begun for whoever has gone');
   });
 
-  it('if the cluster cannot write, a network change queued behind another is answered in time', async () => {
+  it('if the cluster cannot write, a network update queued behind an allocation fails within its time limit', async () => {
     const { networks, ask, commit, store } = await startService(undefined, PATIENCE);
     await inTime(ask('a'), networks.update(SCOPE, 'default', { description: 'x' }));
     commit().fail();
@@ -94,14 +94,14 @@ describe('a request of a cluster that cannot write', () => {
     assert.deepEqual(store.commits, []);
   });
 
-  it('if the cluster cannot write, a request is answered in time even if leases have expired', async () => {
+  it('if the cluster cannot write, allocation requests fail within their time limit even if expired leases await release', async () => {
     const { ask, pass, durable } = await startService(undefined, PATIENCE);
     await durable(ask('a', { ttl: 10 }));
     pass(11_000);
     await inTime(ask('b'), ask('a'));
   });
 
-  it('if the cluster cannot write, a request does not wait for the release of expired leases', async () => {
+  it('if the store is not writable, a request that needs an expired lease released fails at once, and delays no other request', async () => {
     const { ask, pass, durable, store, commit } = await startService(undefined, PATIENCE);
     await durable(ask('a', { ttl: 10 }));
     pass(11_000);

@@ -27,7 +27,7 @@ function start() {
 }
 
 describe('Visibility', () => {
-  it('finds a network by its id, its name, and its CIDR in any spelling', () => {
+  it('looking up a network finds it by its ID, its name, or its CIDR in any spelling', () => {
     const { find } = start();
     for (const text of ['n-3', 'six', 'fd00::/64', 'FD00:0:0:0::/64', 'fd00:0000::0/64'])
       assert.equal(find(ALL, text), 'n-3');
@@ -35,7 +35,7 @@ describe('Visibility', () => {
       assert.equal(find(ALL, text), undefined);
   });
 
-  it('finds an ambiguous network name in the only VRF that has it, or in the given VRF', () => {
+  it('looking up a network by a name or CIDR that exists in two VRFs fails, unless a VRF is given or the caller sees only one', () => {
     const { find } = start();
     for (const text of ['vms', '10.1.0.0/24']) {
       assert.throws(() => find(ALL, text), hasCandidates('n-1', 'n-2'));
@@ -108,7 +108,7 @@ describe('Visibility', () => {
     assert.deepEqual(visibility.networks({ ...ALL, tenant: 'nobody' }), []);
   });
 
-  it('reports a hidden network with the same error as a missing one', () => {
+  it('looking up a network that the caller may not see gives the same error as looking up one that does not exist', () => {
     const { visibility } = start();
     for (const text of ['n-1', 'vms', '10.1.0.0/24']) {
       assert.throws(

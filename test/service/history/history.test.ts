@@ -168,7 +168,7 @@ describe('history.tenures of leases', () => {
 });
 
 describe('history.endedById', () => {
-  it('finds an ended allocation by ID, not an earlier or later one of the same address', async () => {
+  it('the history finds a released allocation by its ID, not an earlier or later allocation of the same address', async () => {
     const spans = [1, 3, 5].flatMap((from) => [
       allocated(`vm-${from}`, '172.16.0.9', from),
       ended(`vm-${from}`, '172.16.0.9', from + 1, { allocated_at: NOW + from * 1000 }),

@@ -124,7 +124,7 @@ describe('a lease that an agent serves', () => {
 });
 
 describe('an address that names no host', () => {
-  it("a released address that names no host stays blocked for the hosts of its VM's other addresses", async () => {
+  it("an address allocated without a host stays blocked after its release, until the hosts of the VM's other addresses confirm", async () => {
     const { give, repeat, release, holds } = await start();
     await give(PLACED);
     await repeat({ ...PLACED, host: 'hv2', migrating: true });
@@ -132,7 +132,7 @@ describe('an address that names no host', () => {
     assert.deepEqual(holds(), [[SECOND, 'web', 'hv1', 'hv2']]);
   });
 
-  it("a released address that names no host stays blocked even if its VM's agent-served address was released first", async () => {
+  it("an address allocated without a host stays blocked after its release, even if the VM's agent-served address was released first", async () => {
     const { give, release, holds } = await start();
     const [placed, hostless] = [await give(PLACED), await give(HOSTLESS)];
     await release(placed);
@@ -143,7 +143,7 @@ describe('an address that names no host', () => {
     ]);
   });
 
-  it("deleting a VM blocks its address that names no host once, for all hosts of the VM's other addresses", async () => {
+  it("deleting a VM blocks an address that was allocated without a host once, on behalf of all hosts of the VM's other addresses", async () => {
     const { give, remove, holds } = await start();
     await give(PLACED);
     await give(HOSTLESS);
@@ -338,7 +338,7 @@ describe('AgentGuard.protects', () => {
     { title: 'an address on a host without an agent', request: { host: 'hv9' }, now: false, besideEarlierNode: false },
   ];
   for (const { title, request, now, besideEarlierNode } of CASES) {
-    it(`AgentGuard.protects predicts whether ${title} stays blocked after its release`, async () => {
+    it(`AgentGuard.protects correctly predicts whether ${title} will be withheld from other VMs after its release`, async () => {
       const store = Object.assign(new MemoryStore(), { sharedFormat: 6 });
       const { give, reserve, protects, release, holds } = await start({ store });
       await give(PLACED);

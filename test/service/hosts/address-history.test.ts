@@ -24,7 +24,7 @@ describe('whether a VM has kept all its addresses', () => {
     assert.equal(await hasKeptAll(), false);
   });
 
-  it('the field kept_all_addresses is false for a user-entered VM until its libvirt domain has started', async (t) => {
+  it("a host is not told that a user-entered VM has kept all its addresses until the VM's libvirt domain has started", async (t) => {
     const { admin, hosts, hasKeptAll } = await start(t);
     await admin.vms.set('vm1', { host: 'hv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     assert.equal(await hasKeptAll(), false);
@@ -32,7 +32,7 @@ describe('whether a VM has kept all its addresses', () => {
     assert.equal(await hasKeptAll(UUID), true);
   });
 
-  it("the field kept_all_addresses is false when a host asks about another host's VM", async (t) => {
+  it("a host that asks about another host's VM is never told that the VM has kept all its addresses", async (t) => {
     const { register, hasKeptAll } = await start(t);
     await (await register(2)).declare(1);
     assert.equal(await hasKeptAll(), false);

@@ -10,7 +10,7 @@ const SOURCE = fileURLToPath(new URL('../../../src', import.meta.url));
 const UNQUOTED = /(?:ippool (?:host [a-z-]+|token (?:create|revoke))|--(?:to|from|host)) \$\{(?!shell)[^}]*\}/g;
 
 describe('advice with the name of a host', () => {
-  it("advice that contains a host's name can be pasted into a shell", async (t) => {
+  it('a command that an error suggests quotes a host name with shell characters, so that the command is safe to paste', async (t) => {
     const { admin } = await startLan(t);
     const name = 'hv$(id);';
     const report = (mark: string) => admin.hosts.as({ version: '1', machine: [mark] }).report(name, { bindings: [] });
@@ -20,7 +20,7 @@ describe('advice with the name of a host', () => {
     assert.match((await admin.hosts.get(name)).problems.join(), advice);
   });
 
-  it("all advice in the source quotes the host's name for the shell", () => {
+  it('no message in the source code suggests a command with a host name that is not quoted for the shell', () => {
     const files = readdirSync(SOURCE, { recursive: true, encoding: 'utf8' }).filter((name) => /\.tsx?$/.test(name));
     const found = files.flatMap((name) =>
       (readFileSync(join(SOURCE, name), 'utf8').match(UNQUOTED) ?? []).map((text) => `${name}: ${text}`),

@@ -107,7 +107,7 @@ describe('the identity of a host', () => {
     await assert.rejects(hv1.get(2), CONFLICT);
   });
 
-  it('refuses malformed host identity headers, and names them', async (t) => {
+  it("an agent's request with a malformed X-Machine, X-Agent-Version, or X-Epoch header is refused with an error that names the header", async (t) => {
     const { app, hv1 } = await start(t);
     const cases = [
       ['X-Machine', ''],

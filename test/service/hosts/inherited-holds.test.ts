@@ -87,7 +87,7 @@ describe('a hold whose MAC another domain has', () => {
     assert.equal(await ownerOn('hv2'), DOMAIN);
   });
 
-  it('an address that a host blocks again after a backup is restored stays blocked for another libvirt domain with the same MAC', async (t) => {
+  it('after a backup restore, an address that a host reports as possibly in use stays blocked while another libvirt domain has the same MAC', async (t) => {
     const { hv1, boot, confirm, restore, ownerOn } = await start(t);
     await confirm('hv1');
     await boot('hv2');

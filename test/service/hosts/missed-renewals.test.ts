@@ -24,7 +24,7 @@ async function start(t: TestContext, at = Date.now()) {
 }
 
 describe('a lease that its agent could not renew', () => {
-  it('a lease that its agent could not renew lasts until the guest is reported as stopped', async (t) => {
+  it("a running guest's lease that the agent could not renew does not expire until the agent reports the guest as stopped", async (t) => {
     const { report, nameAfter } = await start(t);
     await report('running');
     assert.equal(await nameAfter(HOUR_MS), 'web1');

@@ -119,7 +119,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.2', '10.9.0.7']);
   });
 
-  it("verification does not report a host's own address, however long it is reserved", async (t) => {
+  it("the consistency check does not report a host's own address as a problem, however long it is reserved", async (t) => {
     const { app, admin, hv1 } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2'] });
     app.pass(2 * 86_400_000);
@@ -215,7 +215,7 @@ describe("a host's own address", () => {
     assert.match(String((await hv1.report({ addresses: ['10.9.0.2'] })).problems), /^Network lan not found/);
   });
 
-  it('a faulty host can reserve only a quarter of a network, however often its addresses change', async (t) => {
+  it('a host can reserve at most a quarter of a network by reporting addresses as its own, however often it changes them', async (t) => {
     const { admin, hv1, reserved } = await setUp(t);
     const addresses = [2, 3, 4, 5, 6].map((last) => `10.9.0.${last}`);
     const { problems } = await hv1.report({ addresses });
@@ -241,7 +241,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), []);
   });
 
-  it("a host's own address does not keep a VM from registering its address after a restore", async (t) => {
+  it('after a backup is restored, a running guest can register its address even if a host reports that address as its own', async (t) => {
     const { hv1, restore, reserved } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2'] });
     const done = restore();

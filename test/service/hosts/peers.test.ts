@@ -10,7 +10,7 @@ async function start(t: TestContext) {
 }
 
 describe('Proxmox nodes with different domains', () => {
-  it('Proxmox nodes with different DNS domains are reported, and do not count as dead', async (t) => {
+  it('a Proxmox node that is registered under another DNS domain than its peers is reported as a problem, not treated as dead', async (t) => {
     const report = await start(t);
     await report('pve2', '.example.org');
     const { peers, problems } = await report('pve1', '');

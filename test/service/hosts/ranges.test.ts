@@ -154,7 +154,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
       assert.deepEqual((await drift()).sort(), [`in_use_but_free ${ip(155)}`, `mac_mismatch ${ip(37)}`]);
     });
 
-    it("allocations outside a network's ranges do not increase its usage", async (t) => {
+    it("allocations outside a network's allocation ranges do not increase the network's reported utilization", async (t) => {
       const { admin, url, allocate, adopt } = await start(t, shape);
       await admin.networks.update('office', { excluded: ['10.1.0.108-10.1.0.199'] });
       const read = async (path: string) => {
@@ -307,7 +307,7 @@ describe('a VM that comes back', () => {
     assert.equal(await hv1.boot(1), ip(150));
   });
 
-  it('a returning VM gets its addresses although its NICs were not named in order', async (t) => {
+  it('a deleted VM that starts again gets its former addresses back, even if it lists its NICs in another order than before', async (t) => {
     const { hv1, adopt, admin } = await start(t);
     await adopt({ nic: 'eth1' });
     await admin.networks.update('lan', { sticky_seconds: 600 });

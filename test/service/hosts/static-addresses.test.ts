@@ -40,7 +40,7 @@ describe('the static address of a guest', () => {
     assert.equal(await allocate('third'), '10.9.0.2');
   });
 
-  it("a guest's static address can be recorded for that guest, but not returned to a previous owner", async (t) => {
+  it('an address configured statically in a guest can be allocated to that guest, but does not return to the VM that had it before', async (t) => {
     const { admin, report, allocate } = await start(t);
     await admin.networks.update('lan', { sticky_seconds: 600 });
     await allocate('former');
@@ -70,7 +70,7 @@ describe('the static address of a guest', () => {
     assert.deepEqual(await examine(100, pairs), { ...(await examine(40, pairs)), problems: 20 });
   });
 
-  it("a guest's static address counts in the health checks", async (t) => {
+  it('the health check counts addresses that are configured statically in guests when it reports a network as full', async (t) => {
     const { admin, report } = await start(t);
     await admin.networks.add({ name: 'small', unique_mac: true, cidr: '10.7.0.0/24', ranges: ['10.7.0.1-10.7.0.9'] });
     const guests = [1, 2, 3, 4, 5, 6, 7, 8, 9].map((number) => container(number, `10.7.0.${number}`));
@@ -97,7 +97,7 @@ describe('the static address of a guest', () => {
     assert.equal(await boot(1), '10.9.0.2');
   });
 
-  it("a guest's static address replaces one that an agent allocated, but not one that a user entered", async (t) => {
+  it('an address configured statically in a guest replaces the address that an agent allocated, but not one that a user entered', async (t) => {
     const { admin, report, boot } = await start(t);
     await admin.import({ allocations: [{ vm_id: 'web', ip: '10.9.0.3', mac: macOf(2) }] });
     await report([container(1, '10.9.0.5'), container(2, '10.9.0.6')]);
@@ -184,7 +184,7 @@ describe('a VMID', () => {
   });
 });
 
-it("a guest's configuration has the resolvers from DHCP, unless its network has DNS servers", async (t) => {
+it("a VM's generated network configuration lists the hosts' addresses as DNS servers, unless its network sets DNS servers", async (t) => {
   const { admin, report, boot, allocate } = await start(t);
   await report([], 'pve1', { addresses: ['192.0.2.1', '10.9.0.5'] });
   await report([], 'pve2', { addresses: ['192.0.2.2', '10.9.0.6'] });

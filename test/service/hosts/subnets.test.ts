@@ -5,7 +5,7 @@ import { nicOf, startSite } from './site.ts';
 const MICRO = { cidr: '10.200.0.0/24', name: 'micro', unique_mac: true };
 
 describe('an agent and a network with a subnet for each VM', () => {
-  it('an agent does not serve a network with per-VM subnets, even if a binding names it', async (t) => {
+  it('an agent does not serve a network with per-VM subnets, and reports a problem if its configuration names that network', async (t) => {
     const { admin, agentOf } = await startSite(t);
     await admin.networks.add({ ...MICRO, subnet_length: 30 });
     const agent = await agentOf('hv1', { networks: ['lan', 'micro'] });

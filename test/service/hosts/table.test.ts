@@ -83,7 +83,7 @@ describe('the table of hosts', () => {
       }
     }));
 
-  it('the host table finds the latest reporter of each Proxmox cluster', () =>
+  it('the host table finds, for each Proxmox cluster, the node that most recently reported its guests', () =>
     always((table, network) => {
       const nodes = table
         .namesServing(network)

@@ -29,7 +29,7 @@ async function start(...cidrs: string[]) {
 }
 
 describe('the cool-downs of a restored network', () => {
-  it('a restored network has the cool-downs from before a merge', async () => {
+  it('a merged network that is deleted and restored still has the cool-downs of addresses released before the merge', async () => {
     const { cool, reshaping, coolingAfterRestore } = await start('10.0.0.0/25', '10.0.0.128/25');
     await cool('net-0', '10.0.0.5');
     await cool('net-1', '10.0.0.200');
@@ -37,7 +37,7 @@ describe('the cool-downs of a restored network', () => {
     assert.deepEqual(await coolingAfterRestore('net-0'), ['10.0.0.5', '10.0.0.200']);
   });
 
-  it('a network restored after a split has the cool-downs of its own addresses only', async () => {
+  it('a part of a split network that is deleted and restored has the cool-downs of its own addresses only', async () => {
     const { cool, reshaping, coolingAfterRestore } = await start('10.0.0.0/24');
     await cool('net-0', '10.0.0.5');
     await cool('net-0', '10.0.0.200');
@@ -46,7 +46,7 @@ describe('the cool-downs of a restored network', () => {
     assert.deepEqual(await coolingAfterRestore(after[1]?.network.id ?? ''), ['10.0.0.200']);
   });
 
-  it('a restored network has no cool-down for an address that its owner took again', async () => {
+  it('restoring a deleted network does not revive the cool-down of an address that its owner had taken again', async () => {
     const { cool, allocate, coolingAfterRestore } = await start('10.0.0.0/24');
     await cool('net-0', '10.0.0.5');
     await allocate('net-0', '10.0.0.5', 30);

@@ -8,7 +8,7 @@ import { requestOf, SCOPE } from '../../support/service.ts';
 import { startSite } from '../../support/site.ts';
 
 describe('deleted.restore', () => {
-  it("restoring a network shares a tenant's quota with concurrent allocations in another network", async (t) => {
+  it("restoring a deleted network and a concurrent allocation in another network cannot together exceed the tenant's quota", async (t) => {
     const store = new MemoryStore();
     const { networks, allocations, tokens, deleted, pool } = await createTestApp({ store, keepDeletedMs: 60_000 });
     await tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [], addresses: 1 });
@@ -55,13 +55,13 @@ describe('a restore that takes several commits', () => {
     return { ...site, afterFirstCommit, allocateElsewhere, restore: () => site.post('/networks/old/restore') };
   }
 
-  it('a multi-commit restore changes nothing if its last addresses would exceed a quota', async (t) => {
+  it('restoring a deleted network that needs several commits changes nothing if its last addresses would exceed a quota', async (t) => {
     const { pool, allocateElsewhere, restore } = await start(t);
     await allocateElsewhere();
     assert.deepEqual([(await restore()).body.code, pool.find('old')?.count], ['quota_exceeded', undefined]);
   });
 
-  it('a network restore reports that it is incomplete if the quota fills up, and can be continued', async (t) => {
+  it('restoring a deleted network is reported as incomplete if the quota fills up midway, and can be continued', async (t) => {
     const { pool, tokens, afterFirstCommit, allocateElsewhere, restore } = await start(t);
     afterFirstCommit(allocateElsewhere);
     const { code, error, details } = (await restore()).body;
@@ -71,7 +71,7 @@ describe('a restore that takes several commits', () => {
     assert.deepEqual([(await restore()).status, pool.find('old')?.count], [200, 3]);
   });
 
-  it('a network restore counts a VM once, even if an earlier interrupted deletion released it too', async (t) => {
+  it("restoring a deleted network brings each VM back once, even if an earlier interrupted deletion also released that VM's address", async (t) => {
     const { networks, allocations, pool, afterFirstCommit, restore } = await start(t);
     await restore();
     afterFirstCommit(() => networks.update(SCOPE, 'old', { drain: false }));
@@ -95,7 +95,7 @@ describe('a restore that takes several commits', () => {
     },
   };
   for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
-    it(`a network restore says which allocations are lost if the network ${name} meanwhile`, async (t) => {
+    it(`restoring a deleted network says which allocations are lost if the network ${name} during the restore`, async (t) => {
       const site = await start(t);
       site.afterFirstCommit(async () => {
         const { status, text } = await interrupt(site);
@@ -109,7 +109,7 @@ describe('a restore that takes several commits', () => {
     });
   }
 
-  it('a network restore is reported as incomplete if a split moves an address away meanwhile', async (t) => {
+  it('restoring a deleted network is reported as incomplete if a concurrent split moves one of its addresses to another network', async (t) => {
     const { networks, allocations, tokens, post, afterFirstCommit, restore } = await start(t);
     await restore();
     await tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [], addresses: 6 });
@@ -122,7 +122,7 @@ describe('a restore that takes several commits', () => {
     assert.deepEqual((await restore()).body.details, { network: 'old', lost: 1, is_incomplete: true });
   });
 
-  it('a network restore succeeds if another request deletes the network again meanwhile', async (t) => {
+  it('restoring a deleted network succeeds even if another request deletes the network again during the restore', async (t) => {
     const { networks, afterFirstCommit, restore } = await start(t);
     afterFirstCommit(() => networks.remove(SCOPE, 'old', true));
     const { status, body } = await restore();

@@ -17,14 +17,14 @@ describe('a forced deletion in several commits', () => {
     return { ...service, drain, remove: () => service.networks.remove(SCOPE, 'default', true) };
   }
 
-  it('a forced network deletion succeeds if another request has finished it', async () => {
+  it('two concurrent forced deletions of one network both succeed', async () => {
     const { drain, remove, durable, pool } = await start();
     await drain();
     await durable(Promise.all([remove(), remove()]));
     assert.equal(pool.find('default'), undefined);
   });
 
-  it('a forced deletion is not stopped halfway by a precondition that held when it began', async () => {
+  it('a forced network deletion finishes even if its own releases falsify a precondition that held when it began', async () => {
     const { drain, networks, durable, pool } = await start();
     await drain();
     const isUntouched = ({ count }) => (count === 3 ? undefined : new PoolError('precondition_failed', 'changed'));
@@ -32,7 +32,7 @@ describe('a forced deletion in several commits', () => {
     assert.equal(pool.find('default'), undefined);
   });
 
-  it('a forced deletion says how far it got if another request reactivates the network', async () => {
+  it('a forced network deletion says how far it got if another request reactivates the network midway', async () => {
     const { drain, remove, networks, durable, network } = await start();
     await drain();
     const removing = remove().catch((error) => error);
@@ -82,7 +82,7 @@ describe('a network that another node has just added', () => {
     assert.equal((await (await elsewhere()).ended('new')).done, true);
   });
 
-  it('a request about a known network does not need to catch up with the store', async () => {
+  it('a node answers a read about a network that it knows without first fetching the latest changes from the store', async () => {
     const { store, list, stats, ended } = await elsewhere();
     await list('default');
     await stats('default');
@@ -104,7 +104,7 @@ describe('a change of a network', () => {
     assert.equal((await added).cidrText, '10.4.0.0/24');
   });
 
-  it('a network change waits for an allocation in flight, and sees its outcome', async () => {
+  it('deleting a network waits for an allocation that is being stored there, and then fails with "network_in_use"', async () => {
     const { ask, networks, commit, store } = await startService();
     const allocation = ask('a');
     await settled();
@@ -116,7 +116,7 @@ describe('a change of a network', () => {
     await rejects(removed, 'network_in_use');
   });
 
-  it('a network change continues if the allocation that it waited for fails', async () => {
+  it('deleting a network waits for an allocation that is being stored there, and succeeds if that allocation fails', async () => {
     const { ask, networks, commit, pool } = await startService();
     const allocation = ask('a');
     await settled();
@@ -140,7 +140,7 @@ describe('a change of a network', () => {
     assert.equal(pool.find('default'), undefined);
   });
 
-  it('allocations wait for a network change, and then see the changed network', async () => {
+  it('an allocation request waits for an update that drains its network, and then fails with "network_draining"', async () => {
     const { ask, networks, commit, store } = await startService();
     const drained = networks.update(SCOPE, 'default', { drain: true });
     await settled();
@@ -152,7 +152,7 @@ describe('a change of a network', () => {
     await rejects(late, 'network_draining');
   });
 
-  it('a failed network change has no effect, and waiting requests continue', async () => {
+  it('a network update that cannot be stored has no effect, and the allocation request that waited for it succeeds', async () => {
     const { ask, networks, commit, network } = await startService();
     const drained = networks.update(SCOPE, 'default', { drain: true });
     await settled();
@@ -187,7 +187,7 @@ describe('a change of a network', () => {
     assert.equal(pool.find('default'), undefined);
   });
 
-  it('a waiting allocation fails if its network is removed', async () => {
+  it('an allocation or release that arrives while its network is being deleted fails with "network_not_found"', async () => {
     const { ask, release, networks, commit } = await startService();
     const removed = networks.remove(SCOPE, 'default', false);
     await settled();
@@ -233,7 +233,7 @@ describe('a change of a network', () => {
     );
   });
 
-  it('never reserves an address that is being allocated, or allocates one that is being reserved', async () => {
+  it('when a reservation and an allocation compete for one address at the same time, only the earlier request gets the address', async () => {
     const { ask, reservations, commit } = await startService();
     const reservation = {
       range: range('10.0.0.2-10.0.0.4'),
@@ -260,7 +260,7 @@ describe('a change of a network', () => {
     assert.equal(ipOf(await late), '10.0.0.6');
   });
 
-  it('a network change reports "in use" or "overlaps" only after catching up with the store', async () => {
+  it('a node reads the latest changes of other nodes before it rejects a network change as "in use" or "overlapping"', async () => {
     const { hold, networks, store, commit } = await startService();
     await hold('a');
     store.isShared = true;

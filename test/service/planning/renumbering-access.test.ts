@@ -4,7 +4,7 @@ import { settled } from '../../support/manual-store.ts';
 import { SCOPE, startService } from '../../support/service.ts';
 
 describe('while a step of a renumbering is committed', () => {
-  it('allocations wait while a step of a renumbering is committed', async () => {
+  it("allocation requests in all networks wait while a step of a network's renumbering is being stored", async () => {
     const { add, hold, ask, durable, store, renumberings, renumberingJob } = await startService();
     await add('10.1.0.0/24', 'new');
     await add('10.2.0.0/24', 'other');

@@ -8,7 +8,7 @@ import { FillLevels } from '../../../src/service/reports/fill-levels.ts';
 import { ownerOf, Setting } from '../../pool/setting.ts';
 
 describe('FillLevels', () => {
-  it('logs each usage threshold once, and again only after the network was clearly below it', async () => {
+  it("a warning is logged once when a network's usage passes a threshold, and again only after the usage was clearly below it", async () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/25'); // 126 addresses
     const lines: [level: number, allocated: number][] = [];

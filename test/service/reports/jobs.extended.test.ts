@@ -81,14 +81,14 @@ describe('jobs', () => {
     assert.deepEqual([...restored.system.jobs], [...reducer.system.jobs]);
   });
 
-  it('scheduled jobs count all conflicts, including those that are not listed', async () => {
+  it('the scheduled job ip_conflicts counts all 150 address conflicts, even if only some of them are listed', async () => {
     const app = await createTestApp({ cidr: '10.0.0.0/23' });
     // Adjacent addresses would count as one conflict.
     for (let offset = 10n; offset < 310n; offset += 2n) app.pool.network('default').free.delete(offset, offset);
     assert.deepEqual((await app.jobs.run(SCOPE, 'ip_conflicts', true)).counts, { high: 0, medium: 150, low: 0 });
   });
 
-  it('a job stays due if the store refuses to record its start', async (t) => {
+  it('a scheduled job runs at the next attempt if the store refuses to record its start', async (t) => {
     const store = new MemoryStore();
     const { jobs, pass } = await createTestApp({ store, schedules: SCHEDULES });
     await jobs.runDue();
@@ -99,7 +99,7 @@ describe('jobs', () => {
     assert.equal(jobs.list(SCOPE)[0]?.last?.job, 'expired_allocations');
   });
 
-  it('a job records an unexpected error, and passes it on to be logged', async (t) => {
+  it('a scheduled job that throws unexpectedly is recorded as "internal error", and the error is passed on to be logged', async (t) => {
     const { jobs, reports, system } = await createTestApp();
     t.mock.method(reports, 'utilization', () => {
       throw new TypeError('a bug');
@@ -108,7 +108,7 @@ describe('jobs', () => {
     assert.equal(system.jobs.get('utilization_report')?.finished?.reason, 'internal error');
   });
 
-  it('a job changes nothing in a dry run, and reports its result', async () => {
+  it('a dry run of the job that cleans up expired leases counts them, but releases none', async () => {
     const app = await createTestApp({ cidr: '10.0.0.0/24' });
     await app.allocations.allocate(SCOPE, requestOf('vm-1', { ttl: 60 }));
     await app.allocations.allocate(SCOPE, requestOf('vm-2'));

@@ -48,7 +48,7 @@ describe('recommendations', () => {
     assert.equal(further?.command, 'ippool network carve site --length 28');
   });
 
-  it('a dismissed recommendation stays hidden until its facts change', async () => {
+  it('a dismissed recommendation to resize a network stays hidden until the network runs out of addresses', async () => {
     const { recommendations, fill, list, system } = await start();
     await recommendations.dismiss(SCOPE, 'resize:full', 'moves next month');
     assert.ok(!(await list()).includes('resize:full'));
@@ -58,7 +58,7 @@ describe('recommendations', () => {
     assert.ok((await list()).includes('resize:full'));
   });
 
-  it('recommendations tell a limited caller nothing about the free space of others', async () => {
+  it('a caller that is limited to some networks gets no recommendation that reveals the free space of other networks', async () => {
     const { recommendations } = await start();
     const found = await all(recommendations.list({ ...SCOPE, networks: new Set(['full']) }));
     assert.deepEqual(

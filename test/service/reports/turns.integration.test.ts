@@ -35,7 +35,7 @@ function start() {
 }
 
 describe('the networks of a large tenant', () => {
-  it("a large tenant's networks are sorted by age in small steps, as of the first step", () => {
+  it("listing a tenant's many networks sorts them by age in small steps, and still includes a network that is deleted meanwhile", () => {
     const { pool, reads, visibility } = start();
     const steps = visibility.listNetworks(TENANT);
     let step = steps.next();
@@ -60,7 +60,7 @@ describe('the networks of a large tenant', () => {
 });
 
 describe('the containers of an export or a snapshot', () => {
-  it('an export or snapshot converts containers lazily, as they were when it began', () => {
+  it('an export or snapshot reads a container only when needed, yet shows it as it was when the export or snapshot began', () => {
     const pool = new AddressSpace();
     const event = { network: 'c', cidr: '10.0.0.0/8', ...ORIGIN };
     pool.apply({ type: 'container_added', ...event, name: 'before', at: 1 });
@@ -77,7 +77,7 @@ describe('the containers of an export or a snapshot', () => {
 });
 
 describe('the search for repeated hashes', () => {
-  it('the search for duplicate names reads only a few of its lists of hashes before it first pauses', () => {
+  it("the health check's search for duplicate names does only a little work before it first pauses for other requests", () => {
     let reads = 0;
     const lists = Array.from({ length: MANY }, (_, n) => Int32Array.of(n, n));
     const counted = new Proxy(lists, { get: (target, name) => (reads++, Reflect.get(target, name)) });
@@ -87,7 +87,7 @@ describe('the search for repeated hashes', () => {
 });
 
 describe('a list of events', () => {
-  it('an event list passes its type filter to the history, and pauses inside a large commit', async () => {
+  it('listing events filters by type in the history store, and pauses for other requests in the middle of a large commit', async () => {
     const delivered = { position: '1', events: Array.from({ length: 5 * MANY }, () => ({ type: 'ip_allocated' })) };
     const asked: unknown[] = [];
     const history = {

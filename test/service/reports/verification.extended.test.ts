@@ -35,7 +35,7 @@ const found = async ({ verification }: Pick<TestApp, 'verification'>) =>
   (await verification.run(SCOPE)).conflicts.map(({ kind, object }) => `${kind} ${object?.at ?? ''}`);
 
 describe('verification.run', () => {
-  it('verification reports a lease that has long expired only if it cannot be released', async (t) => {
+  it('the consistency check reports a long-expired lease only if the lease cannot be released, as on a full disk', async (t) => {
     const store = new MemoryStore();
     const app = await createTestApp({ cidr: '10.0.0.0/24', store });
     await app.allocations.allocate(SCOPE, requestOf('vm-1', { ttl: 1 }));
@@ -46,7 +46,7 @@ describe('verification.run', () => {
     assert.deepEqual(await found(app), []);
   });
 
-  it('verification finds nothing in a sound state, even while the state changes', async () => {
+  it('the consistency check reports no problem in valid data, even while the data changes', async () => {
     const app = await start();
     const { conflicts, allocations, compared } = await app.verification.run(SCOPE);
     assert.deepEqual([conflicts, allocations], [[], 58]);
@@ -65,7 +65,7 @@ describe('verification.run', () => {
     await changes;
   });
 
-  it('verification finds an address that is both allocated and free, and one that is neither', async () => {
+  it('the consistency check finds an address that is both allocated and free, and one that is neither', async () => {
     const app = await start();
     const { allocation } = await app.listing.get(SCOPE, { network: 'default', owner: { vm_id: 'vm-3', nic: '' } });
     const { free, origin } = app.pool.network('default');
@@ -78,7 +78,7 @@ describe('verification.run', () => {
     ]);
   });
 
-  it('verification finds a lease that would never expire', async (t) => {
+  it('the consistency check finds a lease that would never expire', async (t) => {
     const app = await start();
     await app.allocations.allocate(SCOPE, requestOf('sound', { ttl: 120 }));
     t.mock.method(app.pool.network('default').leases, 'change', () => undefined);
@@ -87,7 +87,7 @@ describe('verification.run', () => {
     assert.deepEqual(await found(app), [`lost_address ${ipOf(lost)}`]);
   });
 
-  it('verification finds an allocation that the history does not know', async () => {
+  it('the consistency check finds an allocation that is missing from the history', async () => {
     const app = await start();
     const located = await app.listing.get(SCOPE, { network: 'default', owner: { vm_id: 'vm-0', nic: '' } });
     const { network, allocation } = located;
@@ -98,7 +98,7 @@ describe('verification.run', () => {
     assert.deepEqual(await found(app), [`history_mismatch ${ipOf(located)}`]);
   });
 
-  it("verification reports the same problems as DotMac's audit, with the same severities", async () => {
+  it("the consistency check reports the same problems as DotMac's audit, with the same severities", async () => {
     const app = await start();
     await app.networks.update(SCOPE, 'v6', { status: 'deprecated' });
     const range = { first: 0x0a0000c8n, last: 0x0a0000c8n, family: 4 } as const;
@@ -114,7 +114,7 @@ describe('verification.run', () => {
     );
   });
 
-  it('verification reports that another node has a different checksum', async () => {
+  it('the consistency check reports a cluster node whose data has a different checksum, but not to a tenant', async () => {
     const { history } = new MemoryStore();
     const transactions = { now: () => 0, local: () => undefined } as never;
     const visibility = new Visibility(new AddressSpace());

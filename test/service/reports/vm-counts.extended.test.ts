@@ -29,7 +29,7 @@ describe('the count of VMs', () => {
     assert.deepEqual([limited?.total, limited?.byHost], [2, new Map([['hv1', 1]])]);
   });
 
-  it('the VM count says whether a host without an agent has a VM in a network that an agent serves', async () => {
+  it('GET /summary says for each host without an agent whether it has a VM in a network that agents serve', async () => {
     const { api, add, give, get } = await startSite();
     const { id: served } = await add('10.1.0.0/24', { unique_mac: true });
     await api
@@ -46,7 +46,7 @@ describe('the count of VMs', () => {
     });
   });
 
-  it('on a large site, the VM count is taken in the background and reused for the same scope', async (t) => {
+  it('with very many allocations, VMs are counted in the background, and the count is reused for callers with the same permissions', async (t) => {
     const { pool, give, remove, pass, vmCounts } = await startSite({ cidr: '10.0.0.0/16' });
     const network = pool.network('default');
     const size = COUNTED_AT_ONCE + 1;

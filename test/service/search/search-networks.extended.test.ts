@@ -9,7 +9,7 @@ const ORIGIN = { at: NOW, actor: 'anna', request_id: 'r' };
 
 describe('a search among many networks', () => {
   for (const [name, step] of Object.entries({ 'in the order of the networks': 1, 'in reverse order': NETWORKS - 1 })) {
-    it(`a search finds each allocation once without trying every network, with records ${name}`, async (t) => {
+    it(`a text search finds each matching allocation once without looking in every network, with allocations stored ${name}`, async (t) => {
       const { pool, search } = await createTestApp({ cidr: '10.0.0.0/24' });
       for (let n = 0; n < NETWORKS; n++) {
         const settings = { cidr: `10.1.${n}.0/24`, excluded: [], strategy: 'round-robin' } as const;

@@ -63,7 +63,7 @@ describe('search', () => {
     }
   });
 
-  it('a search does not match internal fields that no response contains', async () => {
+  it('a text search of allocations does not match internal fields, such as the idempotency key, that no response contains', async () => {
     const { search, pool } = await start('default', 9);
     const lost = { vm_id: '', nic: '', key: 'key-secret', allocated_by: 'hv-robot', expires_at: NOW + 1e6 };
     const origin = { at: NOW, actor: 'setup', request_id: 's-2' };
@@ -75,7 +75,7 @@ describe('search', () => {
     }
   });
 
-  it('a search survives the release of an allocation that it is about to read', async () => {
+  it('a text search does not fail if an allocation is released just before the search reads it', async () => {
     const { search, pool } = await start('default', 3000);
     for (let n = 0; n < 100; n++) {
       const cidr = `10.2.${n}.0/24`;

@@ -26,7 +26,7 @@ async function startWideSite(t: TestContext) {
 }
 
 describe('doubt', () => {
-  it("a host's reports of a MAC conflict and of unknown devices are both trusted when they arrive together", async (t) => {
+  it("when a host reports a MAC conflict and two unknown devices at once, the conflict is shown and the devices' IPs are withheld", async (t) => {
     const { hv1, drift, fill } = await startObservedSite(t);
     await hv1.declare(1);
     await hv1.see(seen(2, 9), seen(3, 8), seen(4, 7));

@@ -17,7 +17,7 @@ const pushed = (source: 'lease' | 'neighbor', hosts: number[]) => {
 };
 
 describe('the address of a stranger', () => {
-  it("an unknown device's address is withheld and is drift, until its host no longer sees it", async (t) => {
+  it('an address at which a host sees an unknown device is withheld from VMs and reported as drift until that host no longer sees it', async (t) => {
     const { hv1, hv2, allocate, fill, drift } = await startObservedSite(t);
     assert.deepEqual(await hv1.see(seen(2, 9)), [device(2, 9)]);
     assert.equal((await hv2.declare(1)).dhcp[0]?.ip, '10.9.0.3');
@@ -39,7 +39,7 @@ describe('the address of a stranger', () => {
     assert.equal((await admin.networks.address('lan', '10.9.0.3')).allocation?.mac, macOf(9));
   });
 
-  it("an unknown device's address can be requested, with a warning unless the MAC is the same", async (t) => {
+  it("an address at which an unknown device was seen can be requested explicitly, with a warning unless the request has the device's MAC", async (t) => {
     const { url, admin, hv1, drift } = await startObservedSite(t);
     const warnings: string[] = [];
     const { secret: token } = await admin.tokens.create({ name: 'user', role: 'operator' });
@@ -61,7 +61,7 @@ describe('the address of a stranger', () => {
     assert.deepEqual(await drift(), ['critical mac_mismatch 10.9.0.3']);
   });
 
-  it("an unknown device's address is given out after a day without a sighting", async (t) => {
+  it('an address at which an unknown device was seen is given out again once no host has seen the device for a day', async (t) => {
     const { app, hv1, hv2, fill, drift } = await startObservedSite(t);
     await hv1.see(seen(2, 9));
     assert.deepEqual(await hv2.tell({}), []);
@@ -74,7 +74,7 @@ describe('the address of a stranger', () => {
     assert.equal(app.observed.hasAddresses, false);
   });
 
-  it("an unknown device at a VM's address blocks neither its start, reservation, nor recovery", async (t) => {
+  it('an unknown device at an address does not stop the VM that owns it, has it reserved, or registers it after a restore from getting it', async (t) => {
     const { admin, hv1, hv2, restore } = await startObservedSite(t);
     await hv1.declare(1);
     await hv1.see(seen(2, 7), seen(3, 8));

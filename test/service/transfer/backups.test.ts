@@ -35,7 +35,7 @@ describe('a backup of a running service', () => {
     assert.equal(history.at(-1)?.[0], lines[0]?.position);
   });
 
-  it('a backup is refused to a caller that cannot see everything', async () => {
+  it('a backup is refused to a caller that is limited to a tenant, a host, or some networks', async () => {
     const { backups } = await createTestApp();
     for (const limit of [{ tenant: 'red' }, { networks: new Set(['default']) }, { host: 'h' }])
       await rejects(backups.backup({ ...SCOPE, ...limit }, '1.0', true), 'forbidden');

@@ -43,7 +43,7 @@ describe('imports.import', () => {
     assert.deepEqual(await durable(taken), { networks: 1, allocations: 2, refused: [] });
   });
 
-  it('an import changes nothing if the commit fails, and blocks no address', async () => {
+  it('an import that cannot be stored adds no network or allocation, and leaves its addresses free', async () => {
     const { take, commit, network, pool } = await start();
     const taken = take([net('10.9.0.0/24')], [row('a', '10.0.0.4'), row('b')]);
     await settled();
@@ -53,7 +53,7 @@ describe('imports.import', () => {
     assert.deepEqual([network.free.count, network.count, [...pool.networks].length], [5n, 0, 1]);
   });
 
-  it('an import blocks no address after a dry run, or after a refused row', async () => {
+  it('an import leaves all its addresses free if it is a dry run or if one of its rows is refused', async () => {
     const { take, network, store } = await start();
     assert.equal((await take([], [row('a', '10.0.0.4'), row('b')], true)).allocations, 2);
     assert.equal(network.free.count, 5n);
@@ -62,7 +62,7 @@ describe('imports.import', () => {
     assert.deepEqual([network.free.count, store.commits.length], [5n, 0]);
   });
 
-  it('an import waits for changes in flight, and sees their outcome', async () => {
+  it('an import waits for an allocation that is being stored, and then rejects a row with the same address', async () => {
     const { take, allocate, commit, durable } = await start();
     const requested = allocate('a');
     await settled();
@@ -88,7 +88,7 @@ describe('imports.import', () => {
     await rejects(durable(requested), 'address_taken');
   });
 
-  it('a large import makes other requests wait, and then answers them from its result', async () => {
+  it('allocation requests wait for a large import into their network, and are then answered from the imported data', async () => {
     const service = await startService('10.0.0.0/16', { strategy: 'lowest' });
     const { imports, ask, store, commit, network } = service;
     const rows = Array.from({ length: 1000 }, (_, index) => {
@@ -109,7 +109,7 @@ describe('imports.import', () => {
     await rejects(taken, 'address_taken');
   });
 
-  it('an import releases expired leases first', async () => {
+  it('an import can give the address of an expired lease to another VM, because it releases expired leases first', async () => {
     const { take, ask, durable, pass } = await start();
     await durable(ask('a', { ip: '10.0.0.4', ttl: 10 }));
     pass(11_000);

@@ -66,7 +66,7 @@ describe('the dry run of an import', () => {
     assert.deepEqual(reasonsOf(await dryRun), ['ip 10.0.3.232 is in an earlier row']);
   });
 
-  it("an import's dry run chooses no address that a later row names", async () => {
+  it("an import's dry run does not give a row without an address the address that a later row asks for", async () => {
     const { imports, durable, visible } = await startService();
     const rows = listed([requestOf('new'), requestOf('old', { ip: '10.0.0.2' })]);
     assert.deepEqual(reasonsOf(await imports.import(SCOPE, rows, true)), []);

@@ -32,7 +32,7 @@ describe('the response that accepts a setting', () => {
     [{ cidr: SIX, boot_file: 'a.efi' }, /leaves out the boot file/],
   ];
 
-  it("a network's response warns about settings that will not reach its guests", async () => {
+  it('creating a network returns a warning if some of its settings will not reach its guests', async () => {
     const { api } = await startVmSite();
     for (const [index, [settings, warning]] of NETWORKS.entries()) {
       const body = { cidr: '10.7.0.0/24', vrf: `v${index}`, gateway: 'first', unique_mac: true, ...settings };
@@ -42,7 +42,7 @@ describe('the response that accepts a setting', () => {
     }
   });
 
-  it("a NIC's response warns about networks that do not work together", async () => {
+  it("declaring a VM returns a warning if a NIC's networks would leave the guest without IPv6, an IPv4 address, or a default route", async () => {
     const { patch, put } = await startVmSite();
     await patch('/networks/lan', { mtu: 1200, unique_mac: true });
     await patch('/networks/wan', { gateway: null, unique_mac: true });
@@ -118,7 +118,7 @@ describe('the response that accepts a setting', () => {
     }
   });
 
-  it('a warning names the hosts whose agents are too old for a setting, unless the token is limited', async () => {
+  it('changing a setting that older agents cannot send to guests returns a warning, which names their hosts unless the token is limited', async () => {
     const { api, patch, put, limit } = await startVmSite();
     await patch('/networks/lan', { unique_mac: true });
     const report = { bindings: [{ networks: ['lan'] }] };

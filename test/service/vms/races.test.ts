@@ -56,7 +56,7 @@ describe('changes of one VM on one node', () => {
     assert.deepEqual(pool.ofVm('guest'), []);
   });
 
-  it("a change of a VM waits for a hook's allocation, and keeps it", async () => {
+  it('declaring a VM while a hook allocates an address for it keeps a single allocation, on the declared NIC', async () => {
     const { vmChanges, allocate, durable, pool } = await startService();
     await durable(Promise.all([allocate('a'), vmChanges.declare(SCOPE, declarationOf('eth0', 'default'))]));
     assert.deepEqual(
@@ -65,7 +65,7 @@ describe('changes of one VM on one node', () => {
     );
   });
 
-  it('a change of a VM leaves nothing behind if the commit fails', async () => {
+  it('declaring a VM allocates nothing, and leaves its addresses free, if the change cannot be stored', async () => {
     const { vmChanges, commit, network, pool } = await startService();
     const declared = vmChanges.declare(SCOPE, declarationOf('eth0', 'default'));
     await settled();

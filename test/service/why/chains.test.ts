@@ -32,7 +32,7 @@ async function startVm(t: TestContext, store = new MemoryStore()) {
 }
 
 describe('the chain of a VM', () => {
-  it('"ippool why" finds nothing broken for a VM without DHCP', async (t) => {
+  it('"ippool why" skips the dnsmasq check, and reports no fault, for a VM in a network without DHCP', async (t) => {
     const { admin, statuses } = await startVm(t);
     await admin.networks.add({ name: 'storage', cidr: '10.8.0.0/24' });
     await admin.vms.set('static', { host: 'hv1', nics: [{ name: 'eth0', networks: ['storage'] }] });
@@ -77,7 +77,7 @@ describe('the chain of a VM', () => {
       assert.equal((await statuses('vm2')).dnsmasq, 'skipped');
     });
 
-  it('"ippool why" calls a DHCP lease broken or fine only with evidence', async (t) => {
+  it('"ippool why" shows a guest\'s DHCP lease as unknown unless the host\'s report proves it working or broken', async (t) => {
     const { hv1, tell, statuses } = await startVm(t);
     assert.equal((await statuses()).lease, 'unknown');
     for (const [expected, state] of [
@@ -193,7 +193,7 @@ describe('a report about guests', () => {
     assert.deepEqual(stored().get('hv1')?.addresses, []);
   });
 
-  it('writing a guest report keeps no other change waiting', { timeout: 30_000 }, async (t) => {
+  it("storing a host's guest report keeps no other change to the host waiting", { timeout: 30_000 }, async (t) => {
     const store = new MemoryStore();
     const { admin, hv1, tell } = await startVm(t, store);
     const commit = store.commit.bind(store);

@@ -81,7 +81,7 @@ describe('a lease of another DHCP server', () => {
     assert.equal(status.match(/10\.1\.0\.150/g)?.length, 1);
   });
 
-  it("another DHCP server's lease breaks nothing if the guest also answers at its own address", async (t) => {
+  it('"ippool why" reports no fault for a lease from another DHCP server if the guest also answers at the address from ippool', async (t) => {
     const { run, tell } = await start(t);
     await tell({ ...leased('10.1.0.97'), answer: macOf(1) });
     assert.match(await run('why web1'), /exit 0$/);
@@ -117,7 +117,7 @@ describe('an address outside the range', () => {
     return site;
   }
 
-  it('an address outside the ranges is healthy without a DHCP lease from ippool', async (t) => {
+  it('"ippool why" expects no DHCP lease from ippool for a VM whose address is outside the network\'s allocation ranges', async (t) => {
     const { run, tell } = await startOutside(t);
     for (const state of [leased(OUTSIDE.ip), { answer: macOf(1) }, { answer: null }, {}, { lease: 'earlier' }]) {
       await tell({ ...OUTSIDE, ...state });
@@ -183,7 +183,7 @@ describe('the use of a wrong address', () => {
     assert.match(await run('why web1'), /unknown +Last seen +Past: .*exit 0$/s);
   });
 
-  it("a report of a wrong address is ignored if the VM or address is outside the host's networks", async (t) => {
+  it("a host's report that a guest uses a wrong address is ignored if the VM or address is outside the host's networks", async (t) => {
     const { admin, register, run } = await start(t);
     const hv2 = await register(2);
     const finding = { vm_id: UUID, kind: 'address', vrf: 'default', mac: macOf(1), ip: '10.9.0.5', blocked: false };

@@ -43,7 +43,7 @@ it('serves other requests while it sorts a long list of discovered resources', a
   assert.ok(turns >= 5, `${turns} turns`);
 });
 
-it('lists the discovered resources that were added, changed, or forgotten since an earlier page', async () => {
+it('the list of discovered resources reflects resources that were added, changed, or forgotten since it was last read', async () => {
   const { push, pass, discovery } = await start();
   const sample = (name: string, ...ids: string[]) => {
     const resources = ids.map((id) => ({ kind: 'address', id, name, ip: '10.0.0.1', source: 'neighbor' }));
@@ -65,7 +65,7 @@ it('lists the discovered resources that were added, changed, or forgotten since 
 });
 
 describe('a hostile push', () => {
-  it('a push of observations cannot hide data from validation behind a tag name', async () => {
+  it("pushed discovery results are rejected if a tag name contains control characters, whatever the tag's value is", async () => {
     const { pushTags, ids } = await start();
     for (const name of ['a\nb', 'a\u2028b', 'a\u0000b', 'a\u001b[2J']) {
       for (const value of [{ nested: [1] }, 'x'.repeat(2000)])
@@ -75,7 +75,7 @@ describe('a hostile push', () => {
     assert.equal(ids(), '');
   });
 
-  it('a push of observations cannot reach a prototype through tag names', async () => {
+  it('pushed discovery results are rejected with a tag named __proto__, while tags like "constructor" are stored as plain data', async () => {
     const { pushTags, observed, typesSince, store } = await start();
     const text = '{"constructor":"b","toString":"c"}';
     assert.equal((await pushTags(JSON.parse('{"__proto__":"a"}'))).status, 400);

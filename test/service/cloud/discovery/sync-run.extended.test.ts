@@ -10,7 +10,7 @@ import { AMS, fakeSite, FRA, RecordingStore, startLab, subnet } from './lab.ts';
 const ALL = 'n s1 s2 s3 s4 s5';
 
 describe('a sync', () => {
-  it('a sync records and counts new, changed, and removed resources', async () => {
+  it('a cloud sync records and counts the resources that are new, changed, or removed since the previous sync', async () => {
     const { sync, ids, fake } = await startLab();
     const { status, counts } = await sync();
     assert.deepEqual([status, ids()], ['succeeded', ALL]);
@@ -39,7 +39,7 @@ describe('a sync', () => {
     assert.deepEqual(times, Array(1000).fill(NOW + 60_000));
   });
 
-  it('a sync divides a large listing into commits of bounded size', async () => {
+  it('a cloud sync stores a long list of resources in several commits of bounded size', async () => {
     const { sync, store, fake } = await startLab();
     fake.pageSize = 1000;
     fake.put(AMS, ...Array.from({ length: 1000 }, (_, n) => subnet(n, { name: 'x'.repeat(1000) })));
@@ -99,7 +99,7 @@ describe('a sync', () => {
   });
 
   for (const away of ['aws:0', 'region-0']) {
-    it(`a sync soon gives up on ${away} if it is unreachable, and reads the rest`, async () => {
+    it(`a cloud sync soon stops calling the unreachable account or region ${away}, and reads all the others`, async () => {
       const { sync, fake } = await startLab({ capabilities: ['subnets'] });
       const names = (prefix: string, length: number) => Array.from({ length }, (_, at) => `${prefix}${at}`);
       const [accounts, regions] = away === 'aws:0' ? [2, 100] : [100, 2];
@@ -113,7 +113,7 @@ describe('a sync', () => {
     });
   }
 
-  it('a sync does not treat scattered failures as an outage', async () => {
+  it('a cloud sync still reads all healthy accounts if every tenth account fails', async () => {
     const { sync, fake } = await startLab({ capabilities: ['subnets'] });
     fake.accounts = Array.from({ length: 800 }, (_, at) => ({ key: `aws:${at}`, regions: [''] }));
     fake.faults.intercept = ({ account }) => (account?.endsWith('7') ? 'transient' : undefined);
@@ -121,7 +121,7 @@ describe('a sync', () => {
     assert.deepEqual([counts.listed, problems?.length], [720, 20]);
   });
 
-  it('a sync does not show the message of an unclassified error', async () => {
+  it("a cloud sync that fails with an unexpected error leaves the error's message, which may contain a secret, out of its result", async () => {
     const { sync, fake, log } = await startLab();
     fake.faults.intercept = ({ account }) => (account ? Promise.reject(new Error('password')) : undefined);
     const ended = await sync();
@@ -138,7 +138,7 @@ describe('a sync', () => {
     assert.deepEqual([(await sync()).status, ids()], ['succeeded', `${ALL} s6`]);
   });
 
-  it('the resources of a vanished account become stale, and are forgotten after a month', async () => {
+  it('the discovered resources of a cloud account that has vanished are marked stale, and are forgotten after a month', async () => {
     const { sync, ids, fake, pass, observed } = await startLab();
     await sync();
     fake.accounts = fake.accounts.filter(({ key }) => key !== FRA.account);
@@ -149,7 +149,7 @@ describe('a sync', () => {
     assert.deepEqual([ids(), observed.sources.get('lab')?.listings.size], ['n s1 s2 s3 s4', 4]);
   });
 
-  it('a sync adds the accounts that it finds, and keeps the details of known accounts', async () => {
+  it('a cloud sync adds the cloud accounts that it finds, and keeps the details of known accounts', async () => {
     const { sync, accounts } = await startLab();
     await accounts.set(SCOPE, { key: AMS.account, name: 'Amsterdam' });
     await sync();
@@ -182,7 +182,7 @@ describe('a sync whose process is killed', () => {
     return { ...lab, before, counts, requests };
   }
 
-  it('a sync that is killed after any commit resumes to the same state and counts', async () => {
+  it('a cloud sync that is killed after any commit resumes, and ends with the same resources and counts as an uninterrupted sync', async () => {
     const { store, fake, before, ids, counts, requests } = await slowSync();
     let continued = 0;
     for (let cut = before + 1; cut < store.commits.length; cut++) {

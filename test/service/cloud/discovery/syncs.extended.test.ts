@@ -17,7 +17,7 @@ async function hanging() {
 }
 
 describe('the syncs of a node', () => {
-  it('provider syncs begin at once, and then after each interval', async () => {
+  it('a cloud provider is first synced as soon as it is added, and then once per configured interval', async () => {
     const { settled, pass } = await startLab({ request: { interval_seconds: 60 } });
     const numbers = [];
     for (const ms of [0, 59_999, 1, 600_000, 0]) {
@@ -27,7 +27,7 @@ describe('the syncs of a node', () => {
     assert.deepEqual(numbers, [1, 1, 2, 3, 3]);
   });
 
-  it('a sync waits until its node is the leader', async () => {
+  it('a cluster node starts no cloud sync until it is the leader', async () => {
     const { syncs, sync, settled, fake } = await startLab();
     let isLeader = false;
     syncs.start({ isLeader: () => isLeader, log: console });
@@ -52,7 +52,7 @@ describe('the syncs of a node', () => {
     assert.deepEqual([(await lab.settled()).sync, lab.last().accounts], [3, undefined]);
   });
 
-  it('a sync is not started twice, and can be cancelled', async () => {
+  it('requesting a cloud sync while one is running does not start it twice, and the running sync can be cancelled', async () => {
     const { providers, settled, sync } = await hanging();
     assert.equal((await providers.sync(SCOPE, 'lab')).sync, 1);
     await providers.cancel(SCOPE, 'lab');
@@ -60,7 +60,7 @@ describe('the syncs of a node', () => {
     assert.equal((await sync()).status, 'succeeded');
   });
 
-  it('a sync ends when its provider is changed or removed', async () => {
+  it('a running cloud sync stops when its provider is reconfigured or removed', async () => {
     const changed = await hanging();
     await changed.post('/providers', { name: 'lab', type: 'fake', interval_seconds: 0, settings: { url: 'other' } });
     assert.equal((await changed.settled()).status, 'cancelled');
@@ -70,7 +70,7 @@ describe('the syncs of a node', () => {
     assert.deepEqual([removed.ids(), removed.log], ['', []]);
   });
 
-  it('syncs continue when the store is available again', async () => {
+  it('a cloud sync that stalls because the store is full finishes after a delay once the store has room again', async () => {
     const { store, sync, settled, pass, ids, fake } = await startLab();
     store.capacity = store.commits.length + 2;
     assert.equal((await sync()).status, 'running');
@@ -81,7 +81,7 @@ describe('the syncs of a node', () => {
     assert.deepEqual([(await settled()).status, ids()], ['succeeded', 'n s1 s2 s3 s4 s5']);
   });
 
-  it('a sync pauses for as long as addresses are being allocated', async (t) => {
+  it('a cloud sync pauses for as long as addresses are being allocated', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     let allocations = 0;
     const throttle = new SyncThrottle(() => allocations);

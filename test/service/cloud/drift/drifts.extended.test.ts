@@ -44,7 +44,7 @@ describe('the list of drift', () => {
     assertError(await site.get('/drift?kind=odd'), 400, 'invalid_request', 'kind');
   });
 
-  it('the drift list continues after a page, even if the drift at the cursor has ended', async () => {
+  it('the next page of the drift list is correct even if the last finding of the previous page has been resolved meanwhile', async () => {
     const site = await start();
     const first = await site.get<Drift[]>('/drift?limit=2');
     await site.remedy({ remedy: 'import', ids: [first.body[1]?.id], dry_run: false });
@@ -91,7 +91,7 @@ describe('the list of drift', () => {
 });
 
 describe('the summary of the site', () => {
-  it('the summary counts the critical drift of the last comparison, without starting a new one', async () => {
+  it('GET /summary counts the critical drift found by the last comparison with the clouds, without starting a new comparison', async () => {
     const site = await start();
     const count = async (query = '') => (await site.get<Summary>(`/summary${query}`)).body.critical_drift;
     assert.equal(await count(), 0);

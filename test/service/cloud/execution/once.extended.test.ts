@@ -10,7 +10,7 @@ import { MINUTE, startLab } from './lab.ts';
 import { World } from './nodes.ts';
 
 describe('a call of the executor', () => {
-  it('a provider call is measured, and recorded before and after with its request ID', async () => {
+  it("a call to a cloud API is recorded before it is sent, and afterwards with its outcome and the cloud's request ID", async () => {
     const { world, creation, execute, calls, subnets } = await startLab();
     const before = world.commits.length;
     const end = await execute(creation());
@@ -29,7 +29,7 @@ describe('a call of the executor', () => {
     assert.deepEqual(calls, ['test CreateSubnet ok']);
   });
 
-  it('a provider call is not sent without the approval that the policy needs', async () => {
+  it('a call that changes a cloud is not sent without the approval that the policy requires', async () => {
     const { changes, creation, propose, workFor, status, log, fake } = await startLab();
     await changes.run(SCOPE, (origin) => [{ type: 'policy_removed', name: 'all', ...origin }]);
     const proposal = await propose(creation());
@@ -40,14 +40,14 @@ describe('a call of the executor', () => {
     assert.deepEqual([status(proposal), log()], ['done', 'CreateSubnet']);
   });
 
-  it('a provider call is never repeated after success, even if no read ever shows its effect', async () => {
+  it("a successful call to create a cloud subnet is never repeated, even if the cloud's reads never show the subnet", async () => {
     const { fake, creation, execute, log } = await startLab();
     fake.control.faults.staleMs = () => 59 * MINUTE;
     assert.equal((await execute(creation())).status, 'half_done');
     assert.equal(log(), 'CreateSubnet');
   });
 
-  it('a provider call is repeated 12 minutes after an unknown outcome, with the same token', async () => {
+  it('a cloud API call whose outcome is unknown is repeated after 12 minutes, with the same idempotency token', async () => {
     const { fake, doom, creation, propose, workFor, log, waiting } = await startLab();
     doom({ CreateSubnet: ['lost_request', undefined] });
     const id = await propose(creation(1, { tags: { a: 'b' } }));
@@ -60,7 +60,7 @@ describe('a call of the executor', () => {
     assert.ok(first === second && second !== third);
   });
 
-  it('a provider call is not repeated sooner because the wall clock jumps', async () => {
+  it('a cloud API call whose outcome is unknown is not repeated early when the wall clock jumps ahead', async () => {
     const { doom, creation, propose, workFor, log, life } = await startLab();
     doom({ CreateSubnet: ['lost_request', undefined] });
     await propose(creation());
@@ -78,7 +78,7 @@ describe('a call of the executor', () => {
     assert.equal(log(), 'CreateSubnet (CreateSubnet)');
   });
 
-  it('a provider call is not repeated once a read has shown its effect, even if that is undone', async () => {
+  it('a cloud subnet is not created again after a lost response if ippool has seen the subnet and somebody then deleted it', async () => {
     const { fake, site, doom, creation, propose, work, finish, log, subnets } = await startLab();
     doom({ CreateSubnet: ['lost_response', undefined], AddTags: ['throttled'] });
     const id = await propose(creation(1, { tags: { a: 'b' } }));
@@ -95,7 +95,7 @@ describe('a call of the executor', () => {
     assert.equal(log(), '(CreateSubnet) (CreateSubnet) (CreateSubnet)');
   });
 
-  it('a throttled provider call backs off, and then fails with a record of bounded size', async () => {
+  it('a call that the cloud keeps throttling is retried with growing delays, and the change fails after a limited number of attempts', async () => {
     const { doom, creation, propose, finish, get } = await startLab();
     doom({ CreateSubnet: ['throttled'] });
     const id = await propose(creation());
@@ -110,7 +110,7 @@ describe('a call of the executor', () => {
     assert.ok(new Set(waits.slice(10)).size > 1, 'there is no jitter');
   });
 
-  it('the outcome of a provider call is recorded when the store is available again', async () => {
+  it('the outcome of a cloud API call that could not be stored is recorded once the store is available again', async () => {
     const { life, creation, propose, work, finish, get, log } = await startLab();
     life.at = (point) =>
       point === 'before call_ended' && Promise.reject(new PoolError('store_unavailable', 'It is away'));
@@ -133,7 +133,7 @@ describe('a call of the executor', () => {
   });
 
   // All kinds, with throttling and faults, are in test/provider/fake/kill-points.faults.test.ts.
-  it('a provider call takes effect once, at whatever point its node is killed', async () => {
+  it('a call that changes a cloud takes effect once, at whatever point the ippool node is killed', async () => {
     const world = new World();
     const site = writableFake(() => world.now);
     const { cidrs } = await runKillPoints(site, { world, kinds: [], isThrottled: () => false });

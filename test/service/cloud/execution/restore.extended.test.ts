@@ -5,7 +5,7 @@ import { MINUTE, startLab } from './lab.ts';
 import { startNode, World } from './nodes.ts';
 
 describe('the state of a backup', () => {
-  it('a backup contains the freezes and the limits of providers', async () => {
+  it("a backup includes which providers have their cloud changes frozen, and each provider's limits on changes", async () => {
     const { interventions, reducers } = await startLab();
     const freezes = await interventions.freeze(SCOPE, { provider: 'test' });
     const limits = await interventions.setLimits(SCOPE, 'other', { changes_per_hour: 3 });
@@ -29,7 +29,7 @@ describe('the state of a backup', () => {
     assert.deepEqual([status(later), log()], ['done', 'CreateSubnet']);
   });
 
-  it('a backup is restored without a freeze if ippool changes no provider', async () => {
+  it('restoring a backup does not freeze cloud changes if ippool is not set up to change any cloud', async () => {
     const { policies, reducers, world } = await startLab();
     await policies.remove(SCOPE, 'all');
     assert.deepEqual(reducers.afterRestore(world.now), []);

@@ -45,7 +45,7 @@ function proposalOf(response: Pick<Response, 'status' | 'text'>): string {
 const FORCE = '/networks/lab?force=true';
 
 describe('deleting a network with its allocations', () => {
-  it('deleting a network needs no approval under a policy for another kind or size', async () => {
+  it('deleting a network needs no approval if the approval policies cover only other actions or larger networks', async () => {
     const { remove } = await start(
       { approvals: 'two' },
       { kind: 'delete_network', min_size: 4 },
@@ -54,7 +54,7 @@ describe('deleting a network with its allocations', () => {
     await remove(FORCE).expect(204);
   });
 
-  it('a forced network deletion is proposed once, and runs when repeated after two approvals', async () => {
+  it('a forced network deletion that needs two approvals creates one proposal, and succeeds when requested again after both', async () => {
     const { remove, approve, show, count } = await start({ kind: 'delete_network', approvals: 'two' });
     await remove('/networks/default').expect(204); // it is empty
     assertError(await remove('/networks/lab'), 409, 'network_in_use');
@@ -70,7 +70,7 @@ describe('deleting a network with its allocations', () => {
     assert.equal((await show(id)).status, 'done');
   });
 
-  it('a proposed network deletion appears in events and the audit log, without provider or calls', async () => {
+  it('a proposal to delete a network appears in the events and the audit log, and lists no cloud API calls', async () => {
     const { remove, approve, get, lab } = await start({ kind: 'delete_network' });
     const id = proposalOf(await remove(FORCE));
     await approve(id);

@@ -47,7 +47,7 @@ describe('the approval of a proposal', () => {
     assert.deepEqual([status, ...approvals.map(({ by }) => by)], ['approved', 'oidc:kim', 'oidc:kim']);
   });
 
-  it('approval is refused to the proposer, under any name and in any session', async () => {
+  it('approving a proposal is refused to the user who made it, under any name and in any session', async () => {
     const { propose, approve, person, session, show } = await startReviewSite();
     const id = await propose('s1', await person('bea', 'operator approver'));
     for (const caller of [
@@ -60,7 +60,7 @@ describe('the approval of a proposal', () => {
     assert.equal((await show(id)).cannot_approve, null);
   });
 
-  it('approval is refused to everybody who has had the secret of the proposing token', async () => {
+  it('approving a proposal is refused to every user who has had the secret of the token that made the proposal', async () => {
     const { admin: ada, token, propose, approve, person } = await startReviewSite();
     const [bea, carl] = [await person('bea', 'admin'), await person('carl', 'admin')];
     const statuses = (id: string) =>
@@ -75,7 +75,7 @@ describe('the approval of a proposal', () => {
     assert.deepEqual(await statuses(await propose('s4', ci)), [403, 403, 200], 'with the secret before that');
   });
 
-  it('approval is refused to an API token, and to an OIDC client that acts for itself', async () => {
+  it('approving a proposal is refused to an API token, and to an OIDC client that does not act for a user', async () => {
     const { admin, token, propose, approve, person, send, show } = await startReviewSite();
     const id = await propose();
     const callers = [
@@ -87,7 +87,7 @@ describe('the approval of a proposal', () => {
     assert.deepEqual((await show(id)).approvals, []);
   });
 
-  it('if nobody can sign in to approve, the error gives advice that works', async () => {
+  it('approving a proposal on a server without sign-in fails with advice to set --oidc-issuer or to change the approval policy', async () => {
     const { propose, approve, setPolicy, ok, work } = await startReviewSite({ identify: anonymous });
     const id = await propose();
     const response = await approve({ 'X-Actor': 'oidc:bea' }, id);

@@ -14,7 +14,7 @@ const tagging = { kind: 'tag_subnet', observation: keyOf('s1'), tags: { team: 'w
 const deletion = { kind: 'delete_subnet', observation: keyOf('s1'), dry_run: false };
 
 describe('proposing', () => {
-  it('proposing is a dry run by default, which describes the change and lists the calls', async () => {
+  it('a request to propose a cloud change is a dry run by default, which describes the change and lists the cloud API calls', async () => {
     const { operator, ok, proposalTable } = await startReviewSite();
     const { dry_run, proposal } = await ok<Proposed>(operator, 'post /proposals', { ...tagging, untags: ['old'] });
     assert.deepEqual([dry_run, proposal.id, proposal.required, proposalTable.all.size], [true, '', 1, 0]);
@@ -40,7 +40,7 @@ describe('proposing', () => {
     assert.equal((await send(operator, 'post /proposals', deletion)).status, 201);
   });
 
-  it('a proposal accepts neither an ownership tag nor text that could mislead an approver', async () => {
+  it("a proposed tag change is rejected if it touches ippool's ownership tag or has text that could mislead an approver", async () => {
     const { operator, send, proposalTable } = await startReviewSite();
     const mistakes = [
       { mark: 'ours' },
@@ -121,7 +121,7 @@ describe('a proposal', () => {
     );
   });
 
-  it('an expired proposal cannot be approved, even before that is recorded, and is forgotten later', async () => {
+  it('a proposal cannot be approved from the moment it expires, and the periodic cleanup deletes it 30 days later', async () => {
     const { admin, propose, approve, show, send, pass, proposalCleanup } = await startReviewSite();
     const id = await propose();
     pass(7 * DAY_MS - 1);

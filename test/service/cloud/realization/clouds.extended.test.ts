@@ -19,7 +19,7 @@ const CLOUDS = [
 ];
 
 for (const { provider, account, region, vpc, settings, reserved } of CLOUDS) {
-  it(`a network that is created as a subnet in ${provider} has ${reserved} fewer addresses`, async () => {
+  it(`a network whose subnet ippool creates in ${provider} loses the ${reserved} addresses that this cloud reserves`, async () => {
     const store = new MemoryStore();
     const site = await startSite({ store });
     const subject = { provider, at: NOW };

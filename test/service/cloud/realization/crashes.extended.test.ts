@@ -45,7 +45,7 @@ async function run(lifetime: number): Promise<boolean> {
   return lab !== first;
 }
 
-it('a cloud subnet and its range are created and deleted once, despite a crash at any commit', async () => {
+it('ippool creates and deletes a cloud subnet and its secondary range exactly once, at whichever commit the service crashes', async () => {
   let lifetime = 0;
   while (
     await run(lifetime).catch((cause: unknown) => Promise.reject(new Error(`after ${lifetime} commits`, { cause })))

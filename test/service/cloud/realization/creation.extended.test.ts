@@ -12,12 +12,12 @@ const WEB = { cidr: '10.0.1.0/24', name: 'web', labels: { team: 'shop' } };
 const reservedIn = () => ({ gateway: '10.0.1.1', reserved: [0, 1, 2, 3, 255].map((last) => `10.0.1.${last}`) });
 
 describe('a network that is realized', () => {
-  it('a network with a cloud subnet cannot give each VM its own subnet', async () => {
+  it('creating a network with both a cloud subnet and per-VM subnets (subnet_length) is rejected', async () => {
     const lab = await startLab();
     await refused(lab.post('/networks', { ...WEB, ...REALIZE, subnet_length: 30 }), 'invalid_request', /subnet_length/);
   });
 
-  it('creating a network with a cloud subnet is a dry run with a confirmation by default', async () => {
+  it('creating a network with a cloud subnet is a dry run by default, which shows the cloud API calls and the approvals needed', async () => {
     const lab = await startLab();
     await lab.require('one');
     const before = lab.store.commits.length;
@@ -206,7 +206,7 @@ describe('a network that is realized', () => {
     );
   });
 
-  it('a limited caller cannot see, create, or delete the cloud subnet of a network', async () => {
+  it('a caller that is limited to some networks cannot see, create, or delete the cloud subnet of a network', async () => {
     let limit: Partial<Scope> = {};
     const lab = await startLab({ identify: (request, id) => ({ ...anonymous(request, id), ...limit }) });
     const { id } = await lab.realized(WEB.cidr, 'web');
@@ -220,7 +220,7 @@ describe('a network that is realized', () => {
     await refused(lab.remove('/networks/web'), 'network_realized', /^(?!.*(lab|subnet|prop-))/);
   });
 
-  it('refuses options for a cloud subnet that would have no effect', async () => {
+  it('a network request is refused if its options for creating a cloud subnet are misspelled or would have no effect', async () => {
     const lab = await startLab();
     for (const more of [
       { realise: true },

@@ -218,7 +218,7 @@ describe('a realized network', () => {
     assert.equal((await lab.show('web')).realization?.state, 'realized');
   });
 
-  it('a network follows its cloud subnet when somebody enlarges the subnet', async () => {
+  it('after somebody enlarges a cloud subnet that ippool created, correcting the drift enlarges the network to match', async () => {
     const lab = await start();
     lab.fake.put(LAB, { ...(lab.subnets()[0] ?? assert.fail()), cidrs: ['10.0.0.0/23'] });
     await lab.sync();
