@@ -9,7 +9,7 @@ import { run } from './run.ts';
 // On a failure fast-check prints the seed, and the shortest failing list of commands.
 
 describe('Pool, compared with a naive model', () => {
-  it('the pool matches a naive model for networks, reservations, leases, cool-downs, and restarts', () => {
+  it('random changes to networks, reservations, and leases, with cool-downs and restarts, give the same result as a reference model', () => {
     fc.assert(
       fc.property(commands(), (steps: readonly Command[]) => {
         const pair = new Pair();

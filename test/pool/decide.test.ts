@@ -56,7 +56,7 @@ describe('the number of assignable addresses of a network', () => {
   }
 
   for (const prefixLength of [8, 12, 15, 16, 20, 24, 29, 30]) {
-    it(`allocates the first and the last address of a /${prefixLength}, and then reports exhaustion`, () => {
+    it(`an IPv4 /${prefixLength} network offers its first and last usable address, and fails with "pool_exhausted" if all are excluded`, () => {
       const size = 2n ** BigInt(32 - prefixLength);
       const one = network(`128.0.0.0/${prefixLength}`, undefined).network;
       assert.equal(one.free.next(0n), 2n);
@@ -70,7 +70,7 @@ describe('the number of assignable addresses of a network', () => {
   }
 
   for (const prefixLength of [16, 56, 64, 100, 126]) {
-    it(`allocates the first and the last address of an IPv6 /${prefixLength}`, () => {
+    it(`an IPv6 /${prefixLength} network offers its first and its last usable address for allocation`, () => {
       const size = 2n ** BigInt(128 - prefixLength);
       const one = network(`fd00::/${prefixLength}`, undefined).network;
       assert.equal(one.free.next(0n), 2n);

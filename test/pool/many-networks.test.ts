@@ -32,7 +32,7 @@ const sectionsOf = (pool: AddressSpace) => exportOf(pool, { now: ORIGIN.at, incl
 const read = (sections: Record<string, Iterable<object>>) => Object.values(sections).map((records) => [...records]);
 
 describe('a pool with many networks', () => {
-  it("creates a network's bitset only when it is used, and not for an export or a count", (t) => {
+  it("a network's bitmap of free addresses is built only for its first allocation, not for an export or statistics", (t) => {
     const filled = t.mock.method(Bitset.prototype, 'addRange');
     const pool = poolOf(20);
     assert.equal([...snapshotOf(pool)].length, 21);
@@ -46,7 +46,7 @@ describe('a pool with many networks', () => {
     assert.deepEqual([pool.network('n7').available, pool.network('n8').available], [253n, 254n]);
   });
 
-  it('creates the records of an export only when they are read', (t) => {
+  it("an export formats each network's record only when that record is read", (t) => {
     const pool = poolOf(20);
     const formatted = t.mock.method(Date.prototype, 'toISOString');
     const [first] = sectionsOf(pool).networks;
@@ -68,7 +68,7 @@ describe('a pool with many networks', () => {
     events.return?.();
   });
 
-  it('an export yields pauses while it skips thousands of networks that it does not include', () => {
+  it('an export of one network pauses for other requests while it skips thousands of other networks', () => {
     const pool = poolOf(3000);
     const sections = exportOf(pool, { now: ORIGIN.at, includes: (id) => id === 'n2999' });
     const pieces = [...exportText(Object.entries(sections))];
@@ -76,7 +76,7 @@ describe('a pool with many networks', () => {
     assert.equal(JSON.parse(pieces.join('')).networks.length, 1);
   });
 
-  it('exports one network or container without visiting the others', () => {
+  it('an export of one network or container does not read the other networks', () => {
     const pool = poolOf(20);
     pool.apply({ type: 'container_added', network: 'all', cidr: '10.0.0.0/8', ...ORIGIN });
     for (const n of [6, 7]) allocate(pool, n, `vm-${n}`);
@@ -124,7 +124,7 @@ describe('a pool with many networks', () => {
     assert.deepEqual([...events], expected);
   });
 
-  it('exports the state at the moment of the call, whatever changes before it is read', () => {
+  it('an export or snapshot shows the data as of the moment it was requested, whatever changes before it is read', () => {
     const pool = poolOf(4);
     allocate(pool, 1, 'a');
     const [expected, expectedEvents] = [read(sectionsOf(pool)), [...snapshotOf(pool)]];

@@ -56,6 +56,7 @@ describe('parseAllocationId', () => {
     `${'a'.repeat(65)}.ac100002-z`,
   ];
   for (const id of [...wrong, ...wrongVrf]) {
-    it(`refuses the ID ${JSON.stringify(id)}`, () => assert.equal(parseAllocationId(id), undefined));
+    it(`parsing an allocation ID refuses the malformed ID ${JSON.stringify(id)}`, () =>
+      assert.equal(parseAllocationId(id), undefined));
   }
 });

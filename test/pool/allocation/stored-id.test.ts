@@ -128,7 +128,7 @@ describe('ids of any history', () => {
     id: fc.option(fc.tuple(fc.integer({ min: 2, max: 9 }), fc.nat(20)), { nil: undefined }),
   });
 
-  it('after any history and a restart, IDs find exactly the allocations that a simple map holds', () => {
+  it('after random operations and restarts, lookups by ID find exactly the allocations that a reference model holds', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         let pool = twoNetworks();

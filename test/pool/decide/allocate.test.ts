@@ -105,7 +105,7 @@ describe('decideAllocate, a prefix', () => {
     }
   });
 
-  it('a prefix length cannot be combined with a count', () => {
+  it('an allocation request with both a prefix length and a count of addresses is rejected', () => {
     const { setting, network } = six();
     assert.deepEqual(
       refusalOf(() => setting.decide(network, 'x', { prefixLength: 126, count: 4 })),
@@ -125,7 +125,7 @@ describe('decideAllocate, a prefix', () => {
     assert.equal(setting.allocate(network, 'b', { ip: 'fd00::180', prefixLength: 121 }), 'fd00::180-fd00::1ff');
   });
 
-  it('a request for a prefix does not match a range of the same size, nor the other way round', () => {
+  it('a VM that has a prefix gets an error when it asks for a range of the same size, and the other way round', () => {
     const { setting, network } = six();
     setting.allocate(network, 'prefix', { prefixLength: 126 });
     setting.allocate(network, 'range', { count: 4 });
@@ -148,7 +148,7 @@ describe('decideAllocate, a prefix', () => {
 });
 
 describe('decideAllocate, when there is none', () => {
-  it('an exhausted network reports its counts, and when to retry', () => {
+  it('the error for an exhausted network says how many addresses are allocated or in cool-down, and when to retry', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/29', { cooldown_seconds: 60 });
     for (const vm of ['a', 'b', 'c', 'd', 'e', 'f']) setting.allocate(network, vm);
@@ -164,7 +164,7 @@ describe('decideAllocate, when there is none', () => {
     assert.equal(setting.allocate(network, 'x'), '10.0.0.3');
   });
 
-  it('allocates a contiguous range completely or not at all', () => {
+  it('a request for consecutive addresses fails with "pool_exhausted" if no gap is large enough, and allocates none of them', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/29');
     setting.allocate(network, 'a', { ip: '10.0.0.4' });
@@ -172,7 +172,7 @@ describe('decideAllocate, when there is none', () => {
     assert.equal(setting.allocate(network, 'x', { count: 3 }), '10.0.0.1-10.0.0.3');
   });
 
-  it('refuses new allocations in a drained network, and keeps existing ones', () => {
+  it('a network that is being drained refuses new allocations, and keeps existing ones', () => {
     const { setting, network } = busy();
     setting.apply(decideUpdateNetwork(setting.pool, network, { drain: true }, setting.origin));
     assert.deepEqual(
@@ -182,7 +182,7 @@ describe('decideAllocate, when there is none', () => {
     assert.deepEqual(setting.decide(network, 'a'), []);
   });
 
-  it('accepts only the prefix lengths that the network allows', () => {
+  it('a request for an IPv6 prefix is rejected if the prefix is larger than the network or longer than /128', () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/56');
     for (const prefixLength of [55, 129]) {

@@ -111,7 +111,7 @@ describe('decideUpdateNetwork', () => {
   }
   const to = (text: string, wish: NetworkSpec = {}): NetworkSpec => ({ cidr: parseCidr(text)!, ...wish });
 
-  it('a network update makes no event for an equal set written in another form', () => {
+  it('a network update stores nothing if its values equal the current ones, even if the exclusions are written differently', () => {
     const { decide } = used();
     assert.deepEqual(decide({ excluded: rangesOf(['10.0.0.92', '10.0.0.90/31']) }), []);
     for (const wish of [
@@ -125,7 +125,7 @@ describe('decideUpdateNetwork', () => {
     }
   });
 
-  it('a network update keeps undefined settings, and removes those that are null', () => {
+  it('a network update keeps the settings that it omits, and removes those that it sets to null', () => {
     const { setting, decide } = used();
     const kept = { type: 'network_updated', network: 'n', cidr: '10.0.0.64/26', excluded: ['10.0.0.90-10.0.0.92'] };
     assert.deepEqual(decide({ strategy: 'lowest' }), [
@@ -191,7 +191,7 @@ describe('decideUpdateNetwork', () => {
     assert.deepEqual(refusal, { code: 'network_in_use', details: { network: 'n', count: 3, allocations } });
   });
 
-  it('refuses to shrink a network below its ranges', () => {
+  it('shrinking a network is refused if its allocation ranges would no longer fit', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/24', { ranges: rangesOf(['10.0.0.10-10.0.0.200']) });
     const decide = (wish: NetworkSpec) => decideUpdateNetwork(setting.pool, network, wish, setting.origin);
@@ -214,7 +214,7 @@ describe('decideUpdateNetwork', () => {
 });
 
 describe('decideRemoveNetwork', () => {
-  it('removing a network releases allocations only with force, and only if it is drained', () => {
+  it('deleting a network that has allocations fails unless the network is drained and the deletion is forced', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/24', { cooldown_seconds: 60, sticky_seconds: 60 });
     setting.allocate(network, 'a');

@@ -11,14 +11,14 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'c/eth1'), '10.0.0.2', 'the reservation is for the first NIC');
   });
 
-  it("gives an owner its reserved address again during that address's cool-down", () => {
+  it('a VM that releases its reserved address gets it again even during the cool-down', () => {
     const { setting, network } = busy();
     setting.allocate(network, 'c');
     setting.release(network, 'c');
     assert.equal(setting.allocate(network, 'c'), '10.0.0.7');
   });
 
-  it("prefers the owner's previous address within a reservation", () => {
+  it('a VM with a reserved range gets the address that it had before in that range', () => {
     const { setting, network } = busy();
     setting.reserve(network, 'r20', '10.0.0.20-10.0.0.29', 'd');
     setting.allocate(network, 'd', { ip: '10.0.0.24' });
@@ -38,7 +38,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(refusalOf(() => setting.decide(network, 'b/eth0', { attributes })).code, 'address_reserved');
   });
 
-  it('skips the gateway, exclusions, and the broadcast address in a reservation', () => {
+  it("an allocation from a VM's reserved range skips the gateway, excluded addresses, and the broadcast address", () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/28', { gateway: '10.0.0.4', excluded: rangesOf(['10.0.0.9']) });
     setting.reserve(network, 'r', '10.0.0.0/28', 'a');
@@ -51,7 +51,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(refusalOf(() => setting.decide(network, 'a', { ip: '10.0.0.3', count: 2 })).code, 'address_reserved');
   });
 
-  it('handles a large reservation without an assignable address', () => {
+  it('a VM whose large IPv6 reservation lies outside the allocation ranges gets an address from those ranges instead', () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/64', { ranges: rangesOf(['fd00::8000:0:0:0/65']) });
     setting.reserve(network, 'r', 'fd00::/65', 'a');
@@ -102,7 +102,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'c'), '10.0.0.3');
   });
 
-  it("allocates a router's or DNS server's IP only on request, or to its reservation's owner", () => {
+  it("the IP of a network's router or DNS server is allocated only on explicit request, or to the VM for which it is reserved", () => {
     const setting = new Setting();
     const meta = {
       dns_servers: ['10.0.0.1', '10.0.0.4', '::10.0.0.3'],

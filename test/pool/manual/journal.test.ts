@@ -13,7 +13,7 @@ import { ROWS } from './tables.ts';
 /** So many seeds reach even the rarest row of the table. */
 const MANY = 500;
 
-it('gives each request the address that the manual promises, across restarts and compactions', async () => {
+it("random allocation requests get the addresses that the manual's rules promise, across restarts and journal compactions", async () => {
   const seeds = seedsOf(sized(6, MANY));
   const usedRows = new Set<string>();
   for (const seed of seeds) {

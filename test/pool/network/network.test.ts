@@ -30,7 +30,7 @@ const freeOf = ({ free }: ReturnType<typeof busy>['network']) =>
   Array.from({ length: 256 }, (_, at) => at).filter((at) => free.has(BigInt(at)));
 
 describe('Network.reshape', () => {
-  it('a network update does not examine addresses when only descriptions change', () => {
+  it("changing only a network's name, description, tags, or drain flag does not recompute its free addresses", () => {
     const { network, change } = busy();
     const { free, assignable: layout } = network;
     change({ description: 'second floor', tags: ['x'], name: 'lab', drain: true });
@@ -61,7 +61,7 @@ describe('Network.reshape', () => {
     });
   }
 
-  it('a network update keeps allocated and cooling addresses when they become assignable again', () => {
+  it('excluding addresses and then removing the exclusion keeps allocated addresses and those in cool-down from becoming free', () => {
     const { network, change } = busy();
     const before = freeOf(network);
     change({ excluded: rangesOf(['10.0.0.0/24']) });
@@ -70,7 +70,7 @@ describe('Network.reshape', () => {
     assert.deepEqual(freeOf(network), before);
   });
 
-  it('updates all addresses when a network grows', () => {
+  it('enlarging a network makes the added addresses and the former broadcast address free', () => {
     const { network, change } = busy();
     const before = freeOf(network);
     change({ cidr: parseCidr('10.0.0.0/23')! });

@@ -32,7 +32,7 @@ const NETWORKS = [
   { cidr: 'fd01::/64', vrf: 'default' },
 ];
 
-it(`keeps every allocation at its address, however its network is reshaped, seed ${SEED}`, () => {
+it(`random splits, merges, resizes, and moves of networks keep every allocation at its address, seed ${SEED}`, () => {
   const seen = { split: 0, merge: 0, resize: 0, move: 0, refused: 0 };
   for (let round = 0; round < sized(12, 120); round++) {
     const random = new Random(SEED + round);

@@ -57,7 +57,8 @@ describe('violation', () => {
     'a search cursor': { type: 'cursor_moved', network: 'default', ip: '10.0.0.9' },
   };
   for (const [what, event] of Object.entries(sound)) {
-    it(`replay accepts ${what}`, () => assert.equal(violation(poolOfTwo(), event), undefined));
+    it(`the validation of replayed journal events accepts ${what}`, () =>
+      assert.equal(violation(poolOfTwo(), event), undefined));
   }
 
   const broken: Readonly<Record<string, unknown>> = {
@@ -201,7 +202,8 @@ describe('violation', () => {
     'a cursor outside the network': { type: 'cursor_moved', network: 'default', ip: '10.0.1.9' },
   };
   for (const [what, event] of Object.entries(broken)) {
-    it(`replay rejects ${what}`, () => assert.equal(typeof violation(poolOfTwo(), event as PoolEvent), 'string'));
+    it(`the validation of replayed journal events rejects ${what}`, () =>
+      assert.equal(typeof violation(poolOfTwo(), event as PoolEvent), 'string'));
   }
 });
 

@@ -46,7 +46,8 @@ function rebuilt(events: Iterable<PoolEvent>): AddressSpace {
 }
 
 describe('snapshotOf', () => {
-  it('the snapshot of an empty pool is empty', () => assert.deepEqual([...snapshotOf(new AddressSpace())], []));
+  it('a snapshot has no events if ippool has no networks', () =>
+    assert.deepEqual([...snapshotOf(new AddressSpace())], []));
 
   it('a snapshot contains several networks with their settings, NICs, and host names', () => {
     const pool = poolOf(['10.0.0.0/29', '192.168.0.0/24']);
@@ -111,7 +112,7 @@ describe('snapshotOf', () => {
     assert.deepEqual(events, expected);
   });
 
-  it('a snapshot contains nothing that is not durable', () => {
+  it('a snapshot shows an address as free if a request has chosen it but the allocation is not stored yet', () => {
     const pool = poolOf(['10.0.0.0/28']);
     const before = [...snapshotOf(pool)];
     pool.network('n0').freeSpace.earmark(5n, 5n);
@@ -174,7 +175,7 @@ describe('snapshotOf', () => {
     assert.equal(allocate(copy, 'n0', 'b'), '10.0.0.2');
   });
 
-  it('a snapshot restores two previous owners of the same address', () => {
+  it('a snapshot restores the cool-down of an address that two VMs have released one after the other', () => {
     const pool = poolOf(['10.0.0.0/30'], { cooldown_seconds: 60, sticky_seconds: 600, cooldown_policy: 'oldest' });
     allocate(pool, 'n0', 'a'); // the only one
     release(pool, 'n0', 'a');
@@ -197,7 +198,7 @@ describe('snapshotOf', () => {
     assert.deepEqual([...snapshotOf(copy)], [...snapshotOf(pool)]);
   });
 
-  it('a snapshot restores the rest of a cooling range', () => {
+  it('a snapshot restores the cool-down of a released range of which one address has been allocated again', () => {
     const pool = poolOf(['10.0.0.0/29'], { cooldown_seconds: 60, sticky_seconds: 600, cooldown_policy: 'oldest' });
     allocate(pool, 'n0', 'a', undefined, '', { ip: '10.0.0.4', count: 3 });
     allocate(pool, 'n0', 'b');
@@ -209,7 +210,7 @@ describe('snapshotOf', () => {
     for (const one of [pool, copy]) assert.equal(allocate(one, 'n0', 'd'), '10.0.0.5');
   });
 
-  it('a snapshot can be read after a network has shrunk below its cursor and its cooling addresses', () => {
+  it('a snapshot can be loaded after a network has shrunk past its round-robin position and its addresses in cool-down', () => {
     const pool = poolOf(['10.0.0.0/28'], { cooldown_seconds: 60 });
     allocate(pool, 'n0', 'a', undefined, '', { count: 8 });
     release(pool, 'n0', 'a');

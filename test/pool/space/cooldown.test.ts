@@ -60,7 +60,7 @@ class NaiveCooldown {
 }
 
 describe('Cooldown', () => {
-  it('the cool-down table behaves like a simple list of all releases', () => {
+  it('random operations on the table of addresses in cool-down give the same result as a reference model', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         const cooldown = emptyCooldown();

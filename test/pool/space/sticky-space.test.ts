@@ -12,7 +12,7 @@ function filled(cidr: string, vms: readonly string[], settings: { cooldown_secon
 }
 
 describe('sticky addresses', () => {
-  it('a sticky address is not allocated to others while another address is free', () => {
+  it('an address that is kept for its previous owner (sticky) is not allocated to others while another address is free', () => {
     const { setting, network } = filled('10.0.0.0/28', ['a', 'b', 'c']);
     for (const vm of ['a', 'b']) setting.release(network, vm);
     assert.equal(network.available, 13n, 'they count as free');
@@ -22,14 +22,14 @@ describe('sticky addresses', () => {
     assert.equal(setting.allocate(network, 'a'), '10.0.0.1');
   });
 
-  it('a sticky address is given to another owner that requests it explicitly', () => {
+  it('an address that is kept for its previous owner (sticky) goes to another VM that requests it explicitly', () => {
     const { setting, network } = filled('10.0.0.0/28', ['a']);
     setting.release(network, 'a');
     assert.equal(setting.allocate(network, 'new', { ip: '10.0.0.1' }), '10.0.0.1');
     assert.equal(setting.allocate(network, 'a'), '10.0.0.2');
   });
 
-  it('sticky addresses are reused when nothing else is free, the earliest released first', () => {
+  it('addresses kept for their previous owners (sticky) go to new VMs when nothing else is free, the earliest released first', () => {
     const { setting, network } = filled('10.0.0.0/29', ['a', 'b', 'c', 'd', 'e', 'f']);
     for (const vm of ['c', 'a', 'f', 'b']) setting.release(network, vm);
     assert.equal(setting.allocate(network, 'new1'), '10.0.0.3');
@@ -47,7 +47,7 @@ describe('sticky addresses', () => {
     ['ranges', '10.0.0.0/29', {}, { count: 2 }, 3],
     ['prefixes', 'fd00::/62', {}, { prefixLength: 64 }, 4],
   ] as const) {
-    it(`sticky addresses are reused in turn by short-lived VMs: ${what}`, () => {
+    it(`short-lived VMs cycle through all addresses kept for previous owners (sticky) instead of reusing the same one: ${what}`, () => {
       const setting = new Setting();
       const network = setting.add('n', cidr, { sticky_seconds: 600, ...settings });
       const given = Array.from({ length: 4 * round }, (_, n) => {
@@ -70,20 +70,20 @@ describe('sticky addresses', () => {
     assert.equal(setting.allocate(network, 'new2'), '10.0.0.3');
   });
 
-  it('sticky addresses are given up for a range that fits nowhere else', () => {
+  it('a request for consecutive addresses takes those kept for previous owners (sticky) if it fits nowhere else', () => {
     const { setting, network } = filled('10.0.0.0/29', ['a', 'b', 'c', 'd', 'e']);
     for (const vm of ['b', 'c']) setting.release(network, vm);
     assert.equal(setting.allocate(network, 'range', { count: 2 }), '10.0.0.2-10.0.0.3');
   });
 
-  it('a sticky address is free for any owner once its sticky period is over', () => {
+  it('an address that is kept for its previous owner (sticky) is free for any VM once sticky_seconds have passed', () => {
     const { setting, network } = filled('10.0.0.0/28', ['a', 'b']);
     setting.release(network, 'a');
     setting.pass(601);
     assert.equal(setting.allocate(network, 'new'), '10.0.0.1');
   });
 
-  it('a sticky address goes to another owner only after its cool-down', () => {
+  it('an address that is kept for its previous owner (sticky) goes to another VM only after its cool-down', () => {
     const { setting, network } = filled('10.0.0.0/30', ['a', 'b'], { cooldown_seconds: 60 });
     setting.release(network, 'a');
     assert.throws(() => setting.allocate(network, 'new'), { code: 'pool_exhausted' });

@@ -44,15 +44,17 @@ describe('roundRobin', () => {
     it(`round robin ${what}`, () => assert.equal(picked(roundRobin, free, cursor), expected));
   }
 
-  it('round robin begins at the lowest offset of a network that grew downwards', () => {
+  it('round-robin allocation wraps around to the new lowest IP of a network that was enlarged downwards', () => {
     assert.equal(roundRobin.start({ first: -64n, last: 63n }, 63n), -64n);
     assert.equal(roundRobin.start({ first: -64n, last: 63n }, -1n), 0n);
   });
 });
 
 describe('lowest', () => {
-  it('the lowest-first strategy ignores the cursor', () => assert.equal(picked(lowest, [2, 3, 9], 5), 2));
-  it('the lowest-first strategy finds nothing in an empty set', () => assert.equal(picked(lowest, []), undefined));
+  it('the lowest-first allocation strategy picks the lowest free IP, wherever the previous allocation was', () =>
+    assert.equal(picked(lowest, [2, 3, 9], 5), 2));
+  it('the lowest-first allocation strategy picks nothing if no IP is free', () =>
+    assert.equal(picked(lowest, []), undefined));
 });
 
 describe('randomStrategy', () => {
@@ -109,7 +111,7 @@ describe('pickRun', () => {
     ['dense', false],
     ['sparse', true],
   ] as const) {
-    it(`pickRun finds the same run of free offsets as a complete search, ${name}`, () => {
+    it(`the search for consecutive free IPs (pickRun) gives the same result as an exhaustive search, ${name}`, () => {
       const low = fc.constantFrom(0n, -7n, 2n ** 70n);
       const count = fc.integer({ min: 1, max: 9 });
       fc.assert(

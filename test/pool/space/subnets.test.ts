@@ -110,7 +110,7 @@ it('exactly the unused per-VM subnets are free, after any sequence of changes', 
   fc.assert(property, { numRuns: 300 });
 });
 
-it('refuses to replay events that could put two VMs in one subnet', () => {
+it('in a network with per-VM subnets, replaying the journal refuses events that could put two VMs in one subnet', () => {
   const { pool } = start(30);
   const allocated = { type: 'ip_allocated', network: 'n', vm_id: 'a', nic: '', ip: '10.0.0.34', ...ORIGIN } as const;
   const updated = { type: 'network_updated', network: 'n', excluded: [], strategy: 'lowest', ...ORIGIN } as const;

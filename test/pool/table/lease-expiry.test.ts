@@ -41,7 +41,7 @@ const step: fc.Arbitrary<{ op: 'put' | 'end' | 'due'; offset: number; at: number
 );
 
 describe('LeaseExpiry', () => {
-  it('the expiry queue finds the existing allocations that have expired', () => {
+  it('after random changes to leases, the expiry queue returns exactly the leases that still exist and have expired', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
         const standing = new Standing();
@@ -62,7 +62,7 @@ describe('LeaseExpiry', () => {
     );
   });
 
-  it('the expiry queue drops the stale expiries of 100,000 renewals', () => {
+  it('the lease expiry queue does not accumulate outdated entries when one lease is renewed 100,000 times', () => {
     const standing = new Standing();
     for (let at = 1; at <= 100_000; at++) standing.put(lease(0, at));
     standing.looked = 0;
@@ -70,7 +70,7 @@ describe('LeaseExpiry', () => {
     assert.ok(standing.looked < 2000, `${standing.looked} deadlines were left`);
   });
 
-  it('the expiry queue drops the stale expiries of 100,000 releases', () => {
+  it('the lease expiry queue does not accumulate outdated entries over 100,000 releases', () => {
     const standing = new Standing();
     for (let at = 0; at < 100_000; at++) standing.put(lease(at, at + 1));
     for (let at = 0; at < 100_000; at++) standing.end(BigInt(at));

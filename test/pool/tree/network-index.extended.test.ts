@@ -22,7 +22,7 @@ const change = fc.oneof(
   fc.record({ kind: fc.constant('remove' as const), which: fc.nat() }),
 );
 
-it('the network index finds networks by address and by overlap as a simple list does', () => {
+it('after random changes, the network index finds the same networks by address and by overlap as a linear search', () => {
   const property = fc.property(fc.array(change, { maxLength: 40 }), vrf, cidr, (changes, where, probe) => {
     const pool = new AddressSpace();
     const known: { readonly network: string; readonly vrf: string; cidr: Cidr }[] = [];

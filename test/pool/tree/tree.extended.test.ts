@@ -17,7 +17,7 @@ const VRFS = ['default', 'blue'] as const;
 /** 64 addresses of each family, in blocks of 4 and more. */
 const FIRST = { 4: 0x0a000000n, 6: 0xfd00n << 112n };
 
-it(`the network tree nests networks and containers as a simple list does, seed ${SEED}`, () => {
+it(`after random changes, the network tree nests networks and containers as a reference model does, seed ${SEED}`, () => {
   const seen = { containers: 0, networks: 0, both: 0 };
   for (let round = 0; round < 150; round++) {
     const random = new Random(SEED + round);
