@@ -57,7 +57,7 @@ const untilEnded = ({ proposals }: Client): Promise<Proposal> =>
   until(async () => (await proposals.page()).rows.slice(0, 1).find(({ ended }) => ended));
 
 describe('a proposal in a real server', { concurrency: true, timeout: 600_000 }, () => {
-  it('a proposal creates its subnet once despite kill -9 and stale reads, and a restore does not replay it', async (t) => {
+  it('a proposed cloud subnet is created once despite kill -9 and stale reads, and not again after a backup is restored', async (t) => {
     const { fake, changes, folder, start, killAtNextChange } = await startCloud(t);
     const [data = '', backup = '', copy = ''] = ['data', 'backup.gz', 'copy'].map((name) => join(folder, name));
     const first = await start('--data', data);
@@ -81,7 +81,7 @@ describe('a proposal in a real server', { concurrency: true, timeout: 600_000 },
     assert.deepEqual(changes, ['ec2:CreateSubnet']);
   });
 
-  it('another node of a cluster takes over a running proposal', { skip: ETCD.skip }, async (t) => {
+  it('another cluster node finishes a cloud change that one node has begun', { skip: ETCD.skip }, async (t) => {
     const { changes, start, killAtNextChange } = await startCloud(t);
     const database = await ETCD.start();
     t.after(() => database.stop());

@@ -30,7 +30,7 @@ describe('ippool observe', () => {
     return Object.fromEntries(found.map(({ resource, status }) => [resource.id, status]));
   };
 
-  it('"ippool observe" reports leases, is idempotent, and marks the leases that have gone', async () => {
+  it('"ippool observe" uploads a dnsmasq lease file, changes nothing when repeated, and marks leases that left the file as stale', async () => {
     const [first, second] = ['0 52:54:00:00:00:01 10.0.0.1 a *\n', '0 52:54:00:00:00:02 10.0.0.2 * *\n'];
     write('leases', first + second);
     assert.match(await observe('--name dhcp leases --dry-run'), /"complete": true/);
@@ -45,7 +45,7 @@ describe('ippool observe', () => {
     assert.deepEqual(await statusesOf('dhcp'), { '10.0.0.1': 'active', '10.0.0.2': 'stale' });
   });
 
-  it('"ippool observe" reports a phpIPAM export', async () => {
+  it('"ippool observe" uploads the contents of a phpIPAM CSV export as discovered resources', async () => {
     write('addresses.csv', 'Section,IP Address,Subnet\r\nOffice,10.1.0.7,10.1.0.0/24\r\n');
     assert.match(await observe('--name phpipam addresses.csv'), /3 new/);
   });

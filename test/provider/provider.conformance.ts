@@ -54,7 +54,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       }
     };
 
-    it('a provider is created without any call, from the settings that its type describes', () => {
+    it('creating a provider from its documented settings makes no call to the cloud', () => {
       const context = testContext(site);
       assert.equal(create(context).name, site.type.name);
       assert.deepEqual(context.attempts, []);
@@ -88,7 +88,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       }
     });
 
-    it('a provider finds the seeded resources, in canonical form', async () => {
+    it('a provider discovers every resource that the test has put into the cloud, in canonical form and without secrets', async () => {
       const found = await readSite(create());
       for (const { account, region, resources } of site.expected) {
         const location = found.find((each) => each.account === account && each.region === region);
@@ -140,7 +140,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       });
     }
 
-    it('a provider rejects with the reason of its abort signal', async () => {
+    it("a provider's read that is aborted fails with the reason given to its abort signal", async () => {
       const reason = new Error('cancelled');
       const isReason = (error: unknown) => error === reason;
       await assert.rejects(create().validate(AbortSignal.abort(reason)), isReason);

@@ -43,7 +43,7 @@ describe('the SDKs of clouds', () => {
   });
   after(() => rmSync(image, { recursive: true }));
 
-  it('cloud SDKs are found next to dist/', async (t) => {
+  it('the built program finds cloud SDKs that are installed next to its dist/ folder', async (t) => {
     assert.deepEqual(await testProviders(t, MAIN), IDENTITIES);
   });
 

@@ -128,7 +128,7 @@ export function describeScenario(
       await inEveryRun((run) => run.sync(), [`missing ${removed.cidr}`, ...changes.map(([, drift]) => drift)]);
     });
 
-    it("a site's drift is corrected, whatever faults interrupt the run", async () => {
+    it("fixing drift makes ippool's networks match the discovered site, even if faults repeatedly interrupt the fixes", async () => {
       await inEveryRun(async (run) => {
         for (const remedy of ['correct', 'import', 'adopt']) await run.remedy(remedy);
       }, []);

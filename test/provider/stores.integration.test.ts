@@ -43,7 +43,7 @@ async function assertSynced(client: Client): Promise<readonly DiscoveredResource
 
 // Side by side, because a killed node stays registered for 15 seconds.
 describe('a sync in a real server', { concurrency: true, timeout: 600_000 }, () => {
-  it('a sync continues after kill -9, and its result survives snapshots, a backup, and a restore', async (t) => {
+  it('a cloud sync continues after kill -9, and the discovered resources survive snapshots, a backup, and a restore', async (t) => {
     const { folder, start } = tools(t);
     const [data = '', backup = '', copy = ''] = ['data', 'backup.gz', 'copy'].map((name) => join(folder, name));
     const first = await start('--data', data, '--compact-bytes', '65536');

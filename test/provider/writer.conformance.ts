@@ -65,7 +65,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       return { action, subnet, target: targetOf(action, subnet) };
     }
 
-    it("a provider's writer declares its actions, and describes their calls without a request", () => {
+    it('a provider that can change subnets declares its supported actions, and describes their API calls without sending any', () => {
       const { writer, context } = connect();
       const kinds = ['create_subnet', 'delete_subnet'];
       if (gaps.tags === undefined) kinds.push('tag_subnet');
@@ -101,7 +101,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       );
     });
 
-    it("a writer reports somebody else's subnet that has the CIDR which it is to create", async () => {
+    it("before creating a cloud subnet, a provider reports somebody else's subnet that already has the CIDR", async () => {
       const { action, subnet } = await created();
       assert.deepEqual((await read({ ...action, name: 'other', mark: randomUUID() })).subnet, subnet);
     });
@@ -116,14 +116,14 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       assert.deepEqual([ids.includes(subnet.id), ids.includes(other.subnet.id)], [false, true]);
     });
 
-    it("a writer reports a subnet's actual ownership tag, not the one that a deletion expects", async () => {
+    it("before deleting a cloud subnet, a provider reports the subnet's actual ownership tag, not the expected one", async () => {
       const { action, target } = await created();
       const { subnet } = await read({ kind: 'delete_subnet', ...target, mark: randomUUID() });
       assert.equal(subnet?.tags?.[MARK_TAG], action.mark);
     });
 
     if (gaps.occupied === undefined) {
-      it("a provider's writer reports what uses a subnet", async () => {
+      it('inspecting a cloud subnet before its deletion reports what uses the subnet, and nothing once it is empty', async () => {
         assert.ok(site.occupy, 'the site has no way to occupy a subnet: add one, or the gap occupied');
         const { subnet, target } = await created();
         const deletion = { kind: 'delete_subnet', ...target } as const;

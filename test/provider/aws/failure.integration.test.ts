@@ -109,7 +109,7 @@ describe('credentials of AWS', () => {
     });
   }
 
-  it('the error asks for AWS credentials if there are none', async (t) => {
+  it('without credentials, the AWS provider fails with an error that names AWS_ACCESS_KEY_ID', async (t) => {
     const { provider } = await providerOfFake(t);
     delete process.env.AWS_ACCESS_KEY_ID;
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /AWS_ACCESS_KEY_ID/ });

@@ -95,7 +95,7 @@ describe('resources of AWS', () => {
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'address', IRELAND)), ADDRESSES);
   });
 
-  it('AWS listings include pools only on request', async (t) => {
+  it('AWS discovery leaves out VPC IPAM pools by default', async (t) => {
     const { provider } = await providerOfFake(t);
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'network', IRELAND)), NETWORKS.slice(1));
   });
@@ -144,7 +144,7 @@ describe('accounts of AWS', () => {
     assert.deepEqual(calls, []);
   });
 
-  it('an AWS account whose role is refused keeps all its regions, and does not hinder others', async (t) => {
+  it('an AWS account whose IAM role is refused is still listed with all regions, and other accounts are listed normally', async (t) => {
     const { provider } = await providerOfFake(t, { ...ROLE, accounts: `${SHOP},${HOME}`, external_id: 'wrong' });
     assert.deepEqual(await collect(provider.accounts(never())), [
       { key: `aws:${SHOP}`, regions: ['ap-east-1', 'eu-west-1', 'me-south-1', 'us-east-1'] },
@@ -156,7 +156,7 @@ describe('accounts of AWS', () => {
     });
   });
 
-  it('the AWS provider keeps an assumed role for half an hour, also with one call at a time', async (t) => {
+  it('the AWS provider keeps the credentials of an assumed role for 30 minutes, even if it may make only one call at a time', async (t) => {
     let time = 0;
     const { provider, calls } = await providerOfFake(t, EVERYTHING, { now: () => time, limits: { concurrency: 1 } });
     const assumedAt = async (minutes: number) => {
@@ -169,7 +169,7 @@ describe('accounts of AWS', () => {
 });
 
 describe('changes in AWS', () => {
-  it('AWS change notices name each account once, and are deleted along with invalid messages', async (t) => {
+  it('reading AWS change notifications from SQS yields each changed account once, and deletes all messages, even invalid ones', async (t) => {
     const { provider, fake } = await providerOfFake(t, { queue: QUEUE });
     const event = (account: unknown, id: string) => JSON.stringify({ id, source: 'aws.ec2', account });
     fake.messages = [event(SHOP, '1'), 'no JSON', 'null', event(7, '2'), event(HOME, '3'), event(SHOP, '4')];

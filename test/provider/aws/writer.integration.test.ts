@@ -68,7 +68,7 @@ describe('the writer of AWS', () => {
     assert.deepEqual({ cidrs, gateway, reserved }, { cidrs: [action.cidr], ...writer.reservedIn(action) });
   });
 
-  it("the AWS writer counts only a subnet's own IPv6 interfaces as users of its range", async (t) => {
+  it("before ippool removes an AWS subnet's IPv6 range, only that subnet's interfaces with IPv6 count as using the range", async (t) => {
     const { writer, inspect, create, content, onlyRange: cidr } = await open(t);
     const target = await create();
     await carryOut(writer, { kind: 'add_range', ...target, cidr, name: 'six' });

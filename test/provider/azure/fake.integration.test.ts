@@ -50,7 +50,7 @@ describe("the fake of Azure, for Microsoft's client", () => {
     assert.deepEqual(withoutDefaults(await collect(client.networkInterfaces.listAll())), flatten(fake.interfaces));
   });
 
-  it('the fake Azure creates and deletes a subnet through operations, and passes on their errors', async (t) => {
+  it("Microsoft's client can create and delete a subnet in the fake Azure, and gets the errors of failed operations", async (t) => {
     const site = await open(t);
     const { client, fake, provider } = site;
     const creation = creationIn(site, 1);

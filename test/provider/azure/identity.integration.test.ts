@@ -35,7 +35,7 @@ async function open(t: TestContext, identity: string, metadata: Parameters<typeo
 
 describe('the identity of a server in Azure', () => {
   // One test, because the library keeps the first metadata service for the life of the process.
-  it('an Azure managed identity comes from the metadata service, once it is assigned', async (t) => {
+  it("the Azure provider gets a managed identity's token from the metadata service, and fails until an identity is assigned", async (t) => {
     let isAssigned = false;
     const resources: unknown[] = [];
     const { provider, fake } = await open(t, 'managed', ({ url = '', headers }) => {
@@ -72,7 +72,7 @@ describe('the identity of a server in Azure', () => {
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /AZURE_FEDERATED_TOKEN_FILE/ });
   });
 
-  it('an Azure server identity cannot be combined with a secret', () => {
+  it('the Azure provider rejects settings that name both a managed identity and a secret with credentials', () => {
     const settings = { subscriptions: SUBSCRIPTION, regions: 'westeurope', identity: 'managed', credentials: 'x' };
     assert.throws(() => AZURE.create(settings, testContext()), { details: { field: 'settings.identity' } });
   });

@@ -56,7 +56,7 @@ describe('listings of Azure', () => {
     );
   });
 
-  it('an Azure listing is refused for a nonexistent region, if the role may list regions', async (t) => {
+  it('Azure discovery refuses a configured region that does not exist, provided that its role may list the regions', async (t) => {
     const { fake, ...site } = await providerOfFake(t);
     const provider = AZURE.create({ ...site.settings, regions: 'westeurop' }, testContext(site));
     const refusal = { failure: 'denied', message: /no region westeurop: correct settings.regions/ };
@@ -115,7 +115,7 @@ describe('tokens of Azure', () => {
 describe('settings of Azure', () => {
   const valid = { subscriptions: SUBSCRIPTION, regions: 'westeurope', credentials: 'principal' };
   for (const name of Object.keys(valid)) {
-    it(`the Azure settings need ${name}, which cannot be a path`, () => {
+    it(`the Azure provider rejects its settings if ${name} is missing or looks like a path`, () => {
       const others = Object.fromEntries(Object.entries(valid).filter(([each]) => each !== name));
       for (const settings of [others, { ...others, [name]: '../x' }]) {
         assert.throws(() => AZURE.create(settings, testContext()), { details: { field: `settings.${name}` } });

@@ -30,7 +30,7 @@ describe('the writer of Azure', () => {
     assert.deepEqual(properties.subnets!.slice(0, -1), before);
   });
 
-  it('the Azure writer turns implicit internet access off, unless a setting keeps it', async (t) => {
+  it('an Azure subnet that ippool creates has default outbound access turned off, unless a setting keeps it on', async (t) => {
     const { writer, fake, creation, ...site } = await open(t);
     const access = () => Reflect.get(fake.networks[2]!.properties.subnets!.at(-1)!.properties, 'defaultOutboundAccess');
     await carryOut(writer, creation);
@@ -75,7 +75,7 @@ describe('the writer of Azure', () => {
     await assert.rejects(carryOut(writer, creation), { failure: 'transient', message: /points outside/ });
   });
 
-  it('the Azure writer counts interfaces and services as users, and finds no subnet in a deleted network', async (t) => {
+  it('before ippool deletes an Azure subnet, it reports interfaces and services that use it, or finds nothing if the VNet is gone', async (t) => {
     const { inspect, creation } = await open(t);
     const deletion = (id: string) => inspect({ kind: 'delete_subnet', ...targetOf(creation, { id }) });
     assert.equal((await deletion('shop-(eu)/main/web')).usedBy, '1 IP configuration');

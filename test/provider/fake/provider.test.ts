@@ -65,7 +65,7 @@ describeProvider(
 );
 
 describe('faults of a fake site', () => {
-  it('the fake cloud can show changes late', async () => {
+  it('the fake cloud can simulate lag, so that a list shows an added or removed subnet only on the next read', async () => {
     const { site, ids } = seeded({ lag: 1 });
     site.put(AT, subnet(6));
     site.remove(AT, 'subnet', 's1');
@@ -79,7 +79,7 @@ describe('faults of a fake site', () => {
     assert.deepEqual(await ids(), ['s1', 's2', 's3', 's4', 's5']);
   });
 
-  it('the fake cloud can report a listing as partial', async () => {
+  it('the fake cloud can make a subnet unreadable, so that the subnet list omits it and is marked as incomplete', async () => {
     const { provider, ids } = seeded({ unreadable: ['s2'] });
     assert.deepEqual(await ids(), ['s1', 's3', 's4', 's5']);
     assert.equal((await pagesOf(provider, 'subnet', AT))[0]?.isPartial, true);

@@ -33,7 +33,7 @@ describe('the control plane of a fake site', () => {
     assert.deepEqual(effects(), [true]);
   });
 
-  it('the fake cloud can let a request arrive late', async () => {
+  it('the fake cloud can fail a request to create a subnet, and still carry it out seconds later', async () => {
     const { clock, send, isShown } = await creating({ fate: () => ({ lateMs: 5000 }) });
     await assert.rejects(send(), { failure: 'transient' });
     clock.now = 4999;

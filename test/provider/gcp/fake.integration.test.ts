@@ -40,7 +40,7 @@ async function readWith(client: string): Promise<Found> {
 }
 
 describe('the fake of Google Cloud', () => {
-  it('the fake Google Cloud stores only what the protocol describes', () => {
+  it("the fake Google Cloud rejects test data with a collection, field, or type that Google's API does not define", () => {
     const fake = new FakeGoogle();
     assert.throws(() => fake.set('shop/global/subnetworks', []), /no list/);
     assert.throws(() => fake.set('shop/global/networks', [{ ipv4Range: '10.0.0.0/8' }]), /no field ipv4Range/);

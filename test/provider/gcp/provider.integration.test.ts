@@ -99,7 +99,7 @@ describe('resources of Google Cloud', () => {
     assert.deepEqual([first, subnetworks.length], [{ kind: 'subnet', ...range }, 2]);
   });
 
-  it('Google Cloud listings include every address of an alias range in the primary range', async (t) => {
+  it("Google Cloud discovery lists every address of a VM's alias IP range that lies in the subnetwork's primary range", async (t) => {
     const { provider, fake } = await providerOfFake(t);
     const nic = { name: 'nic0', network, subnetwork, aliasIpRanges: [{ ipCidrRange: '10.0.1.32/30' }] };
     fake.set('host-net/zones/europe-west1-b/instances', [{ id: '3', name: 'alias', networkInterfaces: [nic] }]);
@@ -133,13 +133,13 @@ describe('resources of Google Cloud', () => {
     await assert.rejects(pagesOf(once, 'subnet', HOST), { failure: 'throttled', retryAfterMs: 60_000 });
   });
 
-  it('a Google Cloud static address has no network if the host project cannot be read', async (t) => {
+  it("Google Cloud discovery lists a static address without its VPC if the Shared VPC's host project cannot be read", async (t) => {
     const { provider, fake } = await providerOfFake(t);
     fake.intercept = ({ path }) => (path.startsWith('host-net/') ? 'denied' : undefined);
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'address', SHOP)).at(-1), DB);
   });
 
-  it('a Google Cloud listing is partial while a zone is down', async (t) => {
+  it("listing a Google Cloud region's addresses fails with a transient error while one of its zones is down", async (t) => {
     const { provider, fake } = await providerOfFake(t);
     fake.intercept = ({ path }) => (path.includes('europe-west1-c') ? 'transient' : undefined);
     await assert.rejects(pagesOf(provider, 'address', SHOP), { failure: 'transient' });
@@ -147,7 +147,7 @@ describe('resources of Google Cloud', () => {
 });
 
 describe('projects of Google Cloud', () => {
-  it('Google Cloud projects get all regions, even if the first project has been deleted', async (t) => {
+  it('Google Cloud discovery lists all regions for every project, even if the first configured project has been deleted', async (t) => {
     const { provider } = await providerOfFake(t, { projects: 'deleted,shop' });
     const regions = ['', 'europe-west1', 'us-east1'];
     assert.deepEqual(await collect(provider.accounts(never())), [
@@ -157,7 +157,7 @@ describe('projects of Google Cloud', () => {
     await assert.rejects(provider.validate(never()), { failure: 'gone' });
   });
 
-  it('Google Cloud projects get the configured regions, and a nonexistent region is reported', async (t) => {
+  it('Google Cloud discovery uses the configured regions, and fails with "denied" for a region that does not exist', async (t) => {
     const { provider } = await providerOfFake(t, { projects: 'shop', regions: 'mars-north1' });
     assert.deepEqual((await collect(provider.accounts(never())))[0]?.regions, ['', 'mars-north1']);
     await assert.rejects(pagesOf(provider, 'address', { ...SHOP, region: 'mars-north1' }), { failure: 'denied' });

@@ -64,7 +64,7 @@ describe('operations of Google Cloud', () => {
     ['an internal error', { name: 'operation-1', status: 'DONE', error: {}, httpErrorStatusCode: 503 }],
     ['a response from another server', { status: 'DONE' }],
   ] as const) {
-    it(`a Google Cloud operation may have had an effect after ${what}`, async (t) => {
+    it(`a Google Cloud subnet creation fails as "transient", because it may have taken effect, after ${what}`, async (t) => {
       const { inspect, fake, creation } = await open(t);
       const { next } = await inspect(creation);
       fake.intercept = () => json(200, body);
@@ -75,7 +75,7 @@ describe('operations of Google Cloud', () => {
 
 describe('the writer of Google Cloud', () => {
   for (const settings of [{}, { credentials: 'key' }]) {
-    it(`the Google Cloud writer uses a write token only while it sends, with ${JSON.stringify(settings)}`, async (t) => {
+    it(`ippool uses a Google Cloud token with write access only to create a subnet and await the result, with ${JSON.stringify(settings)}`, async (t) => {
       const { create, calls } = await open(t, settings);
       await create();
       const writing = calls.filter(({ canWrite }) => canWrite).map(({ permission }) => permission);

@@ -92,7 +92,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     { paging: 'libvirt has none', throttled: 'libvirt never throttles', denied: 'root is denied nothing' },
   );
 
-  it('the libvirt provider finds exactly what a real libvirtd has, using 11 processes', async () => {
+  it('the libvirt provider discovers exactly the resources defined in a real libvirtd, with 11 runs of virsh', async () => {
     const counting = context();
     assert.deepEqual(await readSite(LIBVIRT.create({}, counting)), [{ ...AT, resources: SEEDED }]);
     assert.equal(counting.attempts.length, 11);
@@ -112,7 +112,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     }
   });
 
-  it('the libvirt provider marks a list as partial if a domain is deleted while it is read', async () => {
+  it('the libvirt provider marks its VM list as incomplete if a libvirt domain is deleted while the list is read', async () => {
     await libvirtd.define(domainXml(10, 'brief'));
     const real = context();
     const call: TestContext['call'] = async (operation, signal, send) => {

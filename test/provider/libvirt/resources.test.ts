@@ -4,7 +4,7 @@ import { parseDomain, parseNetworkXml } from '../../../src/linux/libvirt/definit
 import { translateLibvirtAddresses } from '../../../src/provider/libvirt/resources.ts';
 
 describe('the resources of libvirt', () => {
-  it("libvirt resources include the addresses in a container's definition", () => {
+  it('libvirt discovery includes the IP addresses that are set in the XML definition of an LXC container', () => {
     const network = parseNetworkXml(
       `<network><name>lab</name><uuid>n</uuid><ip address='10.1.0.1' prefix='24'/></network>`,
     );
@@ -19,7 +19,7 @@ describe('the resources of libvirt', () => {
     ]);
   });
 
-  it('no libvirt resource is taken from a truncated definition', () => {
+  it("libvirt discovery fails with a transient error if a domain's XML definition is truncated", () => {
     assert.throws(() => parseDomain('<domain><name>box</name>'), { failure: 'transient' });
   });
 });

@@ -38,7 +38,7 @@ describe('the settings of libvirt', () => {
     });
   }
 
-  it('the error names the package to install if virsh is missing', async () => {
+  it('if virsh is missing, the libvirt provider fails with an error that names the package to install', async () => {
     const provider = LIBVIRT.create({}, testContext({ environment: { PATH: '/nonexistent' } }));
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /install libvirt-clients/ });
   });

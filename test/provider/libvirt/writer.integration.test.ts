@@ -109,7 +109,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal((await read({ kind: 'delete_subnet', ...target })).usedBy, '3 domains');
   });
 
-  it('the libvirt writer does not count a network with several prefixes as empty', async () => {
+  it('before ippool deletes a libvirt subnet, it reports the subnet as in use if the libvirt network has other prefixes', async () => {
     await libvirtd.define(
       networkXml(207, 'two', '<ip address="10.9.1.1" prefix="24"/><ip address="10.9.2.1" prefix="24"/>'),
     );

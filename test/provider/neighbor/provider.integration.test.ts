@@ -90,7 +90,7 @@ describe('the neighbor table of a real kernel', { skip: missingChroot('neighbor'
     );
   });
 
-  it('the neighbor provider shows that an address responds with another MAC', async () => {
+  it('discovery from the neighbor table reports the new MAC after the device at an address changes its MAC', async () => {
     await wire.runOnOther('ip link set wire address 02:00:00:00:00:03');
     await wire.chroot.run('ip neighbor flush dev wire');
     await wire.ping('10.1.0.2');

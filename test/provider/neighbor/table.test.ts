@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { piecesOf } from '../../../src/provider/neighbor/table.ts';
 
-it('divides a neighbor table into short lists, whatever its interfaces are named', () => {
+it('the JSON output of "ip neighbor" is split into small valid pieces, even if an interface name looks like JSON', () => {
   for (const length of [0, 1, 2000]) {
     const table = Array.from({ length }, (_, n) => ({ dst: `fd00::${n}`, dev: '},{"dst":},{', state: ['STALE'] }));
     const pieces = [...piecesOf(`${JSON.stringify(table)}\n`)];

@@ -39,7 +39,7 @@ describe('the projects of Keystone', () => {
     assert.deepEqual(await projectsOf(t, 'reader'), ['p0', 'p2']);
   });
 
-  it('an administrator gets all pages of Keystone projects, and can also read a disabled one', async (t) => {
+  it("with an administrator's credentials, OpenStack discovery lists Keystone projects from all pages, including disabled ones", async (t) => {
     assert.deepEqual(
       await projectsOf(t, 'admin'),
       PROJECTS.map(({ id }) => id),

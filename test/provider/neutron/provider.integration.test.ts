@@ -49,7 +49,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     },
   }));
 
-  it('the Neutron provider shows an administrator every project, with exactly what it has', async () => {
+  it("with an administrator's credentials, OpenStack discovery finds every project and exactly the resources of each", async () => {
     const context = as('operator', 'admin');
     const empty = { account: `openstack:${site.adminProject}`, region: 'One', resources: [] };
     assert.deepEqual(
@@ -83,7 +83,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     }
   });
 
-  it("Neutron lists a network's addresses that belong to unread projects or to no project", async (t) => {
+  it("OpenStack discovery lists an address under its network's project if the port's own project is not synced or is empty", async (t) => {
     const { id: network_id } = seeded.infra.resources.find(({ name }) => name === 'shared')!;
     const device_owner = 'network:router_interface_distributed';
     const fixed_ips = [{ ip_address: '10.0.0.7' }];
@@ -130,7 +130,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     }
   });
 
-  it('replaces a Keystone token before it expires, whatever the local clock says', async () => {
+  it('the OpenStack provider gets a new Keystone token before the old one expires, whatever the local clock says', async () => {
     let minutes = 0;
     const context = { ...as('reader', 'lab'), now: () => minutes * 60_000 };
     const provider = NEUTRON.create({}, context);
@@ -142,7 +142,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     assert.deepEqual(counts, [1, 1, 2]);
   });
 
-  it('replaces a refused Keystone token, but only once', async (t) => {
+  it('if Neutron refuses a Keystone token, the provider retries once with a new token, and then fails with "denied"', async (t) => {
     t.after(() => (proxy.refuse = undefined));
     const context = as('reader', 'lab');
     const provider = NEUTRON.create({}, context);

@@ -29,7 +29,7 @@ const COLLECTIONS: Record<string, Record<string, unknown>[]> = {
   ],
 };
 
-it("lists each address in a Neutron project's networks once, unless another listed project has it", async () => {
+it("OpenStack discovery lists each address in a project's networks once, except those of other projects that are also synced", async () => {
   const all = (name: string, filter: NeutronFilter) =>
     COLLECTIONS[name]!.filter((item) =>
       Object.entries(filter).every(([key, values]) => values.includes(String(item[key]))),

@@ -43,7 +43,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
     const createPort = (fixed: object, members = {}) =>
       openStack.create(openStack.neutron, 'port', { network_id: site.place.parent, fixed_ips: [fixed], ...members });
 
-    it("in ippool's subnets, Neutron picks no address, and accepts the one that a port asks for", async () => {
+    it('a Neutron subnet that ippool creates assigns no address by itself, but accepts the address that a port asks for', async () => {
       for (const [cidr, gateway, ip_address] of [
         ['10.8.1.0/24', '10.8.1.254', '10.8.1.1'],
         ['fd00:8::/64', 'fd00:8::1', 'fd00:8::2'],

@@ -49,12 +49,12 @@ describe('the executor, with a fake of Proxmox VE', () => {
     );
   });
 
-  it('leaves nothing pending in Proxmox if the SDN apply is refused', async () => {
+  it("if Proxmox refuses to apply a new subnet's SDN configuration, the change fails and leaves no pending vnet behind", async () => {
     fake.intercept = (_, method) => (method === 'PUT' ? new Refusal(403, 'Permission check failed') : undefined);
     assert.deepEqual([(await create())?.status, fake.vnets.size], ['failed', 0]);
   });
 
-  it('names the subnet and the Proxmox task if the SDN apply fails', async () => {
+  it("if Proxmox fails to apply a new subnet's SDN configuration, ippool names the subnet and the Proxmox task", async () => {
     fake.sdn.outcome = 'no quorum';
     const { status, subnet, reason = '' } = (await create()) ?? {};
     assert.deepEqual([status, subnet], ['half_done', 'z1-10.8.1.0-24']);

@@ -94,12 +94,12 @@ describe('Proxmox VE, against a fake', () => {
   };
   const OF_WEB = ['100/net0/10.1.0.5', '100/net10/fd00::a'];
 
-  it('the Proxmox provider finds exactly what is applied and configured', async () => {
+  it('Proxmox discovery finds exactly the applied SDN networks and the configured guests of the cluster', async () => {
     assert.deepEqual(await readSite(create()), [{ ...AT, resources: SEEDED }]);
     assert.equal(await create().validate(never()), 'ippool@pve!read');
   });
 
-  it('Proxmox lists of guests and addresses are partial while a node is offline', async () => {
+  it('Proxmox discovery marks its lists of guests and addresses as incomplete while a Proxmox node is offline', async () => {
     fake.nodes.set('pve2', 'offline');
     assert.deepEqual(await list('vm'), ['100', '102', 'partial']);
     assert.deepEqual(await list('address'), [...OF_WEB, 'partial']);
@@ -113,7 +113,7 @@ describe('Proxmox VE, against a fake', () => {
     assert.equal(context.attempts.filter(({ outcome }) => outcome === 'transient').length, 4);
   });
 
-  it("a Proxmox list is partial if a guest migrates during the read, but has the node's other guests", async () => {
+  it("if a guest migrates during Proxmox discovery, the address list is marked incomplete but includes the node's other guests", async () => {
     fake.guests.set(103, { type: 'lxc', node: 'pve2', config: { net0: 'ip=10.1.0.7/24' } });
     fake.intercept = (path) => {
       if (path.includes('/101/')) fake.guests.set(101, { type: 'lxc', node: 'pve1', config: {} });
@@ -122,13 +122,13 @@ describe('Proxmox VE, against a fake', () => {
     assert.deepEqual(await list('address'), [...OF_WEB, '103/net0/10.1.0.7', 'partial']);
   });
 
-  it('the Proxmox subnet list is partial while the deletion of a vnet is not applied', async () => {
+  it('Proxmox discovery marks the subnet list as incomplete while the deletion of a vnet is still pending', async () => {
     fake.vnets.set('lab', { zone: 'z1', subnets: [], pending: 'deleted' });
     assert.deepEqual(await list('subnet'), ['partial']);
   });
 
   for (const privileges of [{}, { 'VM.Audit': 0, 'SDN.Audit': 0 }] as const) {
-    it(`distrusts empty Proxmox lists for a token with the privileges ${JSON.stringify(privileges)}`, async () => {
+    it(`Proxmox discovery marks its empty lists as incomplete if the token has only the privileges ${JSON.stringify(privileges)}`, async () => {
       fake.privileges = privileges;
       for (const kind of ['network', 'subnet', 'vm', 'address'] as const)
         assert.deepEqual(await list(kind), ['partial']);
@@ -155,7 +155,7 @@ describe('Proxmox VE, against a fake', () => {
     });
   });
 
-  it('refuses Proxmox settings that are missing, unencrypted, or contain a secret', () => {
+  it('the Proxmox provider refuses settings that are missing, use plain HTTP, or contain a secret', () => {
     for (const [name, value] of [
       ['url', 'http://pve:8006'],
       ['url', 'https://root:password@pve:8006'],
@@ -181,7 +181,7 @@ describe('Proxmox VE, against a fake', () => {
     assert.equal((await list('address')).at(-1), 'partial');
   });
 
-  it('reads the reason for a Proxmox error from the status line if the body has none', async () => {
+  it("the Proxmox provider takes an error's reason from the HTTP status line if the response body has none", async () => {
     fake.hasMessages = false;
     fake.vnets.set('lab', { zone: 'z1', subnets: [], pending: 'deleted' });
     assert.deepEqual(await list('subnet'), ['partial']);

@@ -40,7 +40,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
   const read = (action: ProviderAction) => writerOf(site).inspect(action, never());
   const complete = (action: ProviderAction) => carryOut(writerOf(site), action);
 
-  it('the Proxmox writer sends one request for each call, and reports the UPID of the apply', async () => {
+  it('creating or deleting a Proxmox subnet sends each API request once, and reports the ID of the task that applies the change', async () => {
     const { sent } = await complete(creation);
     assert.deepEqual(sent.at(-1), { operation: 'ApplySdn', requestId: fake.sdn.tasks[0]?.upid });
     await complete(deletion);
@@ -52,7 +52,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.equal(fake.vnets.size, 0);
   });
 
-  it("creates no subnet in a zone where Proxmox allocates, unless the zone's IPAM is ippool", async () => {
+  it('ippool creates no subnet in a Proxmox zone whose own DHCP assigns addresses, unless that zone uses ippool as its IPAM', async () => {
     for (const ipam of ['pve', 'netbox1']) {
       fake.sdn.allocator = { ipam, dhcp: 'dnsmasq' };
       await assert.rejects(read(creation), { failure: 'denied', message: /zone z1 .* DHCP/ });
@@ -165,7 +165,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.deepEqual(await read(deletion), {});
   });
 
-  it('templates, pending interfaces, and offline nodes count as users of a Proxmox subnet', async () => {
+  it('a Proxmox subnet counts as in use if a template or a pending NIC is attached to it, or if a node is offline', async () => {
     await complete(creation);
     const net1 = `virtio,bridge=${vnet}`;
     fake.guests.set(100, { type: 'qemu', node: 'pve1', config: { template: 1, net1 } });
