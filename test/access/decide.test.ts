@@ -74,7 +74,7 @@ describe('access.decideRevokeToken', () => {
     assert.throws(() => revoke('second'), { code: 'last_admin' });
   });
 
-  it('the very last token can be revoked by a caller who may turn authentication off', () => {
+  it('the last admin token can be revoked only when no other token is left, by a caller who may turn authentication off', () => {
     const { tokens, revoke } = start({}, { name: 'viewer', role: 'viewer' });
     assert.throws(() => revoke('root', true), { code: 'last_admin' });
     revoke('viewer', true);

@@ -73,7 +73,7 @@ describe('access.TokenTable', () => {
 });
 
 describe('access.AccessFamily', () => {
-  it('a snapshot of the access state restores the same state', () => {
+  it("a snapshot of the token table restores the same tokens, including a rotated token's previous secret", () => {
     const events = [added('a', { role: 'admin' }), added('b', { networks: ['net-1'], expires_at: 5000 }), added('c')];
     const tokens = tableOf(...events, rotated('a', 'new', { digest: 'a-digest', until: 2000 }), revoked('c'));
     const copy = tableOf(...tokens.snapshot());
@@ -86,7 +86,7 @@ describe('access.AccessFamily', () => {
     assert.equal(copy.find('new', 0)?.id, 'a');
   });
 
-  it('the access state restores no token whose records are damaged', () => {
+  it('repairing a damaged journal does not recreate a token from the record of its rotation or revocation', () => {
     const reducers = new Reducers([new AccessReducer()]);
     for (const event of [rotated('a', 'new'), revoked('b')]) assert.deepEqual(reducers.overrule(event), []);
   });

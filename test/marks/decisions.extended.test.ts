@@ -98,7 +98,7 @@ function decisionOf({ status, body }): object {
   return JSON.parse(JSON.stringify({ status, body }, (name, value) => (IGNORED.has(name) ? undefined : value)));
 }
 
-it('labels, tags, descriptions, and reasons change no later decision', async () => {
+it('random edits to labels, tags, descriptions, and reasons do not change the outcome of any later request', async () => {
   const length = { minLength: TURNS.length, maxLength: TURNS.length };
   const property = fc.asyncProperty(
     fc.shuffledSubarray(TURNS, length),

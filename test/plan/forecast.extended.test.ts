@@ -18,7 +18,7 @@ describe('forecast', () => {
     });
   }
 
-  it('the forecast says when a utilization level will be reached', () => {
+  it('the usage forecast gives the earliest, expected, and latest day on which a network will reach a given number of allocations', () => {
     const line = forecast(Array.from({ length: 60 }, (_, day) => 100 + 2 * day));
     assert.equal(line?.growth, 2);
     assert.deepEqual(line.at(0), { allocated: 218, low: line.at(0).low, high: line.at(0).high });
@@ -29,7 +29,7 @@ describe('forecast', () => {
     assert.deepEqual(flat?.reaches(11), { earliest: Infinity, expected: Infinity, latest: Infinity });
   });
 
-  it('the forecast says that a level is already reached, even if the trend ignores the jump to it', () => {
+  it('the usage forecast gives 0 days until a usage level that a network has just jumped to, although the trend is flat', () => {
     const jumped = forecast([...Array.from({ length: 60 }, () => 10), 250, 250]);
     assert.deepEqual(jumped?.reaches(250), { earliest: 0, expected: 0, latest: 0 });
   });
@@ -47,12 +47,12 @@ describe('forecast', () => {
     });
   }
 
-  it('the forecast treats recurring batches as a trend', () => {
+  it('the usage forecast treats a weekly batch of new allocations as steady growth', () => {
     const levels = Array.from({ length: 60 }, (_, day) => 70 * Math.floor(day / 7));
     assert.equal(forecast(levels)?.growth, 10);
   });
 
-  it('the forecast needs two weeks of history', () => {
+  it('no usage forecast is made for a network with less than two weeks of history', () => {
     const levels = Array.from({ length: MIN_DAYS }, (_, day) => day);
     assert.equal(forecast(levels.slice(1)), undefined);
     assert.ok(forecast(levels));

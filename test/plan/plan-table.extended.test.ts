@@ -23,7 +23,7 @@ describe('the plans that are kept', () => {
     assert.deepEqual([...again.plans.all.keys()], ['a', 'b']);
   });
 
-  it('saved plans are limited in each VRF, and the oldest applied plan is dropped first', () => {
+  it('saving a network plan in a VRF that has the maximum number of plans drops the oldest applied plan of that VRF', () => {
     const { plans } = new PlanReducer();
     for (const event of [setOf('other', 'blue'), appliedOf('other')]) plans.apply(event);
     for (let n = 0; n < MAX_PLANS; n++) plans.apply(setOf(`plan-${n}`));

@@ -9,7 +9,7 @@ const subnet = (id: string, network: string, ...cidrs: string[]): ObservedSubnet
 };
 
 describe('the diff of networks and subnets', () => {
-  it('drift detection notes a default VPC once in each region, in a separate VRF', () => {
+  it("drift detection reports each region's default VPC as one informational finding in its own VRF, not as an overlap", () => {
     const world = new World();
     world.plan('network', 'office', '172.31.0.0/24');
     for (const region of ['north', 'south']) {
@@ -23,7 +23,7 @@ describe('the diff of networks and subnets', () => {
     );
   });
 
-  it('a VRF rule resolves an overlap, and a manual mapping takes precedence over the rule', () => {
+  it('a rule that puts two overlapping VPCs into separate VRFs resolves their overlap, and a manual VRF mapping overrides the rule', () => {
     const world = new World();
     world.see(vpc('a', '10.0.0.0/16'));
     const other = world.see(vpc('b', '10.0.0.0/17'), { account: 'aws:2' });
@@ -56,7 +56,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(world.lines(), ['overlap 10.0.0.0/24', 'overlap 10.0.0.0/24']);
   });
 
-  it('a regional subnet is matched to its global network, which has no region', () => {
+  it('a discovered regional subnet gets the VRF that is mapped to its VPC, even if that VPC is global and has no region', () => {
     const world = new World();
     const { key } = world.see(vpc('global'), { region: '' });
     world.record({ type: 'vrf_mapped', observation: key, to_vrf: 'blue' });
@@ -64,7 +64,7 @@ describe('the diff of networks and subnets', () => {
     assert.equal(world.drifts()[0]?.vrf, 'blue');
   });
 
-  it('drift detection pairs each CIDR of a subnet with one of its networks', () => {
+  it('drift detection compares each CIDR of a cloud subnet that has several with one of the networks linked to that subnet', () => {
     const world = new World();
     const before = world.see(subnet('s', 'a', '10.0.0.0/24', '10.1.0.0/24', 'fd00::/64'));
     for (const [index, cidr] of ['10.1.0.0/24', '10.0.0.0/24', 'fd00::/64'].entries()) {
@@ -76,7 +76,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(world.lines(), ['cidr_mismatch 10.0.0.0/23', 'missing 10.1.0.0/24', 'unmanaged fd01::/64']);
   });
 
-  it("no network is reported as missing unless a provider's listing is complete", () => {
+  it("a network's cloud subnet is reported as missing only after the provider has completely listed that account and region", () => {
     const world = new World();
     world.see(vpc('a'));
     const gone = world.see(subnet('s', 'a', '10.0.0.0/24'));

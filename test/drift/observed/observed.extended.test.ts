@@ -60,7 +60,7 @@ describe('observed state', () => {
     assert.equal(observed.listedAt('lab', VMS, 'vm'), 2);
   });
 
-  it('the observed provider state agrees with a model, also after a snapshot', () => {
+  it('after random cloud syncs, the stored discovered resources match a reference model, also after a snapshot', () => {
     const step = fc.record({
       names: fc.dictionary(fc.constantFrom('a', 'b', 'c'), fc.constantFrom('x', 'y')),
       isComplete: fc.boolean(),
@@ -91,7 +91,7 @@ describe('observed state', () => {
     fc.assert(property);
   });
 
-  it('partial listings record a resource as seen at most once an hour', () => {
+  it("incomplete cloud syncs update a resource's last-seen time at most once an hour", () => {
     const { list } = start();
     list(0, [vm('a')], 'abandon');
     assert.deepEqual(list(SEEN_MS - 1, [vm('a')], 'abandon'), []);
@@ -119,7 +119,7 @@ describe('observed state', () => {
     assert.equal(new ListingComparison(source, VMS).checkpoint, undefined);
   });
 
-  it('a snapshot of the observed state reflects the moment at which it was requested', () => {
+  it('a snapshot of the discovered resources omits changes that are made after the snapshot was requested', () => {
     const { list, reducer } = start();
     list(1, [vm('a')]);
     const [expected, snapshot] = [[...reducer.snapshot()], reducer.snapshot()];
@@ -127,7 +127,7 @@ describe('observed state', () => {
     assert.deepEqual([...snapshot], expected);
   });
 
-  it('removing a provider removes its observations', () => {
+  it('removing a provider removes the resources that were discovered through it', () => {
     const { list, observed, reducer } = start();
     list(1, [vm('a')]);
     const { version } = observed;
@@ -135,14 +135,14 @@ describe('observed state', () => {
     assert.deepEqual([[...observed.all()], reducer.offline.isEmpty(), observed.version > version], [[], true, true]);
   });
 
-  it('a provider keeps its last 20 syncs and last success, and is scheduled from the last sync', () => {
+  it("ippool keeps a provider's last 20 syncs and its last successful one, and schedules the next sync from the most recent", () => {
     const { observed, source } = start();
     assert.equal(nextSyncAt(source), 0);
     for (let sync = 1; sync <= 30; sync++) observed.apply(syncOf(sync, sync === 2 ? 'succeeded' : 'failed'));
     assert.deepEqual([source.syncs.length, lastSuccess(source)?.sync, nextSyncAt(source)], [21, 2, 90_000]);
   });
 
-  it('the keys of observations never change', () => {
+  it('a discovered resource gets the same key in every version of ippool', () => {
     assert.equal(observationKey('lab', VMS, 'vm', 'a'), 'res-503809c7bcce87a7');
   });
 
@@ -153,7 +153,7 @@ describe('observed state', () => {
 });
 
 describe('parts of events', () => {
-  it('large observation events are split into bounded parts without loss', () => {
+  it('a list of 20,000 discovered resource IDs is split into events of bounded size without losing any', () => {
     const ids = Array.from({ length: 20_000 }, (_, at) => `id-${at}`);
     const parts = [...splitForEvents(ids)];
     assert.deepEqual(parts.flat(), ids);
