@@ -8,7 +8,7 @@ import { served } from './served.ts';
 const { dir, json, output, run } = served();
 
 describe('the labels of an account', () => {
-  it('account labels come from a flag or a column, and survive an import without that column', async () => {
+  it("a cloud account's labels can be set by --labels or a CSV column, and survive an account import without that column", async () => {
     const importing = async (text: string) => {
       writeFileSync(join(dir, 'accounts.csv'), text);
       await output('account', 'import', 'accounts.csv');

@@ -110,7 +110,7 @@ describe('a reservation without a NIC', () => {
       ['eth0 10.0.1.50'],
     ],
   ] as const) {
-    it(`a reservation without a NIC ${title}`, async (t) => {
+    it(`an address that is reserved for a VM without naming a NIC ${title}`, async (t) => {
       assert.deepEqual(await (await start(t, lines)).listed('alder'), expected);
     });
   }
@@ -130,7 +130,7 @@ describe('a reservation that does not take effect by itself', () => {
       ['a 10.0.1.100', 'b 10.0.1.50'],
     ],
   ] as const) {
-    it(`reservation add advises a working command if ${title}`, async (t) => {
+    it(`reservation add prints a command that gives the VM its reserved address if ${title}`, async (t) => {
       const { run, follow, listed } = await start(t, lines);
       const { stderr } = await run(`reservation add 10.0.1.50 --vm alder${flags}`);
       assert.match(stderr, cause);
@@ -149,7 +149,7 @@ describe('a reservation that does not take effect by itself', () => {
     assert.match((await run('reservation add 10.0.1.1 --vm alder')).stderr, /cannot get 10.0.1.1 .*it is the gateway/);
   });
 
-  it('a VM that gets an address other than the one reserved for it causes a warning that names the reservation', async (t) => {
+  it('allocating warns, and names the reservation, if a VM gets an address other than the one reserved for it', async (t) => {
     const { run, allocate } = await start(t, [RANGE]);
     await run('reservation add 10.0.1.50 --vm alder');
     const expected = /10.0.1.50 is reserved for alder, but was not chosen: it is outside the ranges/;
@@ -163,13 +163,13 @@ describe('a reservation that does not take effect by itself', () => {
 describe('an address that is entered for a MAC without a VM', () => {
   const ENTER = `allocate --ip 10.0.1.50 --mac ${MAC} --hostname alder`;
 
-  it("if an address was entered for a VM's MAC, allocating another prints a command that gives the VM the entered address", async (t) => {
+  it('if an address was manually recorded for a MAC, allocating another address for that MAC prints a command that switches the VM to the first', async (t) => {
     const { allocate, follow, listed } = await start(t, [ENTER]);
     await follow((await allocate({ vm_id: 'alder', mac: MAC })).warning);
     assert.deepEqual(await listed('alder'), ['10.0.1.50']);
   });
 
-  it("if an address was entered for a VM's MAC, vm set prints a command that gives the VM the entered address", async (t) => {
+  it('if an address was manually recorded for a MAC, vm set with that MAC prints a command that gives the VM the recorded address', async (t) => {
     const { run, follow, listed } = await start(t, [ENTER]);
     await follow((await run(`vm set alder -n default --mac ${MAC}`)).stderr);
     assert.deepEqual(await listed('alder'), ['eth0 10.0.1.50']);
@@ -181,7 +181,7 @@ describe('the wish for a MAC', () => {
     ['default', 'six'],
     ['six', 'default'],
   ]) {
-    it(`a requested MAC is refused in ${networks.join(' and ')} if another VM already uses it`, async (t) => {
+    it(`allocating in the networks ${networks.join(' and ')} refuses a requested MAC with a warning if another VM already uses that MAC`, async (t) => {
       const { allocate, listed } = await start(t, [
         `allocate --vm alder --mac ${MAC}`,
         'network add fd00::/64 --name six',
@@ -191,7 +191,7 @@ describe('the wish for a MAC', () => {
       assert.deepEqual(await listed('clone', 'mac'), ['none', 'none']);
     });
 
-    it(`a NIC in ${networks.join(' and ')} keeps its MAC if another is requested, with advice on changing it`, async (t) => {
+    it(`a NIC in the networks ${networks.join(' and ')} keeps its MAC if another is requested, with advice on changing the MAC`, async (t) => {
       const { allocate, follow, listed } = await start(t, [
         `allocate --vm alder --mac ${MAC}`,
         'network add fd00::/64 --name six',

@@ -18,7 +18,7 @@ async function assertAdvice(line: string, advice: RegExp): Promise<void> {
   assert.doesNotMatch(stderr, ROUTE_OR_JSON);
 }
 
-it('the error for a change that stopped halfway says that part of the change was made', () => {
+it("if network delete fails halfway, the CLI's error begins by saying that part of the change was made", () => {
   const details = { network: 'lan', count: 1, is_incomplete: true };
   const error = new ApiError({ status: 409, code: 'network_in_use', error: 'In use', details });
   assert.match(
@@ -66,12 +66,13 @@ describe('an error of the service advises commands and flags:', () => {
     ['cluster status', /not part of a cluster/],
   ];
   for (const [line, advice] of lines)
-    it(`the error of "${line}" gives advice for the command line`, () => assertAdvice(line, advice));
+    it(`the error of "ippool ${line}" gives its advice in terms of commands and flags`, () =>
+      assertAdvice(line, advice));
 
   it('the error for a URL with a wrong path points to --server', () =>
     assertAdvice(`list --server ${server.url}/elsewhere`, /URL in --server/));
 
-  it('the error for a plan whose space has been taken advises plan rebase', async () => {
+  it('plan apply advises plan rebase if another network has taken the space of the saved subnet plan', async () => {
     assert.equal((await run('plan', 'plan.yaml', '--save')).code, 0);
     await output('network', 'carve', 'site', '--length', '27');
     const id = (await output('plan', 'list', '-o', 'name')).trim();
@@ -84,7 +85,7 @@ describe('an error of the service advises commands and flags:', () => {
     assert.equal(printed.error, sent.error);
   });
 
-  it('the error for a missing, unknown, or insufficient token gives advice for the command line', async () => {
+  it("the CLI's error for a missing, unknown, or insufficient token gives its advice in terms of commands and flags", async () => {
     const admin = (await output('token', 'create', 'root', '--role', 'admin', '-q')).trim();
     const viewer = (await output('token', 'create', 'ada', '--role', 'viewer', '-q', '--token', admin)).trim();
     await assertAdvice('list', /requires a token: set IPPOOL_TOKEN/);

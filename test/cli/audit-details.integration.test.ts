@@ -5,7 +5,7 @@ import { startServer } from '../support/server.ts';
 import { ippool } from './in-process.ts';
 
 describe('ippool audit in a pipe', () => {
-  it("piped ippool audit lists a network's changed settings only in JSON output", async (t) => {
+  it('in a pipe, ippool audit names the changed fields of a network only with --json', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const { networks } = new Client({ server: server.url });

@@ -144,7 +144,7 @@ describe('a folder of backups', () => {
     }
   });
 
-  it('a backup is written at each interval; a failure is reported, deletes nothing, and is retried', async (t) => {
+  it('backup --every writes a backup at each interval; a failed backup is reported, deletes no older one, and is retried', async (t) => {
     const folder = mkdtempSync(join(dir, 'every-'));
     const db = join(dir, 'served');
     const first = await startServer({ args: ['--data', db] });

@@ -73,7 +73,7 @@ describe('ippool cluster', () => {
     ['--what', ['init', '--what']],
   ];
   for (const [says, args] of refused) {
-    it(`ippool cluster refuses ${args.join(' ')} with the message ${says}`, async () => {
+    it(`"ippool cluster ${args.join(' ')}" is refused with the message "${says}", and creates no folder`, async () => {
       const { code, stderr } = await ippool(['cluster', ...args, '--data-dir', 'never'], { cwd });
       assert.equal(code, 2);
       assert.ok(stderr.includes(says), stderr);

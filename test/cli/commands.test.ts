@@ -48,7 +48,7 @@ describe('ippool allocate, list, and release', () => {
     await output('release', range.ip);
   });
 
-  it('ippool allocate gives several separate addresses, or one from each of several networks', async () => {
+  it('ippool allocate gives a VM several addresses with --separate, or one address from each of several named networks', async () => {
     await output('network', 'add', 'fd50::/64', '--name', 'six');
     const apart = await output('allocate', '-k', '2', '--separate', '--vm', 'vm-apart', '-q');
     assert.equal(apart.trim().split('\n').length, 2);
@@ -105,7 +105,7 @@ describe('ippool history and audit', () => {
 });
 
 describe('ippool reconcile', () => {
-  it('reconcile releases only with --apply, and only what an earlier run has reported', async () => {
+  it('reconcile releases the address of a VM that no longer exists only with --apply, and only if an earlier run reported the VM missing', async () => {
     await output('network', 'add', '10.53.0.0/24', '--name', 'hosts');
     for (const vm of ['h-1', 'h-2', 'h-3']) await output('allocate', '-n', 'hosts', '--vm', vm);
     writeFileSync(join(dir, 'live.txt'), '# of host h\nh-1\n\nh-2\n');
@@ -125,7 +125,7 @@ describe('ippool reconcile', () => {
     assert.match(stderr, /\(unsafe_reconcile\)\n$/);
   });
 
-  it("reconcile --host releases only that host's VMs, and reconcile warns if --host seems to be missing", async () => {
+  it("reconcile --host releases only that host's VMs, and without --host warns if the list of live VMs seems to cover only one host", async () => {
     await output('network', 'add', '10.54.0.0/24', '--name', 'two');
     const hosts = { a1: 'h1', a2: 'h1', b1: 'h2' };
     for (const [vm, host] of Object.entries(hosts)) await output('allocate', '-n', 'two', '--vm', vm, '--host', host);
@@ -171,7 +171,7 @@ describe('ippool reconcile', () => {
     assert.match(await output('list', '--host', 'h7'), /\boak\b/);
   });
 
-  it('reconcile refuses --host if the service might ignore the flag', async (t) => {
+  it('reconcile and list refuse --host if the service is older than 0.4.0 and would ignore the flag', async (t) => {
     const paths: unknown[] = [];
     const old = await listen(
       (request, response) => {

@@ -102,7 +102,7 @@ describe('ippool doctor', () => {
     ],
   ];
   for (const [name, make, finds] of faults) {
-    it(`ippool doctor finds ${name}`, async () => {
+    it(`ippool doctor reports exactly one finding for a data folder with this fault: ${name}`, async () => {
       const db = await folder();
       make(db);
       const { open } = await examine('--data', db, ...NOBODY);
@@ -139,7 +139,7 @@ describe('ippool doctor', () => {
     assert.match(open[1] ?? '', /it is for .*127\.0\.0\.1.*, not for ippool\.example\.com$/);
   });
 
-  it("doctor finds an expiring served certificate through the service's settings file or address", async (t) => {
+  it("doctor warns that the server's TLS certificate expires soon, given either the service's settings file or its address", async (t) => {
     const db = join(dir, 'served');
     const { ca, cert, key } = makeCertificates(join(dir, 'served-tls'), { days: 10 });
     const server = await startServer({ args: ['--data', db, '--tls-cert', cert, '--tls-key', key] });

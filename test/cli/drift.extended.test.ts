@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { ippool, startService } from './in-process.ts';
 
-it('ippool drift imports discovered networks, reports later changes, and exits with an error until they are ignored', async (t) => {
+it('ippool drift imports discovered networks, and exits with an error after they change at the provider, until the differences are ignored', async (t) => {
   const server = await startService();
   t.after(() => server.stop());
   const { discovery, drift } = new Client({ server: server.url });

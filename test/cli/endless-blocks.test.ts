@@ -17,7 +17,7 @@ async function listed(cidrs: string[], length: number, limit?: number) {
 }
 
 describe('a list of blocks on the command line', () => {
-  it("listing a container's blocks fails if they are practically endless, unless a limit ends the list first", async () => {
+  it("listing a container network's blocks fails with a usage error if there are far too many to print, unless a limit is given", async () => {
     assert.deepEqual(await listed(['fd00::/32'], 64), [4, 'usage']);
     assert.deepEqual(await listed(['fd00::/40', 'fd00:1::/64'], 64), [4, 'usage']);
     assert.deepEqual(await listed(['fd00::/32'], 64, 10), [10]);

@@ -39,7 +39,7 @@ describe('a fault has the same exit code and message from a service and from a d
     ['allocate --from empty.csv', 1],
   ];
   for (const [line, exit] of faults) {
-    it(`"${line}" exits with ${exit}, both against a service and on a data folder`, async () => {
+    it(`"ippool ${line}" exits with ${exit} and prints the same, whether it runs against a service or on a data folder`, async () => {
       const places = [
         ['--server', server.url],
         ['--db', 'data'],

@@ -14,7 +14,7 @@ const owners = async (...args: string[]) => (await json<Vm[]>(...args)).map(({ v
 describe('a host name in place of the ID of a VM', () => {
   before(() => declare('id-1', 'mail'));
 
-  it('every command that reads a VM accepts its host name in place of its ID', async () => {
+  it("vm show, vm config, list, and history accept a VM's host name in place of its ID", async () => {
     for (const command of ['vm show', 'vm config', 'list --vm', 'history --vm']) {
       const words = command.split(' ');
       const shown = await output(...words, 'MAIL');
@@ -32,7 +32,7 @@ describe('a host name in place of the ID of a VM', () => {
     }
   });
 
-  it("deleting or releasing by host name changes nothing, and the error names the VM's ID", async () => {
+  it("vm delete and release change nothing if given a VM's host name, and the error names the VM's ID", async () => {
     for (const command of ['vm delete', 'release --vm']) {
       const { code, stderr } = await run(...command.split(' '), 'mail');
       assert.equal(code, 1);
@@ -95,7 +95,7 @@ describe('a host name in place of the ID of a VM', () => {
       );
     });
 
-  it('the error for an ambiguous host name lists the matching VMs', async () => {
+  it('if several VMs have the given host name, vm show and list print the IDs of those VMs', async () => {
     await declare('id-3', 'twin');
     await run('vm', 'set', 'id-4', '-n', 'default', '--hostname', 'twin');
     const [shown, listed] = [await run('vm', 'show', 'twin'), await run('list', '--vm', 'twin', '-o', 'name')];

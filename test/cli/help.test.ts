@@ -47,7 +47,7 @@ describe('the table of commands', () => {
     }
   });
 
-  it('a command has at most 8 common flags, and its other flags are in groups of at most 12', () => {
+  it('a command\'s help lists at most 8 flags under "Options", and at most 12 under any other heading', () => {
     for (const command of VISIBLE) {
       for (const { title, flags } of groupedFlags(command)) {
         const advice = `${command.words} has ${flags.length} flags under "${title}": divide them with flagGroups`;
@@ -97,7 +97,7 @@ describe('ippool help', () => {
     assert.equal(await output('--json', '-h'), text);
   });
 
-  it("the main help page names every command's noun and verb, and no others", async () => {
+  it('the main help page names the first word of every visible command, and no other command', async () => {
     const [described = '', others = ''] = (await output('--help')).split('Other commands');
     const topics = others.match(/(?<=^ {4}[A-Z]\w+ +)\S.*/gm) ?? [];
     const named = [...(described.match(/(?<=^ {4})[a-z]+/gm) ?? []), ...topics.flatMap((line) => line.split(', '))];
@@ -118,18 +118,18 @@ describe('ippool help', () => {
     assert.equal(await output('--help', '--all'), text);
   });
 
-  it("help for a noun lists that noun's commands", async () => {
+  it('help for a command group, such as "help network", lists the commands of that group', async () => {
     const text = await output('help', 'network');
     const commands = text.split('\n').filter((line) => /^ {4}[a-z]/.test(line));
     assert.equal(commands.length, COMMANDS.filter(({ words }) => words.startsWith('network ')).length);
     assert.equal(await output('network', '--help'), text);
   });
 
-  it('help for a noun also lists commands that have the noun only in an alias', async () => {
+  it('"help allocation" also lists "allocation list", which is only an alias of another command', async () => {
     assert.match(await output('help', 'allocation'), /^ {4}allocation list +List allocations$/m);
   });
 
-  it("help describes a command that is also a noun, and lists that noun's commands", async () => {
+  it('"plan --help" describes the plan command itself, and also lists subcommands such as plan apply', async () => {
     assert.match(await output('plan', '--help'), /ippool plan <file>[^]* --save [^]*\n {4}plan apply /);
   });
 
@@ -222,7 +222,7 @@ describe('the help of every command', () => {
     }
   });
 
-  it('--all is accepted after --help, while other unknown flags are still refused', async () => {
+  it('every command accepts --help --all, but refuses another unknown flag after --help', async () => {
     for (const command of VISIBLE)
       assert.equal(await output(...command.words.split(' '), '--help', '--all'), await helpOf(command, '--all'));
     for (const line of ['allocate --help --every', 'version --all']) {

@@ -47,7 +47,7 @@ describe('the settings of hosts', () => {
     assert.deepEqual(await settingsOf('hv2'), [undefined]);
   });
 
-  it('host settings are stored only once all nodes of a cluster support them', async (t) => {
+  it("the settings that a hypervisor's agent reports are stored only once all nodes of the cluster support that data format", async (t) => {
     const store = Object.assign(new MemoryStore(), { sharedFormat: 10 });
     const { report } = await start(t, { store });
     assert.equal((await report('hv1', { lan: STRICT })).networks[0].settings, undefined);
@@ -69,7 +69,7 @@ describe('the settings of hosts', () => {
     for (const words of ['host list', 'host list -o csv']) assert.doesNotMatch((await run(words)).stdout, /filter/);
   });
 
-  it('status mentions hosts whose settings differ within a network, but not as a problem', async (t) => {
+  it('ippool status mentions hypervisors that serve one network with different settings, but does not count that as a problem', async (t) => {
     const { admin, run, report } = await start(t);
     await report('hv1', { lan: PLAIN, dmz: STRICT });
     await report('pve1', { lan: { ...PLAIN, all_guests: true } });
@@ -91,7 +91,7 @@ describe('the settings of hosts', () => {
     );
   });
 
-  it('a joining host can read the settings of other hosts only if they are not dead and serve the same networks', async (t) => {
+  it("a joining hypervisor's token can read the settings only of live hosts that serve the same networks", async (t) => {
     const { admin, clientWith, report } = await start(t);
     for (const host of ['hv1', 'hv2', 'gone']) await report(host, { lan: STRICT, dmz: PLAIN });
     await admin.hosts.declareDead('gone', { force: true });

@@ -77,7 +77,7 @@ describe('ippool journal repair', () => {
     ['checksum', -5],
     ['newline', -1],
   ] as const) {
-    it(`journal repair loses nothing if only the ${what} of a record has changed`, async () => {
+    it(`journal repair loses no allocation if only the ${what} of a journal record is damaged`, async () => {
       const data = damaged(/"vm_id":"lost"/, at);
       assert.deepEqual(await repair(data), []);
       await serving(data, async (ask) => {
@@ -87,7 +87,7 @@ describe('ippool journal repair', () => {
     });
   }
 
-  it('journal repair names the record that it drops, keeps the history, and delays allocations until the agents have reported', async () => {
+  it("journal repair --accept-loss names the damaged record that it drops and keeps the history, and allocations then wait for the agents' reports", async () => {
     const data = damaged(/"vm_id":"lost"/);
     const lost = await repair(data, '--accept-loss');
     assert.equal(lost.length, 1);

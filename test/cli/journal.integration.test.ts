@@ -90,7 +90,7 @@ describe('ippool journal', () => {
     assert.match(allocations[0].id, /^ac100003-/);
   });
 
-  it('ippool journal names every violated rule with its file and offset', async () => {
+  it('journal verify exits with 65 for a damaged journal and snapshot, and names each file and byte offset', async () => {
     const journal = newest('journal');
     const lines = (sound.get(journal) ?? Buffer.alloc(0)).toString().split('\n');
     const second = (lines[0]?.length ?? 0) + 1;

@@ -67,7 +67,7 @@ describe('parseLine', () => {
     ['', undefined, ''],
   ];
   for (const [line, command, operands] of lines) {
-    it(`parseLine finds the command and operands of "${line}"`, () => {
+    it(`parseLine splits the command line "${line}" into the expected command and operands`, () => {
       const parsed = parseLine(line === '' ? [] : line.split(' '), COMMANDS, COMMANDS[0]);
       assert.deepEqual([parsed.command?.words, parsed.operands.join(' ')], [command, operands]);
     });
@@ -95,7 +95,7 @@ describe('canonicalArguments', () => {
     ['-h', '--'],
   ];
   for (const [line, normal] of lines) {
-    it(`canonicalArguments normalizes "${line}"`, () =>
+    it(`the argument parser rewrites "${line}" in canonical form, with long flags first and operands after --`, () =>
       assert.equal(normalize(line.split(' '), add).join(' '), normal));
   }
 
@@ -119,12 +119,12 @@ describe('canonicalArguments', () => {
     ['', /ippool network add needs <cidr>/],
   ];
   for (const [line, message] of refused) {
-    it(`the argument parser refuses ${line || 'an empty line'}`, () => {
+    it(`the argument parser refuses these arguments of network add with a usage error: ${line || 'an empty line'}`, () => {
       assert.throws(() => normalize(line === '' ? [] : line.split(' '), add), { code: 'usage', message });
     });
   }
 
-  it('the argument parser accepts any number of operands if the command does', () => {
+  it('the argument parser accepts several operands for a command that takes a list of them', () => {
     assert.deepEqual(normalize(['a', 'b', 'c'], COMMANDS[3]!), ['--', 'a', 'b', 'c']);
   });
 });

@@ -185,7 +185,7 @@ describe('a command with a login', () => {
     assertEnds(await ippool(['list', '--server', server], { env: loggedIn() }), 3, `--server ${service.url}`);
   });
 
-  it('a command names a damaged login file without quoting it, and still obeys --server', async () => {
+  it('if the saved login file is damaged, a command names the file without printing its content, and still works with --server', async () => {
     const env = loggedIn();
     writeFileSync(loginPath(env)!, token);
     const stderr = `ippool: ${loginPath(env)} is damaged: run ippool login again, or ippool logout\n`;

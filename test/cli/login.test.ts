@@ -23,13 +23,13 @@ describe('the target of a user who is logged in', () => {
     [{}, { IPPOOL_SOCKET: '/run/a.sock' }, 'unix:/run/a.sock', undefined],
   ] as const;
   for (const [flags, env, server, token] of cases)
-    it(`a logged-in user's command goes to ${server} with ${JSON.stringify({ ...flags, ...env })}`, () => {
+    it(`with a saved login and the options ${JSON.stringify({ ...flags, ...env })}, the CLI connects to ${server}`, () => {
       const target = targetOf(flags, { HOME, ...env });
       assert.deepEqual([target.server, target.token], [server, token]);
     });
 
   for (const server of ['http://hv1.test/ippool', 'https://hv1.test:8443/ippool', 'https://hv1.test', `${SAVED}2`])
-    it(`the saved token and CA are not used for ${server}`, () => {
+    it(`the CLI does not use the saved login's token and CA for the different server URL ${server}`, () => {
       const { token, login } = targetOf({ server }, { HOME });
       assert.deepEqual([token, login], [undefined, undefined]);
     });

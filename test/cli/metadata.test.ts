@@ -8,7 +8,7 @@ const [A, B] = ['00:50:56:00:00:0a', '00:50:56:00:00:0b'];
 const parse = (text: string) => metadataIn(new Input({ 'fixed-macs': text }, []));
 
 describe('the flags for guests', () => {
-  it('the flags for guest settings set the corresponding fields of a network', () => {
+  it('the flags for search domains, NTP servers, DHCP lease time, and network boot set the corresponding fields of a network', () => {
     const flags = {
       'search-domains': 'a.test,b.test',
       'ntp-servers': '10.1.0.3',
@@ -27,7 +27,7 @@ describe('the flags for guests', () => {
     });
   });
 
-  it("--nic takes primary=NETWORK to choose the NIC's gateway", () => {
+  it("--nic with primary=NETWORK marks that network as the primary one among the NIC's networks", () => {
     const nics = nicsOf(new Input({ nic: 'eth0,network=lan,network=wan,primary=wan' }, []));
     assert.deepEqual(nics, [{ name: 'eth0', networks: ['lan', 'wan'], primary_networks: ['wan'] }]);
   });

@@ -65,7 +65,7 @@ describe('ippool network', () => {
     await output('network', 'delete', 'region', 'racks-1', 'racks-2', '10.57.1.0/24');
   });
 
-  it('ippool plan lays out the networks that a file describes', async () => {
+  it('ippool plan prints a subnet layout for the requirements in a YAML file, and says which requirement does not fit', async () => {
     const file = fileURLToPath(new URL('../../config/plans/small-isp.yaml', import.meta.url));
     const drawing = await output('plan', file);
     assert.match(
@@ -118,7 +118,7 @@ describe('ippool network', () => {
     await output('network', 'delete', 'racks');
   });
 
-  it('accounts with several regions can be listed as CSV and imported again', async () => {
+  it('a cloud account with several regions is unchanged after account list -o csv and account import', async () => {
     const facts = ['--name', '=1+1, "shop"', '--regions', 'eu-west-1,us-east-1', '--tier', 'prd'];
     await output('account', 'set', 'aws:123456789012', ...facts);
     const before = await json<Account[]>('account', 'list');
@@ -142,7 +142,7 @@ describe('ippool network', () => {
     );
   });
 
-  it('the CLI searches networks and allocations, and shows the state of an address', async () => {
+  it('ippool search finds networks and allocations, and ippool address says who has an address and which are free instead', async () => {
     await output('network', 'add', '10.59.0.0/24', '--name', 'finding', '--labels', 'team=web');
     await output('allocate', '-n', 'finding', '--vm', 'needle-1', '--ip', '10.59.0.7');
     assert.match(await output('search', 'team=web'), /^CIDR [^]*10\.59\.0\.0\/24 +network +finding /);
@@ -183,7 +183,7 @@ describe('ippool network add', () => {
     [['--exclude', '10.55.0.1'], 'none', false],
   ];
   for (const [flags, gateway, hasHint] of lines) {
-    it(`network add with ${flags.join(' ') || 'no flags'} has gateway ${gateway}, and ${hasHint ? 'a' : 'no'} hint`, async () => {
+    it(`network add with ${flags.join(' ') || 'no flags'} sets the gateway to ${gateway}, and prints ${hasHint ? 'a' : 'no'} hint about adding a gateway`, async () => {
       const text = await output('network', 'add', '10.55.0.0/24', ...flags);
       await output('network', 'delete', '10.55.0.0/24');
       assert.match(text, new RegExp(`Gateway: +${gateway}\\n`));

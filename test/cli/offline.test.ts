@@ -28,7 +28,7 @@ describe('ippool --db', () => {
     ['list -o json', '[]\n'],
   ];
   for (const [line, says] of empty) {
-    it(`--db treats a missing folder as empty for ${line}, and creates nothing`, async () => {
+    it(`"ippool ${line} --db" prints an empty result for a missing or empty data folder, and creates nothing`, async () => {
       const folder = join(dir, 'empty');
       mkdirSync(folder, { recursive: true });
       for (const db of [join(dir, 'new'), folder]) {

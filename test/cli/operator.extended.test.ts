@@ -35,7 +35,7 @@ describe('ippool allocation', () => {
     assert.equal((await json<NetworkAllocation>('claim', ip, '--vm', 'vm-other', '--force')).vm_id, 'vm-other');
   });
 
-  it('ippool allocation refuses an edit without a change, and a free address', async () => {
+  it('allocation edit refuses to run without a field to change, and allocation show fails for an address that is not allocated', async () => {
     assert.equal((await run('allocation', 'edit', '10.60.0.200')).code, 2);
     assert.match((await run('get', 'vm-1')).stderr, /No allocation has the ID vm-1: .*list --vm vm-1/);
     assert.match(
@@ -105,7 +105,7 @@ describe('ippool reservation', () => {
     }
   });
 
-  it('ippool reservation explains why a range is invalid', async () => {
+  it('reservation add explains that a range is malformed, or that no network contains the address', async () => {
     assert.match((await run('reservation', 'add', '10.60.0.9-')).stderr, /10\.60\.0\.9- is not an address/);
     assert.match((await run('reservation', 'add', '192.0.2.1')).stderr, /No network contains 192\.0\.2\.1/);
   });
@@ -159,7 +159,7 @@ describe('ippool job', () => {
 });
 
 describe('ippool check', () => {
-  it('ippool check shows each problem with its remedy, and exits with an error', async () => {
+  it('ippool check reports two VMs with the same MAC, prints the remedy, and exits with 1', async () => {
     assert.match(await output('check'), /^No problems found\.\n/);
     const mac = '52:54:00:00:00:01';
     for (const vm of ['mac-1', 'mac-2']) assert.equal((await run('allocate', '--vm', vm, '--mac', mac)).code, 0);

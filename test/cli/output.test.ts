@@ -103,7 +103,7 @@ describe('output.list', () => {
     assert.deepEqual([await sizes(false), await sizes(true)], [[2, 1, 0], [1, 2, 0]]); // prettier-ignore
   });
 
-  it('a sorted and limited list keeps the smallest of many rows', async () => {
+  it('CLI output with a sort column and a limit of 3 keeps the first three of 9,000 rows in sort order', async () => {
     const many = Array.from({ length: 9000 }, (_, at) => ({ name: `vm-${(at * 7919) % 9000}`, size: 1 }));
     assert.equal(await listed({ format: 'name', sort: 'name', limit: 3 }, many), 'vm-0\nvm-1\nvm-2\n');
   });
@@ -115,7 +115,7 @@ describe('output.list', () => {
     assert.equal(lines[2500], 'x     2499');
   });
 
-  it("text in a list cannot move the terminal's cursor", async () => {
+  it("control characters in a list that the CLI prints cannot move the terminal's cursor", async () => {
     const evil = [{ name: '\u001B[2J\u202Ex', size: 1 }];
     for (const view of [{}, { columns: 80 }]) {
       const text = await listed(view, evil);
@@ -125,7 +125,7 @@ describe('output.list', () => {
 });
 
 describe('output.value', () => {
-  it('a single value is printed with a title and its non-empty fields', async () => {
+  it('the CLI prints a single result as a title followed by its non-empty fields', async () => {
     const facts = [
       ['ID', 'x'],
       ['Name', ''],
@@ -134,12 +134,12 @@ describe('output.value', () => {
     assert.equal(await written((out) => out.value({}, 'Done.')), 'Done.\n');
   });
 
-  it("text in a single value cannot move the terminal's cursor", async () => {
+  it("control characters in a single result that the CLI prints cannot move the terminal's cursor", async () => {
     const text = await written((out) => out.value({}, 'a\u001B[2J', [['Name', 'b\nc\u202E']]));
     assert.equal(text, 'a?[2J:\n  Name:        b?c?\n');
   });
 
-  it('a single value can be printed as JSON', async () => {
+  it('the CLI prints a single result as a JSON object if the output format is JSON', async () => {
     const text = await written((out) => out.value({ id: 'x' }, 'Done', [['ID', 'x']]), { format: 'json' });
     assert.deepEqual(JSON.parse(text), { id: 'x' });
   });

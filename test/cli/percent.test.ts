@@ -4,7 +4,7 @@ import { Client } from '../../src/client/client.ts';
 import { ippool, startService } from './in-process.ts';
 
 describe('how full a network is', () => {
-  it("a network's utilization is rounded in a terminal as in the console, but plain in a pipe", async (t) => {
+  it("an almost full network's utilization is shown as >99.9% in a terminal, but as 100.0% in a pipe", async (t) => {
     const service = await startService();
     t.after(() => service.stop());
     const client = new Client({ server: service.url });

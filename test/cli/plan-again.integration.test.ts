@@ -62,7 +62,7 @@ describe('a plan file is declarative', () => {
     });
   }
 
-  it('a plan does not take over an unnamed network created by someone else or by another plan', async (t) => {
+  it('applying a subnet plan adds a new network instead of reusing an unnamed one that a user or another plan created', async (t) => {
     const { run, plan, cidrs } = await start(t);
     await run(`network add ${supernet} --container`);
     await run('network add 10.50.0.0/24');
@@ -106,7 +106,7 @@ describe('a saved plan with a new supernet, after a network was added inside', (
     assert.deepEqual(await cidrs(), ['10.50.0.0/24', '10.50.9.0/24']);
   });
 
-  it('a saved plan that conflicts with a new network applies after the advised rebase', async (t) => {
+  it('a saved subnet plan that conflicts with a newer network can be applied after plan rebase, as the error advises', async (t) => {
     const { run, save, cidrs } = await start(t);
     const id = await save(file);
     await run('network add 10.50.0.0/25');

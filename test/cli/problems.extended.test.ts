@@ -288,7 +288,7 @@ describe('the problems of ippool status', () => {
     assert.equal((await run('status --check --ignore hosts_offline,member_unhealthy')).code, 0);
   });
 
-  it('status warns about a VM that has been missing for a day, until the VM asks for its address again', async (t) => {
+  it('status warns about a VM that reconcile found missing over a day ago, until the VM asks for its address again', async (t) => {
     const site = await start(t);
     await markLeak(site);
     site.app.pass(DAY_MS + HOUR_MS);

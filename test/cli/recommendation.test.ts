@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { ippool, startService } from './in-process.ts';
 
-it('the recommendation command can list and dismiss recommendations, and carries one out only with --apply', async (t) => {
+it('the command "ippool recommendation" lists and dismisses suggested changes, and carries one out only with --apply', async (t) => {
   const server = await startService();
   t.after(() => server.stop());
   const client = new Client({ server: server.url });

@@ -5,7 +5,7 @@ import { served } from './served.ts';
 
 const { json, output } = served();
 
-it('ippool network merges, resizes, moves, and restores a network', async (t) => {
+it('network merge, resize, move, and restore each change a network, and the first three change nothing with --dry-run', async (t) => {
   const place = async () => {
     const { vrf, cidr } = await json<Network>('network', 'show', 'reshaped');
     return `${vrf} ${cidr}`;

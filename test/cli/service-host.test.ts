@@ -65,7 +65,7 @@ describe('host declare-dead', () => {
     assert.match(stderr, /ran on localhost\. Recover it first/);
   });
 
-  it('host declare-dead mentions recovery only as an option if the unreachable service may have run on another host', async () => {
+  it('if the service is unreachable but may not have run on the dead host, host declare-dead mentions recovering the service only as an option', async () => {
     const server = 'https://192.0.2.1:8080';
     const agent = withDefaults({ server, bindings: [] });
     const text = await unreachableRemedy(server, {}, { deadHost: '192.0.2.2', agent });
@@ -125,7 +125,7 @@ describe('after the restore, while hv3 has the old URL', () => {
     await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'a' }), RECONNECT_FIRST);
   });
 
-  it('host show and why give the same advice for a host that still has the old service URL', async (t) => {
+  it('after the service is restored elsewhere, host show and ippool why both advise reconnecting a host that still has the old URL', async (t) => {
     const { admin, url } = await start(t);
     const { secret } = await admin.tokens.create({ name: 'operator', role: 'admin' });
     const env = { IPPOOL_SERVER: url, IPPOOL_TOKEN: secret };
@@ -134,7 +134,7 @@ describe('after the restore, while hv3 has the old URL', () => {
     assert.match(links.find(({ link }) => link === 'agent')?.remedy ?? '', RECONNECT_FIRST);
   });
 
-  it('errors after a restore reveal no host name to a token that may not list hosts', async (t) => {
+  it('an allocation error that waits for agents after a restore reveals no host names to a token that may not list hosts', async (t) => {
     const { admin, clientWith } = await start(t);
     const { secret } = await admin.tokens.create({ name: 'script', role: 'allocator', networks: ['lan'] });
     const error = await clientWith(secret)

@@ -12,7 +12,7 @@ const AHEAD = `const right = Date.now; Date.now = () => right() + ${30 * YEAR_MS
 const isNow = (text: string) => Math.abs(Date.parse(text) - Date.now()) < YEAR_MS;
 
 describe('ippool journal set-time', () => {
-  it('journal set-time recovers from a clock that was years ahead', async (t) => {
+  it("journal set-time brings the service's time back to the present after the server ran with a clock that was years ahead", async (t) => {
     const dir = await mkdtemp(join(tmpdir(), 'ippool-ahead-'));
     t.after(() => rm(dir, { recursive: true }));
     const data = join(dir, 'data');

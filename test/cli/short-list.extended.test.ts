@@ -126,7 +126,7 @@ describe('list and vm list in a terminal', () => {
     for (const command of COMMANDS) assert.equal((await table(`${command} -n six`))[1]?.[3], 'migrating');
   });
 
-  it('list and vm list keep their former columns when piped, and vm list can be sorted by name', async (t) => {
+  it('in a pipe, list and vm list keep the full set of columns that scripts rely on, and vm list can be sorted by name', async (t) => {
     const { output, allocate } = await setUp(t);
     const { id, allocated_at } = await allocate({ vm_id: 'b', hostname: 'mail', host: 'hv1' });
     assert.equal(
@@ -143,7 +143,7 @@ describe('list and vm list in a terminal', () => {
 });
 
 describe('the age in a list', () => {
-  it('the age in a list has at most four characters', () => {
+  it('the age column of a list is abbreviated to at most four characters, such as 119m or 729d', () => {
     const ages = [0, 59_999, 2 * HOUR_MS - 1, 2 * HOUR_MS, 2 * DAY_MS, 729 * DAY_MS, 730 * DAY_MS];
     assert.deepEqual(ages.map(shortAge), ['0s', '59s', '119m', '2h', '2d', '729d', '2y']);
   });

@@ -51,7 +51,7 @@ describe('ippool status', () => {
     assert.match(text, /Node loss: +would stop the service \(one server; see docs\/guides\/cluster\.md\)\n/);
   });
 
-  it('ippool status warns for as long as VMs are left on a dead host', async () => {
+  it('ippool status warns about VMs that are recorded on a host declared dead, until they are moved to another host', async () => {
     await output('vm', 'set', 'stranded', '-n', 'default', '--host', 'hv2');
     await output('host', 'declare-dead', 'hv2', '--force');
     assert.match(
@@ -78,7 +78,7 @@ describe('ippool status', () => {
     assert.match(stderr, /IPPOOL_TOKEN.*\(unauthorized\)\n$/);
   });
 
-  it('ippool status describes a data folder', async () => {
+  it('ippool status on a data folder, without a server, shows the number of networks and of allocated and available addresses', async () => {
     await output('network', 'add', 'fd00::/64', '--db', 'data');
     const { stdout } = await ippool(['status'], { env: { IPAM_DB_PATH: 'data' }, cwd: dir });
     assert.match(stdout, /^Data folder data:\n +Networks: +1\n +IPv6: +0 allocated, 1\.8e\+19 available\n/);

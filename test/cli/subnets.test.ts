@@ -34,7 +34,7 @@ async function startWithVms(t: TestContext, cwd?: string) {
 }
 
 describe('--subnet-length', () => {
-  it('--subnet-length is shown with the network and its allocations, and can be removed', async (t) => {
+  it("network add and allocate show each VM's own subnet if --subnet-length is set, and network update can remove the setting", async (t) => {
     const { run, attempt } = await start(t);
     const added = await run('network add 10.200.0.0/24 --name micro --subnet-length 30');
     assert.match(added, /Subnets: +a \/30 for each VM/);

@@ -86,7 +86,8 @@ describe('cellOf', () => {
     ['Zoë', 4, 'Zoë '],
   ];
   for (const [text, width, cell] of cells) {
-    it(`a table cell fits ${text} into ${width} columns`, () => assert.equal(cellOf(text, width, false), cell));
+    it(`a CLI table pads or truncates the text ${text} to exactly ${width} terminal columns`, () =>
+      assert.equal(cellOf(text, width, false), cell));
   }
 
   it('a table cell aligns numbers to the right', () => assert.equal(cellOf('12', 4, true), '  12'));

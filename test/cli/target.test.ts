@@ -34,12 +34,12 @@ describe('targetOf', () => {
     [{ IPPOOL_SERVER: 'http://a', IPPOOL_PORT: '9000' }, 'http://a'],
   ];
   for (const [env, server] of servers) {
-    it(`the CLI finds its server from the environment ${JSON.stringify(env)}`, () =>
+    it(`the CLI derives the expected server URL from the environment ${JSON.stringify(env)}`, () =>
       assert.equal(targetOf({}, env).server, server));
   }
 
   for (const [flags, env, target] of rows) {
-    it(`the CLI chooses its target from the flags ${JSON.stringify(flags)} and ${JSON.stringify(env)}`, () =>
+    it(`the CLI chooses the expected server or data folder for the flags ${JSON.stringify(flags)} and the environment ${JSON.stringify(env)}`, () =>
       assert.deepEqual(targetOf(flags, env), { token: undefined, ...target }));
   }
 

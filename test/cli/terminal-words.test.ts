@@ -10,7 +10,7 @@ const atTerminal = async (...args: string[]) =>
   (await ippool(args, { columns: 80, env: { IPPOOL_SERVER: server.url } })).stdout;
 
 describe('ippool address', () => {
-  it('ippool address labels a former gateway "retired" only in a terminal', async () => {
+  it('ippool address calls a former gateway\'s address "retired" in a terminal, but "excluded" in a pipe and in JSON', async () => {
     await output('network', 'add', '10.51.0.0/24', '--name', 'lan', '--gateway', 'first');
     await output('allocate', '-n', 'lan', '--vm', 'older');
     await output('network', 'update', 'lan', '--gateway', '10.51.0.254');
@@ -22,7 +22,7 @@ describe('ippool address', () => {
 });
 
 describe('ippool backup and restore', () => {
-  it('backup and restore print shortened checksums and mention sticky addresses in a terminal, but not in a pipe', async () => {
+  it('only in a terminal do backup and restore shorten checksums, and mention addresses that are kept for their previous VM', async () => {
     await output('allocate', '-n', 'default', '--vm', 'gone');
     await output('vm', 'delete', 'gone');
     const file = join(dir, 'words.gz');

@@ -16,7 +16,7 @@ describe('ippool audit', () => {
     assert.match(stderr, /--user bert/);
   });
 
-  it('ippool audit reads a duration as a time before now', async () => {
+  it('ippool audit reads a duration in a time filter as that long ago', async () => {
     await output('allocate', '--vm', 'recent', '--actor', 'dora');
     const count = async (...flags: string[]) => (await json<AuditEntry[]>('audit', '--user', 'dora', ...flags)).length;
     assert.equal(await count('--since', '12h'), 1);
@@ -38,7 +38,7 @@ describe('ippool history --at', () => {
 });
 
 describe('the flag --until', () => {
-  it('--until sets and removes the end date of a reserved network', async () => {
+  it('--until sets and removes the end date of a network with the status "reserved"', async () => {
     await output('network', 'add', '10.60.0.0/16', '--container');
     const reserved = ['--status', 'reserved', '--until', '2999-01-01'];
     const [carved] = await json<Network[]>('network', 'carve', '10.60.0.0/16', '--length', '24', ...reserved);
@@ -46,13 +46,13 @@ describe('the flag --until', () => {
     assert.equal((await json<Network>('network', 'update', carved.id, '--until', 'none')).expires_at, undefined);
   });
 
-  it('--until is refused for a new network that is not reserved', async () => {
+  it('network add refuses the end date --until unless --status reserved is given', async () => {
     const { stderr } = await run('network', 'add', '10.61.0.0/24', '--until', '7d');
     assert.match(stderr, /--until .*--status reserved/);
     assert.doesNotMatch(await output('network', 'list'), /10\.61\./);
   });
 
-  it('--until reads a duration as a time after now', async () => {
+  it('reservation add --until reads a duration as that long from now', async () => {
     const before = Date.now();
     const { expires_at } = await json<Reservation>('reservation', 'add', '10.50.0.200', '--until', '1d12h');
     const start = Date.parse(String(expires_at)) - 36 * HOUR;

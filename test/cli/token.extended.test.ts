@@ -10,7 +10,7 @@ const dir = mkdtempSync(join(tmpdir(), 'ippool-token-'));
 after(() => rmSync(dir, { recursive: true }));
 
 describe('ippool token', () => {
-  it('ippool token restores access for anyone who can read the data folder', async () => {
+  it('token create --db writes a working admin token directly into the data folder, so that lost access can be restored', async () => {
     const db = join(dir, 'lost');
     const on = async (...args: string[]) => ippool(['token', ...args, '--db', db]);
     const secret = (await on('create', 'root', '--role', 'admin', '-q')).stdout.trim();
@@ -47,7 +47,7 @@ describe('ippool token', () => {
     assert.deepEqual(await Promise.all([first, second, third].map(statusOf)), [401, 401, 200]);
   });
 
-  it('ippool token accepts a secret that was generated elsewhere, and is idempotent', async () => {
+  it('token create accepts a given secret from the environment or a file, and succeeds again when repeated', async () => {
     const db = join(dir, 'setup');
     const secret = 'x'.repeat(40);
     const file = join(dir, 'secret');

@@ -26,7 +26,7 @@ describe('a misspelled value is no empty result', () => {
 
   const lines = ['drift list', 'drift summary', 'drift import', 'resource list', 'proposal list'];
   for (const line of lines) {
-    it(`${line} rejects a misspelled --provider`, async () => {
+    it(`"ippool ${line}" fails with provider_not_found for a misspelled --provider`, async () => {
       const { code, stderr } = await run(`${line} --provider clodu`);
       assert.equal(code, 1);
       assert.match(stderr, /clodu.*provider_not_found/);
@@ -40,7 +40,7 @@ describe('a misspelled value is no empty result', () => {
   });
 
   for (const line of ['rule set r --severity info', 'policy set p --approvals two']) {
-    it(`${line} stores an unknown --provider with a warning, because it may be added later`, async () => {
+    it(`"ippool ${line}" stores an unknown --provider with a warning, because the provider may be added later`, async () => {
       const { code, stderr } = await run(`${line} --provider later`);
       assert.equal(code, 0, stderr);
       assert.match(stderr, /Provider later does not exist/);
@@ -64,7 +64,7 @@ describe('a misspelled value is no empty result', () => {
   }
 
   for (const line of ['list --vm nobody', 'list --tag nothing', 'audit --action network_created']) {
-    it(`the filter in "${line}" is accepted even if nothing matches`, async () =>
+    it(`"ippool ${line}" exits with 0 even if nothing matches the filter`, async () =>
       assert.equal((await run(line)).code, 0));
   }
 });

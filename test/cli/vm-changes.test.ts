@@ -44,7 +44,7 @@ describe('ippool vm set without NICs', () => {
 });
 
 describe('ippool vm move', () => {
-  it('vm move moves one VM by its name, or all VMs of a host', async () => {
+  it('vm move reassigns one VM, given by name, or all VMs of a host to another hypervisor', async () => {
     await output('vm set vm-3 -n default --hostname mail');
     await output('vm set vm-4 -n default --host hv1');
     assert.equal(await output('vm move mail --to hv1'), 'VM vm-3 (mail) moved to hv1\n');

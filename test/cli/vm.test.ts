@@ -74,7 +74,7 @@ describe('ippool vm', () => {
     assert.match((await run('vm', 'config', 'new', '--seed', 'seed/user-data')).stderr, /Cannot write the seed/);
   });
 
-  it('vm set refuses malformed NICs', async () => {
+  it('vm set refuses a missing or malformed --nic, and says what is wrong', async () => {
     const cases: [string[], RegExp][] = [
       [[], /Specify the NICs/],
       [['--nic', 'eth0'], /needs a network for eth0/],
@@ -86,7 +86,7 @@ describe('ippool vm', () => {
     for (const [flags, message] of cases) assert.match((await run('vm', 'set', 'bad', ...flags)).stderr, message);
   });
 
-  it("vm set sets aliases together with the NICs, or alone by the VM's ID", async () => {
+  it("vm set sets a VM's DNS aliases without its NICs being listed again, but requires the NICs for --ttl", async () => {
     await output('network', 'add', '10.77.0.0/24', '--name', 'mail', '--domain', 'vm.test');
     const { stderr } = await run('vm', 'set', 'mail-1', '-n', 'mail', '--hostname', 'mx', '--ptr', 'mx.example.org');
     assert.match(stderr, /^Warning: The PTR name .* --dns-zones/);

@@ -38,7 +38,7 @@ describe('a warning of the service', () => {
     assert.deepEqual([code, stdout, stderr], [0, '[]\n', '{"warning":"Response is Stale"}\n']);
   });
 
-  it('the CLI omits the warning about stale data if the service returned no data at all', async (t) => {
+  it("the CLI omits the service's warning about stale data if the service answered with an error instead of data", async (t) => {
     const server = createServer((request, response) => {
       const isHealth = request.url === '/api/v1/health';
       const refusal = { error: 'No quorum', code: 'store_unavailable', status: 503 };

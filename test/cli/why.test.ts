@@ -33,7 +33,7 @@ async function start(t: TestContext) {
 }
 
 describe('the names of a VM', () => {
-  it("a VM's names include its name in the hypervisor and each DNS name", async (t) => {
+  it('ippool why, vm show, and search find a VM by its name in the hypervisor, its DNS name, an alias, or its PTR name', async (t) => {
     const { admin, hv1, run } = await start(t);
     await hv1.declare(1, { hostname: 'my-vm' });
     await hv1.declare(2, { hostname: 'my-vm2' });
@@ -91,7 +91,7 @@ describe('the names of a VM', () => {
     assert.equal((await boot()).vm.hostname, 'shop2');
   });
 
-  it("a command that takes a VM's host name for a VM ID leaves that VM's addresses unchanged", async (t) => {
+  it('vm set, vm move, and vm delete leave a VM and its addresses unchanged if given its host name instead of its ID', async (t) => {
     const { admin, hv1, piped, follow } = await start(t);
     await hv1.declare(1, { hostname: 'web2', nics: [nicOf(1), nicOf(2)] });
     const before = await admin.vms.get('vm1');
@@ -175,7 +175,7 @@ describe("a guest at its neighbor's address", () => {
 });
 
 describe('the words for people', () => {
-  it('terminal output says where to look next, and piped output stays unchanged', async (t) => {
+  it('in a terminal, ippool why suggests the next command and host list shows network names, but piped standard output has neither', async (t) => {
     const { admin, hv1, run, piped } = await start(t);
     await hv1.declare(1);
     const address = { vrf: 'default', ip: '10.9.0.2', mac: macOf(1), guest: 'running', lease: 'current' } as const;

@@ -53,7 +53,7 @@ describe('ippool db', { skip: missingPostgres() }, () => {
     );
   });
 
-  it('a PostgreSQL role that cannot alter tables can serve, and the documented queries run', async (t) => {
+  it("a server can allocate with a PostgreSQL role that cannot alter tables, and the manual's SQL queries run on its data", async (t) => {
     await postgres.sql('CREATE ROLE app LOGIN; CREATE ROLE reporting LOGIN');
     await db('ippool', 'migrate', '--grant', 'app');
     const url = postgres.url.replace('postgres@', 'app@');

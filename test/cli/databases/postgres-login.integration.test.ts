@@ -107,7 +107,7 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     assert.match(execFileSync(process.execPath, words, { encoding: 'utf8' }), /version/);
   });
 
-  it('ippool uses DATABASE_URL if --postgres-schema is set, and says so', async (t) => {
+  it('the server connects to DATABASE_URL if --postgres-schema is set, and logs that it uses the variable', async (t) => {
     const env = { DATABASE_URL: postgres.url };
     const server = await startServer({ args: ['--postgres-schema', 'platform', '--node-id', 'a'], env });
     t.after(() => server.kill('SIGKILL'));

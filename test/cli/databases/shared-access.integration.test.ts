@@ -127,7 +127,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       }
     });
 
-    it('every node shows a hypervisor with its own token what that hypervisor has allocated', async () => {
+    it("a hypervisor's token sees and releases only that hypervisor's allocations, also through another cluster node", async () => {
       for (const host of ['host-1', 'host-2']) {
         await create('a', host, 'allocator', { own: true });
         assert.equal(
@@ -144,7 +144,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.equal((await send('b', 'host-1', 'DELETE', 'ip/release/vm-host-1')).status, 200);
     });
 
-    it("another node accepts a token's old secret for the grace period, but not after the next rotation", async () => {
+    it('after a token is rotated on one node, another node accepts the old secret only during the grace period', async () => {
       await create('a', 'rotated', 'viewer');
       const rotate = async (grace_seconds: number) => {
         secrets.set('before', secrets.get('rotated') ?? '');
@@ -162,7 +162,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.deepEqual(await statuses(), [200, 401]);
     });
 
-    it('a node rate-limits a token that another node has created', async () => {
+    it('a cluster node rate-limits requests with a token that was created on another node', async () => {
       await create('a', 'limited', 'viewer', { requests: 1 });
       assert.equal((await send('b', 'limited', 'GET', 'networks')).status, 200);
       assert.equal((await send('b', 'limited', 'GET', 'networks')).status, 429);

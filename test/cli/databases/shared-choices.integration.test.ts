@@ -49,7 +49,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
     };
     const times = <T>(count: number, make: (n: number) => T) => Array.from({ length: count }, (_, n) => make(n));
 
-    it('three nodes renumber a network together, whichever node is asked', async (t) => {
+    it("a network's renumbering can be started, confirmed, and aborted through different cluster nodes", async (t) => {
       const [a, b, c] = await nodes(t);
       await fillForRenumbering(a, 120);
       await b.renumberings.start('default', { to: 'new' });
@@ -61,7 +61,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.match(await allocate(c, { network: 'default', vm_id: 'vm-0' }), /^10\.2\./);
     });
 
-    it('of three concurrent plans for the same block, exactly one is applied, in full', async (t) => {
+    it('if three nodes concurrently apply subnet plans for the same block, exactly one plan is applied in full, and the others are rejected', async (t) => {
       const all = await nodes(t);
       await all[0].networks.add({ cidr: '10.8.0.0/16', kind: 'container', name: 'site' });
       const plans: string[] = [];
@@ -105,7 +105,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.equal(history.filter((entry) => entry.until === null).length, 1);
     });
 
-    it('concurrent nodes give a VM one address from the networks that it selects, until all are full', async (t) => {
+    it("three nodes that concurrently allocate for the same VM by site all return the same address, until the site's networks are full", async (t) => {
       const all = await nodes(t);
       const networks = ['10.3.0.0/29', '10.4.0.0/29', 'fd00::/125'];
       for (const cidr of networks) await all[0].networks.add({ cidr, site: 'ams1', gateway: 'none', max_addresses: 5 });

@@ -59,7 +59,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       });
     const body = async (answer: Response) => (await answer.json()) as Record<string, unknown>;
 
-    it('nodes that start together on one database form one service', async (t) => {
+    it('nodes that start together on one database report one cluster, and return the same allocation for the same VM', async (t) => {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       assert.equal((await body(await ask(a, '/api/v1/health'))).cluster_mode, true);
@@ -120,7 +120,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.equal(bad.status, 400);
     });
 
-    it("a node refuses to start with a network that differs from the cluster's", async (t) => {
+    it('a node refuses to start if its --network differs from the network that the cluster already has', async (t) => {
       const { place } = await nodes(t);
       await assert.rejects(startServer({ args: args(place, 'c', ['--network', '10.2.0.0/16']) }), /78/);
     });

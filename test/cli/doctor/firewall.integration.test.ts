@@ -72,7 +72,7 @@ describe("the check of a host's firewall", { skip }, () => {
       );
     });
 
-  it('doctor names NAT rules that a firewall flush has removed, and changes nothing on the host', async (t) => {
+  it('doctor reports a missing NAT rule after the firewall is flushed, and changes nothing on the host', async (t) => {
     const { run, finds } = await startHost(t);
     await run(
       `nft 'table ip nat { chain out { type nat hook postrouting priority 100; oifname eth0 counter masquerade; }; }'`,
@@ -115,7 +115,7 @@ describe("the check of a host's firewall", { skip }, () => {
     await finds(/^unknown br0: cannot test DNS.*$/);
   });
 
-  it("doctor prints the rule that Proxmox's firewall needs", async (t) => {
+  it("doctor prints the rule to add if Proxmox's firewall blocks the guests' DNS queries", async (t) => {
     const { run, finds } = await startHost(t);
     await run(
       'iptables-legacy -N PVEFW-HOST-IN; iptables-legacy -A PVEFW-HOST-IN -j DROP; iptables-legacy -A INPUT -j PVEFW-HOST-IN',
@@ -126,7 +126,7 @@ describe("the check of a host's firewall", { skip }, () => {
     );
   });
 
-  it('doctor prints the commands for ufw, and passes once they have run', async (t) => {
+  it('if ufw blocks guests, doctor prints the commands to allow their traffic, and passes once the commands have run', async (t) => {
     const { run, finds } = await startHost(t);
     await run(`cp layers/root/usr/share/ufw/{iptables/*.rules,ufw.conf} layers/root/etc/ufw
       sed -i /^IPT_SYSCTL/d layers/root/etc/default/ufw
@@ -138,7 +138,7 @@ describe("the check of a host's firewall", { skip }, () => {
     await finds(/^ok .*NAT/, 'eth0');
   });
 
-  it('doctor prints the commands for firewalld, and passes once they have run', async (t) => {
+  it('if firewalld blocks guests, doctor prints the commands to allow their traffic, and passes once the commands have run', async (t) => {
     const { machine, run, finds } = await startHost(t);
     await run(`cd layers/root; mkdir -p run/dbus; ln -sfn /run var/run; echo messagebus:x:100:100::/:/bin/false >> etc/passwd
       dbus-daemon --system --fork`);

@@ -18,7 +18,7 @@ describe("doctor's checks of a node", { skip: missingEtcd() }, () => {
       assert.deepEqual(await check(host.includes(':') ? `[${host}]:7380` : `${host}:7380`), [], host);
   });
 
-  it("doctor names a node's address that the machine no longer has", async () => {
+  it('doctor warns if a cluster node is configured with an IP address that the machine no longer has', async () => {
     const [finding] = await check('[2001:db8::11]:7380');
     assert.match(`${finding?.level} ${finding?.what}`, /^warning .*2001:db8::11, which this machine does not have/);
   });

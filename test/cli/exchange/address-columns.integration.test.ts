@@ -37,7 +37,7 @@ describe('ippool import of a subnet plan', () => {
     });
   }
 
-  it('import keeps a network whose range is invalid, and turns a network that contains others into a container', async (t) => {
+  it('import adds a network without its address range if the range is invalid, and makes a network that contains others a container', async (t) => {
     const site = await startSite(t);
     const rows = ['10.7.0.0/16,10.7.0.1-255.254', '10.7.1.0/24,tbd', '10.7.2.0/24,10.7.3.1-9'];
     assert.match(await site.import(['Subnet,IP Range', ...rows].join('\n')), /line 3: without "tbd"/);
@@ -55,7 +55,7 @@ describe('ippool import of a subnet plan', () => {
       ['10.7.0.2 10.7.0.9', '10.7.0.20 10.7.0.220'],
     ],
   ] as const) {
-    it(`import treats ${what} in a subnet plan as addresses in use`, async (t) => {
+    it(`when importing a spreadsheet of subnets, ippool treats ${what} as addresses in use`, async (t) => {
       const site = await startSite(t);
       await site.import(`Subnet,IP Range,Notes\n${rows}`, ...flags);
       assert.deepEqual(await site.held('end_ip'), held);
@@ -70,7 +70,7 @@ describe('ippool import of a subnet plan', () => {
     'IP Range,Status\n10.6.0.2-254,in use',
     'ip,hostname\n10.6.0.2-254,vpn',
   ]) {
-    it(`import treats the range below the header ${text.split('\n')[0]} as addresses in use`, async (t) => {
+    it(`import treats an address range as in use if the table's first line is "${text.split('\n')[0]}"`, async (t) => {
       const site = await startSite(t);
       await site.import(text);
       assert.deepEqual(await site.held('end_ip'), ['10.6.0.2 10.6.0.254']);
@@ -141,7 +141,7 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak', '10.6.0.7 ash', '10.6.0.8']);
   });
 
-  it('import names the addresses that it skips in JSON and in an inventory', async (t) => {
+  it('import reports additional addresses that it does not read from a JSON file or an Ansible inventory', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import('[{"ip":"10.6.0.5","ipv6":"fd00::5"}]'), /"ipv6" contains addresses/);
     const inventory = '[web] # front\nfir ansible_host=10.6.0.6 ip=10.6.0.6 ilo="10.6.0.106"';
@@ -194,7 +194,7 @@ describe('ippool import of a file without a usable row', () => {
     assert.match((await site.tryImport('ip', '--json', '--dry-run')).stderr, /^\{"warning":".*no row was understood/);
   });
 
-  it('import does not warn about rows that already exist', async (t) => {
+  it('repeating an import does not print the warning that no row was understood', async (t) => {
     const site = await startSite(t);
     for (const text of ['ip\n10.6.0.5', 'cidr\n10.7.0.0/24', 'subnet 10.8.0.0 netmask 255.255.255.0 {}']) {
       await site.import(text);

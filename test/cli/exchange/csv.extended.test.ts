@@ -50,7 +50,7 @@ describe('linesOfItems', () => {
     assert.deepEqual(list('[\n{"allocations":[1,2]},\n 3]', ''), [2, 3]);
   });
 
-  it('linesOfItems returns one line number for each element', () => {
+  it('linesOfItems returns as many line numbers as a random JSON list has elements', () => {
     fc.assert(
       fc.property(fc.array(fc.jsonValue()), (items) => {
         const text = JSON.stringify({ other: [1], items }, undefined, 1);

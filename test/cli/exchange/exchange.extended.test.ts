@@ -120,7 +120,7 @@ describe('ippool export and import', () => {
     }
   });
 
-  it('a CSV export and import restore the allocations of networks with equal CIDRs', async () => {
+  it('a CSV export and import restore each allocation to its own VRF if two VRFs have the same CIDR', async () => {
     for (const vrf of ['red', 'blue']) {
       const { id } = await client.networks.add({ cidr: '10.42.0.0/24', vrf });
       await client.allocations.create({ network: id, vm_id: `vm-${vrf}`, ip: '10.42.0.7' });
@@ -223,7 +223,7 @@ describe('ippool import', () => {
 });
 
 describe('ippool allocate --from', () => {
-  it('allocate --from allocates for each row, and names the rows that are refused', async () => {
+  it('allocate --from allocates an address for each valid row of a CSV file, and names the rows that are refused', async () => {
     const name = file('vms.csv', ['vm_id,hostname,ip', 'vm-a,a,', 'vm b,,', 'vm-c,,10.40.0.70', 'vm-d,,10.40.0.200']);
     const { code, stdout, stderr } = await run('allocate', '--from', name);
     assert.equal(code, 1);

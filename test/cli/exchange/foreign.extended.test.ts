@@ -97,7 +97,7 @@ describe("ippool import of NetBox's files", () => {
     );
   });
 
-  it('a NetBox import reports that it turned a VRF into a tag, but reports no such changes for rows that it skips', async () => {
+  it("a NetBox import reports that it turned a row's VRF into a tag, but reports no conversions for rows that it skips", async () => {
     const rows = ['address,vrf,tenant', '10.60.0.31/24,elsewhere,', '10.60.0.1/24,,R&D'];
     const { stdout } = await run('vrf.csv', rows.join('\n'), '--dry-run');
     assert.match(stdout, /^allocations +0 +1 +1 +0\nChanged line 2: .*vrf:elsewhere.*\nLeft out line 3: .*\nWould/m);
@@ -164,7 +164,7 @@ describe('ippool import of a spreadsheet', () => {
     assert.match(stdout, /^Imported 0 networks and 1 allocation \(2 left out\)$/m);
   });
 
-  it("import gives an ownerless address to the row's VM, and leaves its lease unchanged", async () => {
+  it("import assigns an already allocated address without an owner to the row's VM, and leaves the lease's expiry unchanged", async () => {
     const { ip, id } = await client.allocations.create({ network: 'default', ttl: 3600 });
     const { code, stdout } = await run('owners.csv', `ip,vm_id,expires_at\n${ip},vm-late,2036-01-01T00:00:00Z\n`);
     assert.deepEqual([code, stdout], [0, 'Imported 0 networks and 1 allocation\n']);
@@ -173,7 +173,7 @@ describe('ippool import of a spreadsheet', () => {
     assert.ok(Date.parse(found.expires_at ?? '') < Date.UTC(2036, 0));
   });
 
-  it('a VM can claim an address that was imported without an owner', async () => {
+  it('allocate gives a VM an address that was imported without an owner only with --claim', async () => {
     assert.equal((await run('printer.csv', 'ip,description\n10.60.0.77,printer\n')).code, 0);
     const args = ['allocate', '--ip', '10.60.0.77', '--vm', 'vm-77', '-q', '--server', server.url];
     assert.equal((await ippool(args)).code, 1);
@@ -191,7 +191,7 @@ describe('ippool import of a spreadsheet', () => {
     ['local.csv', 'ip,expires_at\n10.60.0.50,2027-02-01T12:00:00\n', /line 2 .*--utc-offset/],
   ];
   for (const [name, content, message] of refusals) {
-    it(`import refuses ${name} with exit code 1`, async () => {
+    it(`import refuses the invalid file ${name} with exit code 1, and names the cause`, async () => {
       const { code, stderr } = await run(name, content);
       assert.equal(code, 1, stderr);
       assert.match(stderr, message);

@@ -126,7 +126,7 @@ describe('ippool import of a list of machines', () => {
     });
   }
 
-  it('import prints no note about an additional NIC for a row that it refuses', async () => {
+  it("import prints no note about adding a second NIC if it refuses the row that repeats a VM's name", async () => {
     assert.equal((await site().tryImport(contentOf('01-same-name.csv'))).stdout, '');
   });
 
@@ -141,7 +141,7 @@ describe('ippool import of a list of machines', () => {
     assert.deepEqual([await site().added('name', 'vlan'), await site().all()], [added, []]);
   });
 
-  it("import takes mapped columns and ippool's own exports literally, without guessing", async () => {
+  it('import takes a VM ID literally, even "none" or a repeated one, if the column is mapped with --map or comes from ippool\'s export', async () => {
     await site().import(`VM,IP\nnone,${C}`, '--map', 'VM=vm_id');
     await site().import(contentOf('01-same-name.csv'), '--map', 'VM=vm_id');
     const held = [`${A} debian debian kvm1`, `${B} debian eth1 debian kvm2`, `${C} none none`];

@@ -122,7 +122,7 @@ describe('ippool import of an inventory', () => {
     });
   }
 
-  it('import takes nothing from an invalid or unknown inventory file', async (t) => {
+  it('import exits with 1 and imports nothing if a VM inventory file is invalid or of an unknown kind', async (t) => {
     const site = await start(t);
     for (const [input, message] of REFUSED) {
       const { code, stderr } = await site.tryImport(contentOf(input));
@@ -131,7 +131,7 @@ describe('ippool import of an inventory', () => {
     }
   });
 
-  it('import offers a command for each plausible reading of a file, and shows columns in a terminal', async (t) => {
+  it("if a file's columns are ambiguous, import --strict shows sample values and prints a command for each plausible interpretation", async (t) => {
     const site = await start(t);
     const { code, stderr } = await site.tryImport(`VM,Front,Back\nalder,${A},${B}`, '--strict');
     assert.deepEqual([code, await site.all()], [1, []]);
@@ -217,7 +217,7 @@ describe('an imported VM that starts with its old MACs', () => {
 });
 
 describe('a lease file that yields nothing', () => {
-  it('ippool explains why a lease file yields no addresses', async (t) => {
+  it('ippool observe explains why a DHCP lease file yields no addresses: empty, all expired, or an unsupported format', async (t) => {
     const site = await start(t);
     for (const [input, reason] of [
       ['16-expired.leases', /Warning: All leases .* have expired/],

@@ -26,7 +26,7 @@ describe('ippool import reads', () => {
     });
   }
 
-  it('import reads text in a code fence, and a number with an exponent', async (t) => {
+  it('import reads CSV or JSON wrapped in a Markdown code fence, and a VLAN written as 1.2E+01', async (t) => {
     const site = await startSite(t);
     await site.import('```csv\nVLAN,Subnet\n1.2E+01,10.7.0.0/24\n```\n');
     await site.import(`\`\`\`json\n${fixture('05-kea-global-router.json').toString()}\`\`\``);
@@ -87,7 +87,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.held('description', 'vm_id'), ['10.6.0.5 Spare', '10.6.0.6 Spare']);
   });
 
-  it('import reads cells merged across workbook rows as one record, and imports every address beside a merged VM cell', async (t) => {
+  it('import treats workbook rows with merged VM and IP cells as one entry, but imports each address if only the VM cell is merged', async (t) => {
     const site = await startSite(t);
     const Lab = [
       ['VM', 'IP', 'Rack'],
@@ -210,7 +210,7 @@ describe('a file that ippool does not read', () => {
       assert.match((await site.run(...command, site.write(fixture('11-zone.txt')))).stderr, /DNS zone file/);
   });
 
-  it('import does not mistake a table that quotes an unsupported file for that file', async (t) => {
+  it('import reads a table of addresses even if some of its text looks like a DNS zone, an Ansible inventory, or YAML', async (t) => {
     const site = await startSite(t);
     await site.import('IP\tNotes\n10.6.0.5\tfir IN A 10.6.0.5\n10.6.0.6\tansible_user=root');
     await site.import('Site: Lab\nFloor: 2\nIP:\n  10.6.0.7');

@@ -47,7 +47,7 @@ describe('ippool import of more rows than a request holds', () => {
     assert.match(await site.import(text), /Imported 0 networks and 30003 allocations \(20000 already there\)/);
   });
 
-  it('an import that needs several requests imports all rows', async (t) => {
+  it('an import of 50,001 addresses is sent in several requests, and all of them are imported', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import(sheetOf()), /takes 6 requests[^]*Imported 1 network and 50001 allocations\n$/);
     assert.equal((await site.run('allocate', '--vm', 'vm-50000', '-c', '10.7.0.0/16', '-q')).stdout, '10.7.195.82\n');

@@ -67,7 +67,7 @@ IP,Status,Hostname
     assert.deepEqual(await site.held('hostname'), ['10.7.0.5 fir', '10.7.0.7 oak']);
   });
 
-  it('import takes the network from a heading between rows', async (t) => {
+  it("import adds the network and gateway that a heading line between a sheet's address rows names", async (t) => {
     const site = await startSite(t);
     await site.import('Lab 10.7.0.0/24\nIP,Host\n10.7.0.5,fir\nDepot 10.8.0.0/24 (gateway 10.8.0.1.)\n10.8.0.5,oak');
     assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24', '10.8.0.0/24 10.8.0.1']);
@@ -124,7 +124,7 @@ describe('ippool import recognizes', () => {
     ['a host-record of dnsmasq', 'port=53\nhost-record=fir,10.6.0.5,300', '10.6.0.5 fir'],
     ['a host-record that repeats a dhcp-host', 'host-record=fir.lan,10.6.0.5\ndhcp-host=fir,10.6.0.5', '10.6.0.5 fir'],
   ] as const) {
-    it(`import recognizes ${what}`, async (t) => {
+    it(`import --strict reads the address and host name from ${what}`, async (t) => {
       const site = await startSite(t);
       await site.import(text, '--strict');
       assert.deepEqual(await site.held('hostname'), [held]);

@@ -72,7 +72,7 @@ describe('ippool account import', () => {
 });
 
 describe('ippool allocate --from', () => {
-  it('allocate --from maps columns, and names the rows that it skips', async (t) => {
+  it('allocate --from obeys --map, and names the rows that it skips as expired, empty, or a total', async (t) => {
     const site = await startSite(t);
     const file = site.write('Guests\nServer;Status;Disks\nfir;;1\noak;expired;2\n;;(SSD)\nTotal;;3');
     const { code, stderr } = await site.run('allocate', '--from', file, '--map', 'Server=vm_id');
@@ -80,7 +80,7 @@ describe('ippool allocate --from', () => {
     assert.match(stderr, /line 4: it is expired\n.*line 5: it has no value.*\n.*line 6: it is a total/);
   });
 
-  it('allocate --from allocates for the valid rows of single-line JSON', async (t) => {
+  it('allocate --from allocates for the valid entries of a one-line JSON list, and exits with 1 for the invalid entries', async (t) => {
     const site = await startSite(t);
     const { code } = await site.run('allocate', '--from', site.write('[{"vm_id":"a b"},null,{"vm_id":"fir"}]'));
     assert.deepEqual([code, await site.held('vm_id')], [1, ['10.6.0.2 fir']]);
@@ -113,7 +113,7 @@ describe('ippool observe', () => {
       ['Lab/default Lab', SUBNET, 'Lab/default/10.7.0.10 a b', 'Lab/default/10.7.0.11 c'],
     ],
   ] as const) {
-    it(`ippool observe reports ${what}`, async (t) => {
+    it(`ippool observe reports the expected subnets and addresses from this kind of file: ${what}`, async (t) => {
       const site = await startSite(t);
       const words = ['observe', '--name', 'lab', site.write(text)];
       const { stdout, stderr } = await site.run(...words, '--dry-run');
@@ -128,7 +128,7 @@ describe('ippool observe', () => {
     });
   }
 
-  it('ippool observe marks nothing as stale if a configuration includes other files', async (t) => {
+  it('ippool observe marks its report as incomplete if the DHCP configuration includes other files', async (t) => {
     const site = await startSite(t);
     const { stdout } = await site.run('observe', '--name', 'lab', site.write('include "hosts.conf";'), '--dry-run');
     assert.match(stdout, /"complete": false/);
@@ -138,7 +138,7 @@ describe('ippool observe', () => {
 describe('the file of a plan', () => {
   const HEAD = 'supernet: 10.7.0.0/16\nrequirements:\n';
 
-  it('a plan file may use any encoding, YAML block text, and numbers as names', async (t) => {
+  it('a subnet plan file may use any text encoding, YAML block text, and numbers as names', async (t) => {
     const { write } = await startSite(t);
     const text = `${HEAD}  - name: 007\n    purpose: Küche\n    count: 2\n    description: |\n      a\n      b\n`;
     for (const save of Object.values(SAVED))
@@ -155,7 +155,7 @@ describe('the file of a plan', () => {
     assert.equal(stdout.match(/\/24,network/g)?.length, 150, stderr);
   });
 
-  it('a plan file may have as many items as fit into memory', async (t) => {
+  it('a subnet plan file is not rejected as too large because of 260,000 commas in a comment', async (t) => {
     const { write } = await startSite(t);
     const commented = `# ${','.repeat(260_000)}\n${HEAD}  - { name: a, prefix_length: 24 }`;
     assert.equal(readPlan(write(commented)).requirements?.length, 1);

@@ -20,7 +20,7 @@ const sizesOf = ({ lines, repeated }: ImportPart) => [lines.networks?.length, li
 const network = (index: number) => ({ id: `n${index}` });
 
 describe('partsOf', () => {
-  it('a small export is imported in a single request', async () => {
+  it('an export file with 30,000 allocations is imported in a single request', async () => {
     const parts = await collect(
       records('networks', 2, network),
       records('allocations', 30_000, () => ({ network: 'n1' })),
@@ -28,7 +28,7 @@ describe('partsOf', () => {
     assert.deepEqual(parts.map(sizesOf), [[2, 30_000, 0]]);
   });
 
-  it('when an import is split into several requests, each request repeats the networks that its rows need', async () => {
+  it('when an import is split into several requests, each request repeats the networks that its allocations belong to', async () => {
     const parts = await collect(
       records('networks', 5, network),
       records('allocations', 90_000, (index) => ({ network: index < 80_000 ? 'n1' : 'n2' })),
@@ -41,7 +41,7 @@ describe('partsOf', () => {
     assert.deepEqual(parts.at(-1)?.request.networks, [{ id: 'n1' }, { id: 'n2' }]);
   });
 
-  it('a split import sends many networks before any rows', async () => {
+  it('an import with 1,500 networks sends the networks in requests of at most 1,000, before any allocations', async () => {
     const parts = await collect(
       records('networks', 1500, network),
       records('allocations', 10, () => ({ network: 'n1' })),
@@ -53,7 +53,7 @@ describe('partsOf', () => {
     ]);
   });
 
-  it('each part of a split import stays below the size limit of a request body', async () => {
+  it('when an import is split into several requests, each request stays below the size limit of a request body', async () => {
     const description = '网'.repeat(1000);
     const parts = await collect(
       records('networks', 1, network),

@@ -87,7 +87,7 @@ describe('ippool import of static hosts', () => {
     });
   }
 
-  it('import warns if an existing network lacks the gateway that the file specifies', async (t) => {
+  it('import prints the command that sets the gateway if the file specifies one and the existing network has none', async (t) => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: '10.7.0.0/24' });
     assert.match(await site.import(CONFIGURATIONS.libvirt), /network update 10.7.0.0\/24 --gateway 10.7.0.1\n/);

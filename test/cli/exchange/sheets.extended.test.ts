@@ -72,7 +72,7 @@ describe('ippool import of a sheet of addresses', () => {
     ],
     ['ip,Expires\n10.6.0.9,2035-04-03 12:00', /--utc-offset/, ['--utc-offset', '+01:00'], '2035-04-03T11:00:00.000Z'],
   ] as const) {
-    it(`import refuses an ambiguous sheet until ${flags.join(' ')} is given`, async (t) => {
+    it(`import refuses a sheet with an ambiguous column or date, and accepts the sheet with ${flags.join(' ')}`, async (t) => {
       const site = await startSite(t);
       const { code, stderr } = await site.tryImport(text);
       assert.deepEqual([code, await site.held()], [1, []]);
@@ -95,7 +95,7 @@ describe('ippool import of a sheet of addresses', () => {
     }
   });
 
-  it('import refuses a --map that has no effect', async (t) => {
+  it('import refuses a --map that is malformed, or names an unknown column or field', async (t) => {
     const site = await startSite(t);
     for (const choice of ['rack=hostname', 'ip=colour', 'ip'])
       assert.equal((await site.tryImport('ip\n10.6.0.9', '--map', choice)).code, 2, choice);

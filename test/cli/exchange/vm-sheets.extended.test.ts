@@ -22,7 +22,7 @@ describe('a sheet of VMs', () => {
     ]);
   });
 
-  it("import leaves a declared VM's hypervisor, host name, and other labels unchanged", async (t) => {
+  it("importing a row for a VM that already exists adds the row's label, but does not overwrite the VM's hypervisor or host name", async (t) => {
     const site = await startSite(t);
     await site.client.vms.set('web', {
       host: 'hv2',
@@ -47,7 +47,7 @@ describe('a sheet of VMs', () => {
     assert.deepEqual((await site.client.networks.get('lab')).labels, { team: 'qa' });
   });
 
-  it('import reports missing networks once, and adds only those that the user names', async (t) => {
+  it('import reports once that some addresses are in no network, and creates only the networks that --add-network names', async (t) => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: '10.9.0.0/25' });
     const rows = 'Gateway\n10.7.0.10,10.7.0.254\n10.7.0.11,\n10.8.1.5/23,\n10.9.0.200,\nfd00::5,';

@@ -59,7 +59,7 @@ describe('the files of ippool observe', () => {
       ['10.0.0.1', '10.0.0.2'],
     ],
   ] as const) {
-    it(`observe reads the leases of ${what}`, async () => {
+    it(`ippool observe reports only the addresses still in use from a DHCP lease file: ${what}`, async () => {
       assert.deepEqual(await idsIn(write('leases', text)), expected);
     });
   }

@@ -29,7 +29,7 @@ describe('adoptedSegment', () => {
     [xmlOf(''), { live: xmlOf('').replace('"24"', '"16"') }, /edited/],
   ] as const;
   for (const [xml, more, message] of refusals) {
-    it(`setup refuses to take over a libvirt network with ${message.source}`, () =>
+    it(`setup refuses to take over an unsupported libvirt network, with an error that matches ${message.source}`, () =>
       assert.throws(() => adopt(xml, more), { message }));
   }
 });

@@ -118,13 +118,13 @@ describe('adoption on a bridge', () => {
     assert.deepEqual(await site.client.networks.reservations('default'), []);
   });
 
-  it('a running VM whose address setup did not find gets no address at which setup saw another device', async (t) => {
+  it('after setup on a bridge, a running VM whose address was not found is not given an address that another device was seen using', async (t) => {
     const site = await start(t);
     await site.adopt([vm(1)], [seen(8, 100), seen(9, 101)], { leases: site.write(lease(9, 101)) });
     assert.equal(await site.allocate('uuid-1'), ip(102));
   });
 
-  it('setup reports a stopped VM that ippool has on another host, unless the VM is seen on the network', async (t) => {
+  it('setup advises vm move for a stopped local VM that ippool has recorded on another host, unless the VM is seen on the network', async (t) => {
     const site = await start(t);
     await site.import(`VM,IP,MAC,Hypervisor\nshop,${ip(11)},${mac(1)},HV2`);
     const notes = async (host: string, neighbors = []) =>
@@ -215,7 +215,7 @@ describe('adoption on a bridge', () => {
 });
 
 describe('adoption of a libvirt network', () => {
-  it("setup leaves an imported address with a VM's MAC unchanged, and stops if the address is recorded for another host", async (t) => {
+  it("setup changes nothing for an address that was already imported with a local VM's MAC, and stops if it is recorded for another host", async (t) => {
     const site = await start(t);
     const rows = [`shop,${ip(11)},${mac(1)},hv1`, `,${ip(12)},${mac(2)},`];
     await site.import(`VM,IP,MAC,Hypervisor\n${rows.join('\n')}`);

@@ -24,7 +24,7 @@ function plan(segment: object, flags: object, existing: object, more = {}) {
 }
 
 describe('the DNS domain of a setup', () => {
-  it('is dedicated by default only for a new network with vm.internal', () => {
+  it('setup treats a DNS domain as used only by ippool by default just for a new network with the domain vm.internal', () => {
     const create = (flags: object) =>
       newNetworkSegment(new Input(flags, []), { onHost: [], inService: [], bridges: [] }).dedicated_domain;
     assert.deepEqual([create({}), create({ domain: 'example.com' })], ['vm.internal', undefined]);
@@ -32,7 +32,7 @@ describe('the DNS domain of a setup', () => {
     assert.deepEqual(plan(nat, {}, network('vm.internal')), ['vm.internal', undefined, '']);
   });
 
-  it('changes in the record and the service when setup is repeated with another one', () => {
+  it('repeating setup with another --domain changes the DNS domain both in setup.json and in the service', () => {
     assert.deepEqual(plan(bridge(), { domain: 'B.test', ...FLAG }, network()), [
       'B.test',
       'b.test',
@@ -41,25 +41,25 @@ describe('the DNS domain of a setup', () => {
     assert.deepEqual(plan(bridge(), { domain: 'b.test' }, network('b.test')), ['b.test', undefined, '']);
   });
 
-  it("leaves the service's domain alone when a command is only repeated, and does not follow it", () => {
+  it('repeating setup with the same --domain neither overwrites nor adopts a DNS domain that was changed in the service meanwhile', () => {
     assert.deepEqual(plan(DEDICATED, { domain: 'a.test' }, network('com')), ['a.test', 'a.test', '']);
     assert.throws(() => plan(DEDICATED, FLAG, network('com')), /--dedicated-domain needs --domain/);
     assert.match(plan(DEDICATED, { domain: 'a.test', ...FLAG }, network('com'))[2], /a\.test instead of com$/);
   });
 
-  it('stops being dedicated when it changes, or on request', () => {
+  it('setup stops treating a DNS domain as used only by ippool when --domain changes, or with --no-dedicated-domain', () => {
     const [, dedicated, text] = plan(DEDICATED, { domain: 'b.test' }, network('a.test'));
     assert.equal(dedicated, undefined);
     assert.match(text, /repeat this command with --dedicated-domain\.$/);
     assert.deepEqual(plan(DEDICATED, { 'dedicated-domain': false }, network('a.test')), ['a.test', undefined, '']);
   });
 
-  it('must be valid, and must exist before it is dedicated', () => {
+  it('setup rejects a --domain that is not a DNS name, and --dedicated-domain without a DNS domain', () => {
     assert.throws(() => plan(bridge(), { domain: 'a/b' }, network()), /--domain must be a DNS name/);
     assert.throws(() => plan(bridge(), FLAG, network()), /--dedicated-domain needs --domain/);
   });
 
-  it('changes only for the selected segment of a host with several', () => {
+  it('on a host with several networks, setup changes the DNS domain only of the network that --name or --bridge selects', () => {
     const recorded = [bridge('vm.internal', { libvirt_network: 'ippool' }), DEDICATED];
     const change = (flags: object, selected?: object) =>
       plan(DEDICATED, flags, network('a.test'), { recorded, selected });
@@ -69,7 +69,7 @@ describe('the DNS domain of a setup', () => {
     assert.equal(change({ domain: 'b.test' }, { bridge: 'br0' })[0], 'b.test');
   });
 
-  it('is inherited by a new bridge if the network is marked for its current domain, and never by a libvirt network', () => {
+  it("setup of a new bridge, but not of a libvirt network, inherits --dedicated-domain if the service has it for the network's current DNS domain", () => {
     const [marked, isNew] = [network('a.test', 'a.test'), { recorded: [] }];
     assert.deepEqual(plan(bridge(), {}, marked, isNew).slice(0, 2), ['a.test', 'a.test']);
     for (const [, dedicated] of [

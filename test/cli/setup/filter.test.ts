@@ -15,7 +15,7 @@ describe('the port filter that setup chooses where none can work', () => {
     [undefined, /package nftables/],
     ['nft', /Open vSwitch/],
   ] as const)
-    it(`if VM ports cannot be filtered, setup turns filtering off by default and refuses a request for it: ${cause.source}`, async () => {
+    it(`if the host cannot filter VM traffic, setup leaves filtering off by default, and refuses --filter with the cause: ${cause.source}`, async () => {
       for (const flag of [undefined, 'off']) assert.deepEqual(await choose(nft, flag), {});
       for (const flag of ['report', 'enforce']) await assert.rejects(choose(nft, flag), cause);
     });

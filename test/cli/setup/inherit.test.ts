@@ -72,7 +72,7 @@ describe('a host that joins', () => {
       /^$/,
     ],
   ] as const)
-    it(`a hypervisor that joins a site ${title}`, async (t) => {
+    it(`when setup copies settings from the other hosts, a joining hypervisor ${title}`, async (t) => {
       t.mock.method(Nftables.prototype, 'check', async () => undefined);
       const { segment, filter, notes } = await inherit(SEGMENT, NETWORKS, joining(others, options));
       assert.deepEqual([segment.keep_dhcp, filter], expected);

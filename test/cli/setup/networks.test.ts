@@ -21,7 +21,7 @@ describe('placeSegment', () => {
     ['a bridge that another host has set up', SHARED, { isRemote: true, networks: [network()] }, 'default', []],
   ] as const;
   for (const [name, segment, site, vrf, created] of cases) {
-    it(`setup puts ${name} into the VRF ${vrf}`, () => {
+    it(`setup chooses the VRF ${vrf} for the network in this situation: ${name}`, () => {
       const placed = placeSegment(segment, { ...SITE, ...site });
       assert.deepEqual([placed.vrf, placed.created, placed.networks[0]?.unique_mac], [vrf, created, true]);
     });

@@ -72,7 +72,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     discard(folder);
   });
 
-  it("a cluster recovery chooses the local node's data over an older backup, and changes no file while it plans", async () => {
+  it("a cluster recovery restores the local node's data if it is newer than the backup, and choosing between them changes no file", async () => {
     const files = readdirSync(data);
     const { chosen, notes } = await choose();
     assert.equal(chosen.summary.allocations, 2);
@@ -129,7 +129,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     assert.deepEqual([chosen.summary.allocations, steps], [2, []]);
   });
 
-  it("a recovery compares the node's data with a cluster's backup by log position, and with a single server's backup by time", async () => {
+  it("to find the newer data, a recovery compares the node's data with a cluster's backup by log position, and with a single server's by time", async () => {
     const head = { ...backup.head, position: formatPosition(POSITION_GAP) };
     for (const [changes, allocations] of [
       [{ head }, 1],

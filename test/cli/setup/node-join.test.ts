@@ -46,7 +46,7 @@ describe("the version of a new node's etcd", () => {
       versions.map((version, index) => ({ node_id: `hv${index + 1}`, version })),
     );
 
-  it("a new node's etcd may have the oldest member's version or the next version", () => {
+  it('a node may join a cluster if its etcd has the minor version of the oldest member, or the next minor version', () => {
     assert.deepEqual(compare('3.5.16', '3.5.21', null), []);
     assert.deepEqual(compare('3.4.23', '3.5.16', '3.4.30'), []);
     assert.match(compare('3.5.16', '3.5.16', '3.4.23').join(), /node hv2 has 3\.4\.23.*upgrade/);

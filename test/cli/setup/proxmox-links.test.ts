@@ -18,14 +18,14 @@ describe('the VLAN that setup proxmox is asked for', () => {
     vlan('eth1.30', 'eth1', 30, 'vmbr1v30'),
   ];
 
-  it('setup proxmox identifies a VLAN by its parent and ID, whatever its name', () => {
+  it("setup proxmox finds a VLAN interface's bridge and tag, whatever the interface is named", () => {
     for (const [name, tag] of Object.entries({ 'vmbr0.20': 20, vlan21: 21, office: 22 }))
       assert.deepEqual(vlanOf(links, name), { bridge: 'vmbr0', tag });
     assert.deepEqual(vlanOf(links, 'vmbr1v30'), { bridge: 'vmbr1', tag: 30 });
     for (const name of ['vmbr0', 'eth0', 'typo']) assert.equal(vlanOf(links, name), undefined);
   });
 
-  it('setup proxmox requires that the VLAN exists and reaches the guests with its tag', () => {
+  it('setup proxmox rejects a VLAN interface that does not exist, or that guests with that VLAN tag would not reach', () => {
     assert.throws(() => vlanOf(links, 'vmbr0.30'), /does not exist/);
     assert.throws(() => vlanOf(links, 'vmbr0v20'), /must be vmbr0\.20/);
     assert.throws(() => vlanOf(links, 'vmbr1.20'), /must be vmbr1v20/);

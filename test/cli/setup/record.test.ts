@@ -10,7 +10,7 @@ import { readRecord, recordText } from '../../../src/cli/setup/record.ts';
 
 describe('setup.json', () => {
   for (const name of ['fixture-v0/setup.json', 'fixture-v1/setup.json']) {
-    it(`reading setup.json keeps every field of ${name}`, () => {
+    it(`reading and rewriting an older setup.json keeps every field: ${name}`, () => {
       const path = fileURLToPath(new URL(name, import.meta.url));
       const stored = JSON.parse(readFileSync(path, 'utf8'));
       assert.equal(stored.segments.length, 3);
@@ -23,7 +23,7 @@ describe('setup.json', () => {
     assert.deepEqual(JSON.parse(recordText(readRecord(path))), JSON.parse(readFileSync(path, 'utf8')));
   });
 
-  it('reading a version 3 setup.json keeps every field, and only keep_dhcp and vlan need version 3', () => {
+  it('reading a version 3 setup.json keeps every field, and version 3 is written only if keep_dhcp or vlan is set', () => {
     const path = fileURLToPath(new URL('fixture-v3/setup.json', import.meta.url));
     const record = readRecord(path);
     assert.deepEqual(JSON.parse(recordText(record)), JSON.parse(readFileSync(path, 'utf8')));
@@ -31,7 +31,7 @@ describe('setup.json', () => {
     assert.deepEqual(versions, [1, 3, 3]);
   });
 
-  it('keeps all of fixture-v4/setup.json, and needs that version only for a dedicated domain', () => {
+  it('reading a version 4 setup.json keeps every field, and version 4 is written only if --dedicated-domain is in use', () => {
     const path = fileURLToPath(new URL('fixture-v4/setup.json', import.meta.url));
     const record = readRecord(path);
     assert.deepEqual(JSON.parse(recordText(record)), JSON.parse(readFileSync(path, 'utf8')));

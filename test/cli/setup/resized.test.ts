@@ -19,7 +19,7 @@ it('setup refuses a network that gives each VM its own subnet, before anything c
   assert.throws(() => networkSetupSteps(segment, [network], admin), { code: 'usage', message: /its own subnet/ });
 });
 
-it('a repeated setup does not recreate a network that has been resized', async (t) => {
+it('repeating setup does not recreate a network with its original CIDR after the network has been resized', async (t) => {
   const { admin } = await startLan(t);
   await admin.networks.resize('lan', { cidr: '10.9.0.0/24' });
   const networks = [{ cidr: '10.9.0.0/29' }, { cidr: '10.8.0.0/29' }];

@@ -63,7 +63,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     assert.equal(await server.run(STATE), '');
   });
 
-  it('setup server --restore resumes after a failure, keeps the port, and declares no host dead', async () => {
+  it('setup server --restore can be repeated after a failure, keeps the port, and leaves declaring hosts dead to the operator', async () => {
     await server.run('mkdir -p /etc/ippool/.backup.env.tmp');
     await assertFails(server, `${RESTORE} copies`, /backup\.env/);
     const output = await server.run(`rmdir /etc/ippool/.backup.env.tmp; ${RESTORE} copies`);

@@ -70,13 +70,13 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
     );
   });
 
-  it('the settings of setup server survive setup upgrade', async () => {
+  it('after setup upgrade, a new VM still starts, and repeating setup server finds nothing to change', async () => {
     await host.run('ippool setup upgrade');
     await startNewVm(host, 4);
     assert.match(await host.run(SETUP), /^Nothing to do/);
   });
 
-  it('setup server reconnects the agent after the CA is lost', async () => {
+  it("if the server's TLS folder with its CA is deleted, repeating setup server reconnects the agent, and a new VM starts", async () => {
     await host.run(`rm -r /var/lib/ippool/tls; ${SETUP}; ippool stats`);
     await startNewVm(host, 5);
   });
@@ -127,7 +127,7 @@ describe('ippool setup server before setup libvirt', { skip }, () => {
     assert.equal(await listenerOf(host, 9000), '0.0.0.0:9000');
   });
 
-  it('setup libvirt finds the service after setup server, even without a login', async () => {
+  it("after setup server, setup libvirt finds the local service even if root's saved login is deleted", async () => {
     await host.run('rm .config/ippool/login.json; ippool setup libvirt');
     await startNewVm(host, 1);
     assert.deepEqual(JSON.parse(await host.run(`${SETUP} --json`)).steps, ['Log root in to https://127.0.0.1:9000']);
@@ -166,7 +166,7 @@ describe('ippool setup server after a restore', { skip }, () => {
 describe('ippool setup server on Proxmox', { skip }, () => {
   const PROXMOX = 'ippool setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.110 --gateway 10.1.0.1';
   for (const [order, commands] of Object.entries({ before: [SETUP, PROXMOX], after: [PROXMOX, SETUP] })) {
-    it(`setup server works ${order} setup proxmox, on a node that also has IPv6`, async (t) => {
+    it(`a Proxmox VM gets its address if setup server runs ${order} setup proxmox, and the service also answers over IPv6`, async (t) => {
       const node = await makeNode('pve1');
       t.after(() => node.stop());
       await node.run(

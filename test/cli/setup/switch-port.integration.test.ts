@@ -44,7 +44,7 @@ describe('setup with an interface of Open vSwitch', () => {
       assert.deepEqual(await onProxmox(name), { bridge: 'vmbr0', tag });
   });
 
-  it('setup refuses any other Open vSwitch port, and gives the remedy', async () => {
+  it('setup refuses an Open vSwitch port that it cannot serve guests on, and says what to configure instead', async () => {
     await assert.rejects(onProxmox('mgmt'), /Give vmbr0 an address/);
     await assert.rejects(refuseSwitchPort(programs, links, 'vmbr0v30'), /ovs-vsctl add-br NAME vmbr0 30/);
   });
