@@ -20,7 +20,8 @@ function upward(rows: [string, string[]][]): string[] {
 }
 
 describe('the import tables', () => {
-  it('each part of src/ may import only the parts listed before it', () => assert.deepEqual(upward(PARTS), []));
+  it("each part of src/ may import only the parts that come before it in the architecture's ordered list", () =>
+    assert.deepEqual(upward(PARTS), []));
 
   it('each folder of src/service may import only from the folders listed before it', () =>
     assert.deepEqual(upward(Object.entries(ROOMS)), []));

@@ -4,7 +4,7 @@ import { PoolError } from '../src/errors.ts';
 import { EngineError } from '../src/store/replicated/engine.ts';
 import { FenceLost } from '../src/store/replicated/fence.ts';
 
-it('an error of one class is a PoolError, but not an instance of another error class', () => {
+it('an instance of a PoolError subclass passes instanceof for PoolError, but not for a sibling subclass', () => {
   const errors = [new PoolError('internal', 'text'), new EngineError('unknown', 'text'), new FenceLost(undefined)];
   const of = (kind: abstract new (...args: never[]) => Error) => errors.map((error) => error instanceof kind);
   assert.deepEqual(of(PoolError), [true, true, true]);

@@ -56,7 +56,7 @@ describe('serve --tls-auto', () => {
   });
 
   it(
-    '--tls-auto renews without a restart when the clock jumps two years, for clients with either time',
+    'a --tls-auto server renews its certificate without a restart after the clock jumps two years, and clients on the old time still connect',
     { timeout: LIMIT_MS },
     async (t) => {
       const dir = folder(t);
@@ -110,7 +110,7 @@ describe('serve --tls-auto', () => {
 });
 
 describe('RenewingCertificate', () => {
-  it('the certificate is renewed after 30 days, after the clock goes back, and for a new address', async (t) => {
+  it("the --tls-auto certificate is renewed after 30 days, after the clock goes back, and when the machine's address changes", async (t) => {
     let [now, address] = [20_000 * DAY, '192.0.2.1'];
     const options = { files: new ServerTls({}), names: () => [address], now: () => now };
     const certificate = await RenewingCertificate.issue({ authority: await openAuthority(folder(t)), ...options });
@@ -126,7 +126,7 @@ describe('RenewingCertificate', () => {
     assert.equal(new X509Certificate(certificate.current.cert!).subjectAltName, 'IP Address:192.0.2.2');
   });
 
-  it("the server's certificate keeps a vanished IP address until the next regular renewal", async (t) => {
+  it('the --tls-auto certificate keeps an IP address that the machine no longer has until the next regular renewal', async (t) => {
     let [now, addresses] = [20_000 * DAY, ['192.0.2.1', '192.0.2.2']];
     const options = { names: () => addresses, now: () => now };
     const certificate = await RenewingCertificate.issue({ authority: await openAuthority(folder(t)), ...options });
@@ -140,7 +140,7 @@ describe('RenewingCertificate', () => {
 });
 
 describe('openAuthority', () => {
-  it('only one CA and private key are created, even if several nodes start at once', async (t) => {
+  it('--tls-auto creates only one CA and private key, even if several nodes start at once', async (t) => {
     const dir = join(folder(t), 'data', 'tls');
     const all = await Promise.all([1, 2, 3].map(() => openAuthority(dir)));
     assert.equal(new Set([...all, await openAuthority(dir)].map(({ certificate }) => certificate)).size, 1);
@@ -148,7 +148,7 @@ describe('openAuthority', () => {
     assert.equal(statSync(join(dir, 'ca.key')).mode & 0o777, 0o600);
   });
 
-  it('a CA is never replaced if its key is mismatched, damaged, or missing', async (t) => {
+  it("--tls-auto never replaces its CA if the CA's key is mismatched, damaged, or missing", async (t) => {
     const [dir, other] = [folder(t), folder(t)];
     const { certificate } = await openAuthority(dir);
     await openAuthority(other);

@@ -15,7 +15,7 @@ describe('bench options', () => {
     assert.deepEqual(parsed('cluster --quick http cluster').suites, ['cluster', 'http']);
   });
 
-  it('the benchmark parses its flags', () => {
+  it('the benchmark command reads --rounds, --seconds, --connections, and its other flags into options', () => {
     const text =
       '--rounds 3 --seconds 0.5 --connections 1,64 --callers 8 --kills 2 --allocations 1000000 --folder a --out b --json';
     const { rounds, seconds, connections, callers, kills, allocations, folder, out, format } = parsed(text);
@@ -54,7 +54,8 @@ describe('bench options', () => {
     ['htp', /htp: no suite; there are http, /],
     ['constructor', /constructor: no suite/],
   ] as const) {
-    it(`the benchmark refuses ${text}`, () => assert.throws(() => parsed(text), named));
+    it(`the benchmark command refuses the arguments "${text}", and names what is wrong`, () =>
+      assert.throws(() => parsed(text), named));
   }
 
   it("the benchmark's help explains its usage, and names every suite", () => {

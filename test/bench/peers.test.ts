@@ -42,25 +42,25 @@ drops ratio: 0.000 %
 `;
 
 describe('bench peers: the output of the programs', () => {
-  it('the peer benchmark parses the output of pgbench', () => {
+  it('the benchmark against other products parses the output of pgbench', () => {
     assert.deepEqual(parsePgbench(PGBENCH), { transactions: 3726, rate: 3726.210946 });
     assert.throws(() => parsePgbench(PGBENCH.replace('transactions: 0 ', 'transactions: 1 ')));
     assert.throws(() => parsePgbench('connection refused'));
   });
 
-  it('the peer benchmark parses the output of perfdhcp, and counts the drops of both exchanges', () => {
+  it('the benchmark against other products parses the output of perfdhcp, and counts the dropped packets of both DHCP exchanges', () => {
     assert.deepEqual(parsePerfdhcp(PERFDHCP(0, 0)), { rate: 999.377, leases: 2999, drops: 0 });
     assert.deepEqual(parsePerfdhcp(PERFDHCP(2, 3)), { rate: 999.377, leases: 2996, drops: 5 });
     assert.throws(() => parsePerfdhcp('Running: perfdhcp'));
   });
 
-  it('the peer benchmark reads the elapsed and CPU time of calls, excluding the shell', () => {
+  it('the benchmark against other products reads the elapsed and CPU time of commands, excluding the shell that runs them', () => {
     const output = '10.1.0.2\n\n1000.250000 1002.500000\n0m9.000s 0m9.000s\n1m0.250s 0m0.500s\n';
     assert.deepEqual(parseTimes(output), { elapsed: 2250, cpu: 60_750 });
     assert.throws(() => parseTimes('10.1.0.2\n'));
   });
 
-  it('the peer benchmark counts writes and syncs in the output of strace', () => {
+  it('the benchmark against other products counts writes and syncs in the output of strace', () => {
     const trace = [
       '12 openat(AT_FDCWD, "/data/10.1.0.2", O_WRONLY|O_CREAT|O_EXCL|O_CLOEXEC, 0644) = 3',
       '12 write(3, "vm-1\\r\\neth0", 10)   = 10',
@@ -79,7 +79,7 @@ describe('bench peers: the output of the programs', () => {
     assert.equal(kept({ writes: 0, syncs: 0 }), 'not determined');
   });
 
-  it('the peer benchmark finds the times of exited children after any process name', () => {
+  it("the benchmark reads the CPU time of a process's exited children, whatever characters the process name contains", () => {
     const stat = '7 (a) b (c) S 1 7 7 0 -1 4194560 1 2 3 4 11 12 13 14 20 0 1 0 5';
     assert.equal(reapedTicks(stat), 27);
   });
@@ -102,7 +102,7 @@ describe('bench peers: the table', () => {
     for (const other of [own, open]) assert.ok(Number.isNaN(other?.cases[0]?.ratio.median));
   });
 
-  it('the peer table describes each peer, and says why a peer is missing', () => {
+  it("the benchmark's comparison table describes each other product, and says why a product was left out", () => {
     const figures = figuresOf(ippool, [measured('a', [50, 50, 50], 1)]);
     const text = asMarkdown(peersTable(figures, ['Left out: b: no such package'], options));
     assert.match(

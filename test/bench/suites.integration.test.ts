@@ -231,13 +231,13 @@ describe('bench', { concurrency: 2 }, () => {
     for (const table of TREE) assertTable(report, table);
   });
 
-  it('the benchmark measures planning, applying a plan under load, and reading a year of data', async () => {
+  it('the benchmark measures planning subnets, applying a subnet plan under load, and reading a year of data', async () => {
     const report = await reportOf('plan');
     const [, added, withoutRoom, , , failed] = rowsOf(report, 'Applying a plan')[0] ?? [];
     assert.deepEqual([added, withoutRoom, failed], ['4', '0', '0']);
   });
 
-  it('the benchmark measures a provider sync, allocation during the sync, and the diff', async () => {
+  it("the benchmark measures syncing cloud accounts, allocating during the sync, and comparing the result with ippool's data", async () => {
     const report = await reportOf('discovery');
     assertTable(report, { heading: 'Syncing 2 accounts', rows: ['first', 'unchanged'], columns: 6 });
     assertTable(report, { heading: 'Allocating during', rows: ['without', 'during', 'during ÷ without'], columns: 5 });
@@ -279,16 +279,20 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(report, { heading: "The service's CPU", rows: ['its own guests', 'every address'], columns: 3 });
   });
 
-  it('the benchmark measures what a change costs dnsmasq', { skip: missingHost() }, async () => {
-    const { code, stdout, stderr } = await bench('dnsmasq', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    assert.match(stdout, /a first start( +\| +\d[^|]*){4}\|/);
-    const rows = ['only ippool.conf', 'with a domain setting'].flatMap((name) => [
-      `${name} consecutive`,
-      `${name} scattered`,
-    ]);
-    assertTable(stdout, { heading: 'DNS during', rows, columns: 5, names: 2 });
-  });
+  it(
+    'the benchmark measures how changing allocations affects the DNS answers of dnsmasq',
+    { skip: missingHost() },
+    async () => {
+      const { code, stdout, stderr } = await bench('dnsmasq', '--quick', '--markdown');
+      assert.equal(code, 0, stderr);
+      assert.match(stdout, /a first start( +\| +\d[^|]*){4}\|/);
+      const rows = ['only ippool.conf', 'with a domain setting'].flatMap((name) => [
+        `${name} consecutive`,
+        `${name} scattered`,
+      ]);
+      assertTable(stdout, { heading: 'DNS during', rows, columns: 5, names: 2 });
+    },
+  );
 
   it('the benchmark compares the CNI plugin with host-local', async () => {
     const { code, stdout, stderr } = await bench('cni', '--quick', '--markdown');
@@ -325,7 +329,7 @@ describe('bench', { concurrency: 2 }, () => {
     );
   }
 
-  it('the benchmark names an invalid argument', async () => {
+  it('the benchmark command exits with 2 and names the argument if --rounds is not a number', async () => {
     const { code, stdout, stderr } = await bench('--rounds', 'many');
     assert.equal(code, 2);
     assert.equal(stdout, '');
@@ -335,16 +339,20 @@ describe('bench', { concurrency: 2 }, () => {
   // The remaining suites take minutes of CPU time even with --quick, so they run only at full size.
   if (sized(true, false)) return;
 
-  it('the benchmark measures a cluster', { skip: missingEtcd() }, async () => {
-    const results = mkdtempSync(join(tmpdir(), 'bench-out-'));
-    const { code, stdout, stderr } = await bench('cluster', '--quick', '--markdown', '--out', results);
-    assert.equal(code, 0, stderr);
-    for (const table of CLUSTER) assertTable(stdout, table);
-    const names = ['contention-anew', 'contention-rate', 'duplicates', 'rates', 'recovery'];
-    const files = ['cluster.json', 'cluster.md', ...names.map((name) => `cluster-${name}.svg`)];
-    assert.deepEqual(readdirSync(results).sort(), files.sort());
-    rmSync(results, { recursive: true });
-  });
+  it(
+    'the cluster benchmark runs against etcd, prints its tables, and saves the results and plots',
+    { skip: missingEtcd() },
+    async () => {
+      const results = mkdtempSync(join(tmpdir(), 'bench-out-'));
+      const { code, stdout, stderr } = await bench('cluster', '--quick', '--markdown', '--out', results);
+      assert.equal(code, 0, stderr);
+      for (const table of CLUSTER) assertTable(stdout, table);
+      const names = ['contention-anew', 'contention-rate', 'duplicates', 'rates', 'recovery'];
+      const files = ['cluster.json', 'cluster.md', ...names.map((name) => `cluster-${name}.svg`)];
+      assert.deepEqual(readdirSync(results).sort(), files.sort());
+      rmSync(results, { recursive: true });
+    },
+  );
 
   it('the benchmark measures nodes on PostgreSQL', { skip: missingPostgres() }, async () => {
     const { code, stdout, stderr } = await bench('postgres', '--quick', '--markdown');
@@ -352,12 +360,16 @@ describe('bench', { concurrency: 2 }, () => {
     for (const table of POSTGRES) assertTable(stdout, table);
   });
 
-  it('the benchmark measures replacing VMs in a cluster', { skip: missingEtcd() }, async () => {
-    const { code, stdout, stderr } = await bench('churn', '--quick', '--allocations', '200', '--markdown');
-    assert.equal(code, 0, stderr);
-    for (const table of CHURN) assertTable(stdout, table);
-    assert.match(stdout, /Failed requests: 0\./);
-  });
+  it(
+    'the benchmark measures a cluster whose VMs are continually replaced, and no request fails',
+    { skip: missingEtcd() },
+    async () => {
+      const { code, stdout, stderr } = await bench('churn', '--quick', '--allocations', '200', '--markdown');
+      assert.equal(code, 0, stderr);
+      for (const table of CHURN) assertTable(stdout, table);
+      assert.match(stdout, /Failed requests: 0\./);
+    },
+  );
 
   it('the benchmark measures the console in a browser', async () => {
     const { code, stdout, stderr } = await bench('console', '--quick', '--markdown');
@@ -416,17 +428,21 @@ describe('bench', { concurrency: 2 }, () => {
     assert.match(stdout, /IPv6 packet with enforce.*\d/);
   });
 
-  it('the benchmark compares products, with one process per call', { skip: missingChroot('libvirt') }, async () => {
-    const { code, stdout, stderr } = await bench('peers', '--only', 'calls', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    assert.deepEqual(stdout.match(/^Left out: .*/gm), null);
-    const rows = rowsOf(stdout, 'One process for each call');
-    assert.deepEqual(
-      rows.map(([name = '', , synced]) => `${name.split(' ').at(-1)} ${synced}`),
-      ['curl yes', 'psql yes', 'psql yes', 'etcdctl yes', 'host-local no', 'virsh yes'],
-    );
-    for (const row of rows) for (const cell of row.slice(3)) assert.match(cell, /^\d/, row.join(' | '));
-  });
+  it(
+    'the benchmark compares ippool with PostgreSQL, etcd, host-local, and libvirt, starting one client process for each call',
+    { skip: missingChroot('libvirt') },
+    async () => {
+      const { code, stdout, stderr } = await bench('peers', '--only', 'calls', '--quick', '--markdown');
+      assert.equal(code, 0, stderr);
+      assert.deepEqual(stdout.match(/^Left out: .*/gm), null);
+      const rows = rowsOf(stdout, 'One process for each call');
+      assert.deepEqual(
+        rows.map(([name = '', , synced]) => `${name.split(' ').at(-1)} ${synced}`),
+        ['curl yes', 'psql yes', 'psql yes', 'etcdctl yes', 'host-local no', 'virsh yes'],
+      );
+      for (const row of rows) for (const cell of row.slice(3)) assert.match(cell, /^\d/, row.join(' | '));
+    },
+  );
 
   it('the benchmark measures how long each API operation holds up the address requests of hypervisor hooks', async () => {
     const { code, stdout, stderr } = await bench('isolation', '--quick', '--markdown');

@@ -43,7 +43,7 @@ describe('npm run check', () => {
     assert.equal(check('--since', 'unknown').status, 2);
   });
 
-  it('npm run check passes a correct change, and then finds a mistake of each kind despite its caches', (t) => {
+  it('npm run check passes a correct change, and then fails every step for a faulty change despite the caches of the first run', (t) => {
     const { write, check } = makeProject(t);
     write({ 'src/net/size.ts': 'export const SIZE = 2;\n', '--version.js': '', 'a; $HOME.json': '{}\n' });
     const correct = check();

@@ -22,7 +22,7 @@ describe('the steps of npm run check', () => {
     'src/http/deleted.ts': ['types', 'unused code', 'tests'],
     'link.json': ['tests'],
   })) {
-    it(`npm run check runs ${names.join(', ')} for ${path}`, (t) => {
+    it(`npm run check runs the steps ${names.join(', ')} when ${path} has changed`, (t) => {
       const { root } = makeRepository(t, FILES);
       symlinkSync('README.md', join(root, 'link.json'));
       assert.deepEqual(
@@ -63,7 +63,7 @@ describe('the tests of npm run check', () => {
     'src/pool/deleted/a.ts': ['faults', 'pool'],
     'test/http/limits/fixtures/a.json': ['http/limits'],
   })) {
-    it(`npm run check runs ${['the general tests', ...folders].join(', ')} for ${path}`, (t) => {
+    it(`npm run check selects ${['the general tests', ...folders].join(', ')} when ${path} has changed`, (t) => {
       assert.deepEqual(quickTestsOf(makeRepository(t, FILES).root, [path]), ['.', 'docs', ...folders].map(testIn));
     });
   }

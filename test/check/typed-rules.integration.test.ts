@@ -68,7 +68,7 @@ function lint(t: TestContext, files: Record<string, string>): string[] {
 }
 
 describe('the lint rules that need types', () => {
-  it('every type-aware rule of strictTypeChecked has an example violation', () => {
+  it("the linter's test has a sample violation for every type-aware rule of typescript-eslint's strictTypeChecked", () => {
     const rules = tseslint.configs.strictTypeCheckedOnly
       .flatMap((config) => Object.keys(config.rules ?? {}))
       .flatMap((name) => name.split('@typescript-eslint/').slice(1));

@@ -39,7 +39,7 @@ class NaiveSet {
 
 describe('Bitset', () => {
   for (const size of SIZES) {
-    it(`a Bitset of ${size} offsets behaves like a Set`, () => {
+    it(`random operations on a Bitset of size ${size} give the same results as a reference Set`, () => {
       fc.assert(
         fc.property(fc.array(step(size), { maxLength: 60 }), (steps) => {
           const set = new Bitset(size);
@@ -58,7 +58,7 @@ describe('Bitset', () => {
       );
     });
 
-    it(`a Bitset finds the only gap in ${size} offsets, wherever it is`, () => {
+    it(`a Bitset of size ${size} finds its only member, wherever the member is`, () => {
       const set = new Bitset(size);
       for (const hole of edges(size)) {
         set.add(hole);
@@ -69,7 +69,7 @@ describe('Bitset', () => {
       assert.equal(set.count, 0);
     });
 
-    it(`a full Bitset of ${size} offsets finds every offset`, () => {
+    it(`a full Bitset of size ${size} finds the one member that is removed, wherever it was`, () => {
       const set = new Bitset(size);
       set.addRange(0, size - 1);
       assert.equal(set.count, size);
@@ -106,7 +106,7 @@ describe('Bitset', () => {
     assert.equal(set.next(2 ** 32), undefined);
   });
 
-  it('a Bitset for a /8 skips empty words on every level', () => {
+  it('a Bitset with 2^24 members finds the next member and the next gap after a large range is deleted', () => {
     const size = 2 ** 24;
     const set = new Bitset(size);
     set.addRange(0, size - 1);

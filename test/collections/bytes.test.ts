@@ -28,7 +28,7 @@ const text = fc.oneof(
 );
 
 describe('bytes', () => {
-  it('the byte reader returns values in the order in which they were written', () => {
+  it('ByteReader returns the values that ByteWriter wrote, in the same order', () => {
     const writer = new ByteWriter();
     fc.assert(
       fc.property(fc.array(fc.oneof(whole, text), { maxLength: 8 }), fc.nat(7), (values, start) => {
@@ -44,7 +44,7 @@ describe('bytes', () => {
     );
   });
 
-  it('the byte reader compares a text in place, and continues after it', () => {
+  it('ByteReader.isText compares the encoded string with a given one, and advances past the string either way', () => {
     const texts = ['', 'a', 'b', 'ab', 'ā', 'aā', 'é', 'x'.repeat(64), `${'x'.repeat(63)}y`];
     const writer = new ByteWriter();
     for (const text of texts) writer.text(text);
@@ -58,7 +58,7 @@ describe('bytes', () => {
     assert.equal(reader.at, writer.at);
   });
 
-  it('the byte encoding uses one byte for a small number, and one per character for most texts', () => {
+  it('ByteWriter uses one byte for a small number, and one byte per character for an ASCII string', () => {
     const writer = new ByteWriter();
     assert.deepEqual(
       [0n, 127n, 128n, -128n, -129n, 2n ** 24n - 3n, 2n ** 64n].map((value) => writer.whole(value)),

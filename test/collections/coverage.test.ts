@@ -11,7 +11,7 @@ const span = fc
 const steps = fc.array(fc.record({ span, undo: fc.boolean(), which: fc.nat(50) }), { maxLength: 60, size: 'max' });
 
 describe('collections.Coverage', () => {
-  it('Coverage tracks the union of overlapping ranges, and finds the highest-ranked range', () => {
+  it('after random additions and removals, Coverage returns the union of its ranges, and the highest-ranked range at a position', () => {
     fc.assert(
       fc.property(steps, fc.nat(SPACE), (all, from) => {
         const coverage = new Coverage(({ offset, last }) => Number(last - offset));

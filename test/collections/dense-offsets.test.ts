@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { DenseOffsets } from '../../src/collections/dense-offsets.ts';
 
 describe('DenseOffsets', () => {
-  it('DenseOffsets fills and empties 2^24 offsets at once, and finds the only gap', () => {
+  it('the integer set DenseOffsets adds and removes 2^24 members as one range, and finds the only missing member', () => {
     const low = -(2n ** 23n);
     const set = new DenseOffsets(low, 2n ** 24n);
     set.add(low, -low - 1n);

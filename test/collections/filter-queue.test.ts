@@ -5,7 +5,7 @@ import FlatQueue from 'flatqueue';
 import { filterQueue } from '../../src/collections/filter-queue.ts';
 
 describe('filterQueue', () => {
-  it('filterQueue keeps exactly the accepted items, in the order of their priorities', () => {
+  it('filterQueue returns a priority queue that keeps exactly the items that pass the predicate, still in priority order', () => {
     const priorities = fc.array(fc.integer({ min: 0, max: 30 }), { maxLength: 100, size: 'max' });
     fc.assert(
       fc.property(priorities, fc.nat(100), fc.integer({ min: 1, max: 4 }), (all, removed, every) => {

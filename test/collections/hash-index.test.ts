@@ -7,7 +7,7 @@ import { sized } from '../support/size.ts';
 
 describe('HashIndex', () => {
   for (const seed of [0, 12_345]) {
-    it(`HashIndex behaves like a list of pairs, seed ${seed}`, () => {
+    it(`random operations on a HashIndex give the same results as a reference model, seed ${seed}`, () => {
       // Texts of one shard and one home slot come up all the time, so that probes run into each other and around the end.
       const texts = fc.oneof(fc.constantFrom(...crowd(seed)), fc.string({ maxLength: 3 }));
       const step = fc.tuple(fc.constantFrom('add', 'add', 'delete', 'look'), texts, fc.nat());

@@ -61,7 +61,7 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 for (const [name, make] of Object.entries(kinds)) {
   describe(`intervals: ${name}`, () => {
     for (const low of lows) {
-      it(`an interval table behaves like a sorted array, starting at ${String(low)}`, () => {
+      it(`random operations on an interval table give the same results as a sorted array, with positions starting at ${String(low)}`, () => {
         fc.assert(
           fc.property(fill, fc.array(step, { maxLength: 50 }), (order, steps) => {
             const [table, model] = filled(make(low), low, order);
@@ -99,7 +99,7 @@ for (const [name, make] of Object.entries(kinds)) {
       });
     }
 
-    it('an interval table holds nothing outside its range, and finds entries from far below it', () => {
+    it('an interval table holds no entry at positions far outside its bounds, and a search from far below finds the first entry', () => {
       const table = make(0n);
       assert.equal(table.next(-(2n ** 112n)), undefined);
       table.delete({ offset: 3n, last: 3n });
@@ -116,7 +116,7 @@ for (const [name, make] of Object.entries(kinds)) {
 }
 
 describe('makeIntervals', () => {
-  it('makeIntervals keeps up to 2^24 offsets in pages, and larger spaces in a sorted table', () => {
+  it('makeIntervals keeps intervals in PagedIntervals for up to 2^24 positions, and in SortedIntervals for more', () => {
     const bounds = { offset: BigInt, last: BigInt };
     assert.ok(makeIntervals(0n, 2n ** 24n, bounds) instanceof PagedIntervals);
     assert.ok(makeIntervals(0n, 2n ** 24n + 1n, bounds) instanceof SortedIntervals);

@@ -39,7 +39,7 @@ const step: fc.Arbitrary<Step> = fc
 for (const [name, make] of Object.entries(kinds)) {
   describe(`offsets: ${name}`, () => {
     for (const low of lows) {
-      it(`an offset set behaves like an array of booleans, starting at ${String(low)}`, () => {
+      it(`random operations on a set of address offsets give the same results as an array of booleans, starting at ${String(low)}`, () => {
         fc.assert(
           fc.property(fc.array(step, { maxLength: 120 }), fc.boolean(), (steps, combed) => {
             const set = make(low, BigInt(SIZE));
@@ -61,7 +61,7 @@ for (const [name, make] of Object.entries(kinds)) {
       });
     }
 
-    it('an offset set treats every offset outside its range as a gap', () => {
+    it('a set of address offsets treats every offset outside its bounds as absent', () => {
       const set = make(-5n, 10n);
       set.add(-(2n ** 112n), 2n ** 112n);
       assert.equal(set.count, 10n);
@@ -79,7 +79,7 @@ for (const [name, make] of Object.entries(kinds)) {
 }
 
 describe('makeOffsets', () => {
-  it('makeOffsets keeps up to 2^24 offsets as bits, and larger spaces as runs', () => {
+  it('makeOffsets keeps a set of up to 2^24 integers as a bitmap, and a larger set as a list of ranges', () => {
     assert.ok(makeOffsets(0n, 2n ** 24n) instanceof DenseOffsets);
     assert.ok(makeOffsets(0n, 2n ** 24n + 1n) instanceof SparseOffsets);
   });

@@ -6,7 +6,7 @@ import { NumberedIntervals } from './numbered-intervals.ts';
 const pagesOf = (low: bigint, size: bigint) => new NumberedIntervals((bounds) => new PagedIntervals(low, size, bounds));
 
 describe('Pages', () => {
-  it('paged intervals yield an interval that spans many pages once, from any starting point', () => {
+  it('iterating PagedIntervals yields an interval only once even if it spans many pages, from any starting point', () => {
     const pages = pagesOf(-10n, 2n ** 16n);
     const long = { offset: 1000n, last: 40_000n };
     const after = { offset: 40_001n, last: 40_001n };
@@ -28,7 +28,7 @@ describe('Pages', () => {
     assert.deepEqual([...pages.from(-10n)], [short]);
   });
 
-  it('paged intervals find lone entries at both ends of 2^24 offsets', () => {
+  it('PagedIntervals finds its only two entries at the first and last of 2^24 positions', () => {
     const low = -(2n ** 23n);
     const pages = pagesOf(low, 2n ** 24n);
     const first = { offset: low, last: low };

@@ -50,7 +50,7 @@ describe('RepeatedHashes', () => {
     );
   });
 
-  it('RepeatedHashes scans all lists once for a hash that is new, and not at all for a known hash', () => {
+  it('the duplicate finder RepeatedHashes rescans all lists once if a changed list has a new hash, and not at all otherwise', () => {
     const hashes = new RepeatedHashes();
     const EACH = 250;
     const valuesOf = (index: number) => Array.from({ length: EACH }, (_, n) => 1000 + EACH * index + n);
@@ -61,7 +61,7 @@ describe('RepeatedHashes', () => {
     assert.deepEqual(passes, [0, 1]);
   });
 
-  it('RepeatedHashes reports its extra work when many hashes repeat, as with two addresses per VM', () => {
+  it('the duplicate finder RepeatedHashes counts the extra work in its result when many hashes repeat, as with two addresses per VM', () => {
     const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index >> 1)));
     const { work } = finish(new RepeatedHashes().find(lists));
     assert.ok(work >= 8 * 400, `${work} hashes`);

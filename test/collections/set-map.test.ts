@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import fc from 'fast-check';
 import { SetMap } from '../../src/collections/set-map.ts';
 
-it('a SetMap behaves like a map of sets', () => {
+it('random additions and deletions on a SetMap give the same results as plain Sets', () => {
   const step = fc.tuple(fc.constantFrom('add', 'delete'), fc.nat(1), fc.constantFrom('a', 'b', ''));
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {

@@ -26,7 +26,7 @@ describe('Sorted', () => {
     );
   });
 
-  it('sorted intervals find an interval that was shortened at either end', () => {
+  it('SortedIntervals finds an interval at its new bounds, and not at the old ones, after it is shortened at either end', () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 2999 }), { maxLength: 300 }), (cuts) => {
         const table = new SortedIntervals<Interval>(ownBounds());
@@ -79,7 +79,7 @@ describe('Sorted', () => {
 
   // Wherever a chunk begins: where it began must not be remembered after its first values are gone.
   for (const way of ['delete', 'take'] as const) {
-    it(`sorted intervals find an interval that replaced two others by ${way}`, () => {
+    it(`SortedIntervals finds a new interval that covers two entries that were removed with ${way}()`, () => {
       for (const at of [2, 255, 256, 257, 258, 511, 512, 513, 514, 515, 1023, 1024, 1025, 1026, 1027]) {
         const table = new SortedIntervals<Interval>(ownBounds());
         for (let index = 0; index < 1300; index++) if (index !== at - 1) table.set(single(BigInt(index)));

@@ -28,7 +28,7 @@ function isJoined(list: readonly Span[]): boolean {
 
 for (const base of BASES) {
   describe(`pool: spans, from ${base}`, () => {
-    it('joinSpans returns the same offsets as sorted spans that do not touch', () => {
+    it('joinSpans merges random ranges into sorted, non-adjacent ranges that cover the same integers', () => {
       fc.assert(
         fc.property(spans(base), (list) => {
           const before = structuredClone(list);

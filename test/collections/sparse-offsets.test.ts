@@ -50,7 +50,7 @@ const step = fc.tuple(
 );
 
 describe('Runs', () => {
-  it('a sparse offset set behaves like a plain list of runs, with offsets up to 2^112', () => {
+  it('random operations on the integer set SparseOffsets give the same results as a reference list of ranges, with values up to 2^112', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const set = new SparseOffsets(LOW, SIZE);
@@ -67,7 +67,7 @@ describe('Runs', () => {
     );
   });
 
-  it('a sparse offset set counts 20,000 runs added in any order, and deletes them in one step', () => {
+  it('the integer set SparseOffsets counts 20,000 ranges added in any order, and deletes them all in one call', () => {
     const set = new SparseOffsets(0n, 2n ** 64n);
     // 7919 has no factor in common with 20,000: every multiple comes up once.
     const nth = (index: number): bigint => BigInt((index * 7919) % 20_000) * 10n;

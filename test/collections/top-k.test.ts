@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { TopK } from '../../src/collections/top-k.ts';
 
 describe('FirstFew', () => {
-  it('FirstFew returns the first items of a stable sort', () => {
+  it('TopK returns the same items as the first K of a stable sort', () => {
     const anyCount = fc.constantFrom(1, 2, 7, Infinity);
     fc.assert(
       fc.property(fc.array(fc.nat(9), { size: 'medium' }), anyCount, (keys, count) => {
@@ -16,7 +16,7 @@ describe('FirstFew', () => {
     );
   });
 
-  it('FirstFew compares most values only once', (t) => {
+  it('TopK selects the 10 smallest of 5,000 values with fewer than 6,000 comparisons', (t) => {
     const compare = t.mock.fn((a: number, b: number) => a - b);
     const first = new TopK(10, compare);
     for (let n = 0; n < 5000; n++) first.add((n * 7919) % 5003, n);

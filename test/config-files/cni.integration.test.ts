@@ -113,7 +113,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
       return plugin;
     };
 
-    it(`the CNI plugin decodes a path as Go encodes it, in ${shell}`, () => {
+    it(`the CNI plugin decodes a socket path with Go's JSON escapes, such as for & and <, in ${shell}`, () => {
       const socket = join(mkdtempSync(join(folder, 'link-')), 'R&D <"ä"> \\u0026\\');
       symlinkSync(join(folder, 'socket'), socket);
       const escape = (sign: string) => `\\u00${sign.charCodeAt(0).toString(16)}`;
@@ -121,7 +121,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
       assert.equal(callPlugin(pluginInShell(), 'STATUS', text), undefined);
     });
 
-    it(`the CNI plugin finds its settings among any JSON, in ${shell}`, () => {
+    it(`the CNI plugin finds its settings in a configuration that also contains random other JSON, in ${shell}`, () => {
       const plugin = pluginInShell();
       const words = ['ipam', 'socket', 'cniVersion', ...'"\\/{}[]:,* \n\u0101'];
       const text = fc.string({ unit: fc.constantFrom(...words), maxLength: 4 });
@@ -180,7 +180,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     }
   });
 
-  it('the CNI plugin lets a viewer token check, but not change', async () => {
+  it('with a read-only token, the CNI plugin succeeds for STATUS, and reports "forbidden" for ADD, DEL, and GC', async () => {
     const token_file = join(folder, 'viewer');
     writeFileSync(token_file, `${(await client.tokens.create({ name: 'noc', role: 'viewer' })).secret}\n`);
     assert.equal(call('STATUS', configWith({ token_file })), undefined);
@@ -207,19 +207,23 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
   }
 
   for (const type of ['bridge', 'ptp']) {
-    it(`the CNI plugin configures an interface under ${type}, and again after a restart`, { skip }, async () => {
-      const [first, route, second] = await onHost(
-        type,
-        `ip netns add ${type}
+    it(
+      `the ${type} plugin configures a container's interface with an address from ippool's CNI plugin, and the same address after DEL and ADD`,
+      { skip },
+      async () => {
+        const [first, route, second] = await onHost(
+          type,
+          `ip netns add ${type}
         cni DEL ${type}; cni ADD ${type} >result; address ${type}; ip -n ${type} route show default
         { sed 's/}$/,"prevResult":/' config; cat result; echo '}'; } >checked; cni CHECK ${type} checked
         cni DEL ${type}; cni ADD ${type} >result; address ${type}; cni DEL ${type}`,
-      );
-      assert.match(first, /^10\.7\.0\.\d+\/24$/);
-      assert.match(route, /^default via 10\.7\.0\.1 /);
-      assert.equal(second, first);
-      assert.deepEqual(await allocated(), []);
-    });
+        );
+        assert.match(first, /^10\.7\.0\.\d+\/24$/);
+        assert.match(route, /^default via 10\.7\.0\.1 /);
+        assert.equal(second, first);
+        assert.deepEqual(await allocated(), []);
+      },
+    );
   }
 
   for (const [source, plugins] of Object.entries({ Debian: debianPlugins, 'conda-forge': condaPlugins })) {

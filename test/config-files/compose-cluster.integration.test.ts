@@ -29,7 +29,7 @@ describe('config/compose.cluster.yaml', { skip: missingTools({ 'docker-compose':
     for (const name of NODES.slice(1)) assert.ok(services[name]?.depends_on?.['ippool-1'], name);
   });
 
-  it('docker-compose finds the cluster file in examples/cluster, where go-ipam has it', () => {
+  it("docker-compose finds the cluster's compose file when run in examples/cluster, the folder that go-ipam uses", () => {
     const cwd = fileURLToPath(new URL('../../examples/cluster', import.meta.url));
     const names = execFileSync('docker-compose', ['config', '--services'], { cwd, encoding: 'utf8' });
     assert.deepEqual(names.trim().split('\n').sort(), Object.keys(services).sort());
@@ -63,7 +63,7 @@ describe('config/compose.cluster.yaml', { skip: missingTools({ 'docker-compose':
     for (const name of NODES) assert.equal(services[name]?.environment?.IPPOOL_TRUSTED_PROXY, address);
   });
 
-  it('compose.cluster.yaml shows how to allocate an address', async () => {
+  it('the example request in compose.cluster.yaml allocates an address', async () => {
     assert.equal(await runFirstRequest(FILE), '172.16.0.2');
   });
 

@@ -53,7 +53,7 @@ describe('config/compose.postgres.yaml', { skip: missing }, () => {
     for (const name of NODES) assert.equal(services[name]?.environment?.IPPOOL_TRUSTED_PROXY, address);
   });
 
-  it('compose.postgres.yaml shows how to allocate an address', async () => {
+  it('the example request in compose.postgres.yaml allocates an address', async () => {
     assert.equal(await runFirstRequest(FILE), '172.16.0.2');
   });
 

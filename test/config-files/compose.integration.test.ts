@@ -16,7 +16,7 @@ describe('config/compose.yaml', { skip: missingTools({ 'docker-compose': 'docker
     [service, adapted] = await Promise.all([read({}), read({ IPPOOL_PORT: '9000', IPPOOL_NETWORK: '10.1.0.0/16' })]);
   });
 
-  it('compose.yaml shows how to allocate an address', async () => {
+  it('the example request in compose.yaml allocates an address', async () => {
     assert.equal(await runFirstRequest(`${ROOT}config/compose.yaml`), '172.16.0.2');
   });
 
@@ -42,7 +42,7 @@ describe('config/compose.yaml', { skip: missingTools({ 'docker-compose': 'docker
     assert.ok(service.ports?.every((published) => published.endsWith(`:${port}/tcp`)));
   });
 
-  it('compose.yaml allows more than the 15 s that a shutdown can take', () => {
+  it('compose.yaml gives the container more time to stop than the 15 s that a shutdown can take', () => {
     assert.equal(service.stop_grace_period, '20s');
   });
 
@@ -50,7 +50,7 @@ describe('config/compose.yaml', { skip: missingTools({ 'docker-compose': 'docker
     assert.equal(`${service.build?.context ?? ''}/`, ROOT);
   });
 
-  it('compose.yaml passes on the network from the environment', () => {
+  it("compose.yaml passes IPPOOL_NETWORK from the host's environment to the container", () => {
     assert.equal(adapted.environment?.IPPOOL_NETWORK, '10.1.0.0/16');
     assert.equal(service.environment?.IPPOOL_NETWORK, '');
   });

@@ -78,7 +78,7 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
     assert.ok((await sum('127.0.0.2', { 'X-Forwarded-For': '198.51.100.1' })) > before);
   });
 
-  it('nginx.conf passes on the errors of the nodes unchanged', async () => {
+  it("nginx with nginx.conf passes a node's 404 response and its JSON error code on to the client", async () => {
     const response = await fetch(`${url}/api/v1/ip/nobody`);
     assert.equal(response.status, 404);
     assert.equal(((await response.json()) as { code: string }).code, 'allocation_not_found');

@@ -148,7 +148,7 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
 
   for (const [what, inputs] of Object.entries({ 'without a VRF': '', 'with a VRF': 'vrf = "default"' })) {
     it(
-      `the Terraform module upgrades the state written by release 568267cc ${what}`,
+      `the Terraform module upgrades the state written by an earlier release (568267cc) ${what}, without replacing the VM`,
       { skip: missingProgram(earlierModule) },
       async (t) => {
         const { terminal, client, tofu, addressesOf } = await startProject(t);

@@ -62,7 +62,7 @@ describe('config/ippool.service', { skip: missingTools({ 'systemd-analyze': 'sys
     assert.deepEqual(values('Restart'), ['on-failure']);
   });
 
-  it('ippool.service allows more than the 15 s that a shutdown can take', () => {
+  it('ippool.service gives the server more time to stop than the 15 s that a shutdown can take', () => {
     assert.deepEqual(values('TimeoutStopSec'), ['20']);
   });
 

@@ -142,7 +142,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal(await run('start'), '10.9.7.200');
   });
 
-  it('vm-hook.sh prints the MAC that ippool has chosen', async () => {
+  it('with IPPOOL_MAC=auto, vm-hook.sh prints the MAC that ippool has chosen for each address', async () => {
     const env = { IPPOOL_MAC: 'auto', IPPOOL_NETWORK: 'default,six' };
     for (const verb of ['start', 'start', 'migrate-begin', 'migrate-end']) {
       const { stdout } = await hookWith(env, verb, 'vm-auto');
@@ -185,7 +185,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(left, ['kept', 'other']);
   });
 
-  it('vm-hook.sh shows an invalid ID, and what is wrong with it', async () => {
+  it('vm-hook.sh quotes an invalid VM ID in its error, and names the kind of character that is not allowed', async () => {
     for (const [id, fault] of [
       ['Windows 11', '"Windows 11" contains a space'],
       ['web\r', '"web\\r" contains a carriage return'],
@@ -196,7 +196,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     }
   });
 
-  it('vm-hook.sh does not release a newer address when a call arrives late', async () => {
+  it('a late "vm-hook.sh destroy" for a VM\'s former address does not release the VM\'s newer address', async () => {
     const old = ipIn((await hook('start', 'vm-2')).stdout);
     await hook('destroy', 'vm-2', old);
     assert.equal((await call('POST', 'allocate', { vm_id: 'other' })).status, 201);
@@ -289,7 +289,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.ok(stderr.endsWith(`ippool: no response from ${url}\n`), stderr);
   });
 
-  it('vm-hook.sh prints nothing if the response is not from ippool', async (t) => {
+  it('vm-hook.sh exits with 1 and prints no address if the response comes from a server other than ippool', async (t) => {
     const other = createServer((_, response) => response.end('{"ip":"10.0.0.2"}'));
     await once(other.listen(0, '127.0.0.1'), 'listening');
     t.after(() => other.close());

@@ -172,7 +172,7 @@ describe('config/vm-run.sh', { skip }, () => {
     ['vm-run-0.4.0.sh', 'vm-run.sh'],
     ['vm-run.sh', 'vm-run-0.4.0.sh'],
   ])
-    it(`${reaper} respects the lock of a VM that ${starter} has started, and later cleans up that VM`, async () => {
+    it(`${reaper} does not start a VM again that ${starter} has started and locked, and cleans up after that VM a minute later`, async () => {
       host.install('vm-run-0.4.0.sh', quoted(join(cached('release-b32a0571'), 'config/vm-run.sh')));
       // Nothing opens the tap, so only the lock protects the VM, and afterward only the line in the lock's file.
       await assertRefused(`${starter} run a -- ${reaper} run a -- true`, 125, /a is already running on this host/);
@@ -232,7 +232,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.deepEqual(await allocated(), ['elsewhere', 'hooked']);
   });
 
-  it('vm-run.sh keeps an address with --keep, across a reboot, until a run without it', async () => {
+  it("vm-run.sh --keep leaves a VM's address allocated after the VM ends and across a reboot, until the VM runs without --keep", async () => {
     await run(`vm-run.sh run a --keep -- ${BRIEF}`);
     const kept = await allocated('id');
     assert.deepEqual([kept.length, await taps()], [1, []]);
@@ -324,7 +324,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertRunning('b');
   });
 
-  it("vm-run.sh joins a bridge with the bridge's MTU, and passes on the DNS servers", async () => {
+  it("vm-run.sh --bridge attaches the VM's tap device with the bridge's MTU, and puts the DNS server into the kernel parameter", async () => {
     const show = `sh -c 'echo $VM_KERNEL_IP; ip -brief address show $VM_TAP; ip link show $VM_TAP; exec "$@"' sh ${BRIEF}`;
     const line = `IPPOOL_NETWORK=shared vm-run.sh run a --bridge br0 -- ${show}`;
     const shown = await run(line);
@@ -339,7 +339,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.match(await run(line), /^ip=10\.1\.0\.\d+::10\.1\.0\.1:255\.255\.255\.0:::off\n/);
   });
 
-  it("vm-run.sh gives the tap and the command the network's MTU, within that of a bridge", async () => {
+  it("vm-run.sh passes the network's MTU to the VM's command, and lowers it with a warning if the bridge's MTU is smaller", async () => {
     await api('POST', 'networks', { name: 'tunneled', cidr: '10.4.0.0/24', subnet_length: 30, mtu: 1400 });
     await api('POST', 'networks', { name: 'narrow', cidr: '10.4.1.0/24', mtu: 1300 });
     await api('POST', 'networks', { name: 'jumbo', cidr: '10.4.2.0/24', mtu: 9000 });
@@ -375,7 +375,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertRefused("vm-run.sh run a -- CODE=4 sh -c 'exit $CODE'", 4, /^$/);
   });
 
-  it("vm-run.sh refuses a running guest's address after ippool has restarted with another folder", async (t) => {
+  it('vm-run.sh refuses an address that a running VM still uses, if ippool hands it out again after restarting with an empty data folder', async (t) => {
     const serveIn = async (folder: string) => {
       await host.crash();
       await run(`mkdir -p ${folder}; rm ippool.log`);
@@ -477,7 +477,7 @@ describe('config/vm-run.sh', { skip }, () => {
     });
   }
 
-  it('vm-run.sh explains each failure, and leaves nothing behind', async () => {
+  it('for invalid arguments and other failures, vm-run.sh prints the cause, and leaves no allocation or tap device behind', async () => {
     for (const [line, code, message] of [
       ['vm-run.sh', 2, /usage/],
       ['vm-run.sh run -- true', 2, /ID of the VM is missing/],

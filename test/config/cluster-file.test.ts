@@ -40,7 +40,7 @@ describe('cluster.json', () => {
     ['initial_members', { initial_members: { '1': 'other:5001' } }],
   ];
   for (const [field, more] of refused) {
-    it(`the error for cluster.json names ${field} if it is ${JSON.stringify(more)}`, () => {
+    it(`reading cluster.json fails with an error that names ${field} if the file contains ${JSON.stringify(more)}`, () => {
       assert.throws(() => read(more), { code: 'usage', message: new RegExp(`^"${field}" in cluster.json`) });
     });
   }
@@ -55,7 +55,7 @@ describe('cluster.json', () => {
     assert.throws(() => read({ initial_members: { '1': 'a:5001', 'b=c': 'b:5002' } }), /invalid node ID "b=c"/);
   });
 
-  it('cluster.json needs no members for a single node', () => {
+  it('cluster.json may omit initial_members if enable_single_node is set, and the node is then the only member', () => {
     const file = read({ initial_members: undefined, enable_single_node: true });
     assert.deepEqual(file.initial_members, { '1': 'a:5001' });
   });
@@ -69,7 +69,7 @@ describe('members on the command line', () => {
 });
 
 describe('an address', () => {
-  it('a cluster address consists of a host and a port', () => {
+  it('parseHostPort reads a cluster address as host:port or [IPv6]:port, and rejects other forms', () => {
     assert.deepEqual(parseHostPort('node-1.example.com:5001'), { host: 'node-1.example.com', port: 5001 });
     assert.deepEqual(parseHostPort('[fd00::1]:5001'), { host: 'fd00::1', port: 5001 });
     for (const text of ['a', 'a:', ':1', 'fd00::1:5001', 'a b:1', 'a:99999'])
@@ -104,7 +104,7 @@ describe('the etcd of a node', () => {
     assert.ok(flags({ file }).includes('--listen-peer-urls=http://0.0.0.0:5001'));
   });
 
-  it("a node's etcd requires client certificates if it has a certificate itself", () => {
+  it('a cluster node that is configured with TLS starts its etcd with HTTPS and mandatory client certificates', () => {
     const found = flags({ tls: { ca: 'ca.pem', cert: 'cert.pem', key: 'key.pem' } });
     for (const flag of ['--client-cert-auth', '--peer-client-cert-auth', '--peer-trusted-ca-file=ca.pem']) {
       assert.ok(found.includes(flag), flag);

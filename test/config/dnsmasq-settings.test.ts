@@ -16,7 +16,7 @@ describe('the setting dnsmasq', () => {
     [{ dnsmasq: 'a\nb' }, /must be a folder/],
   ];
   for (const [flags, message] of REFUSED) {
-    it(`the dnsmasq setting refuses ${JSON.stringify(flags)}`, () => {
+    it(`loadConfig refuses the invalid dnsmasq settings ${JSON.stringify(flags)}`, () => {
       assert.throws(() => loadConfig(flags, undefined, {}), { code: 'usage', message });
     });
   }

@@ -22,7 +22,7 @@ const ROWS: readonly [flags: Raw, env: NodeJS.ProcessEnv, profile: string, redis
 
 describe('the limits', () => {
   for (const [flags, env, profile, redis] of ROWS) {
-    it(`rate limits with ${JSON.stringify(flags)} and ${JSON.stringify(env)} are ${profile}, counted in ${redis ?? 'memory'}`, () => {
+    it(`the flags ${JSON.stringify(flags)} and variables ${JSON.stringify(env)} select the rate limit profile ${profile}, counted in ${redis ?? 'memory'}`, () => {
       const { limits } = loadConfig(flags, undefined, env);
       assert.deepEqual([limits.profile, limits.redis], [profile, redis]);
     });

@@ -14,7 +14,7 @@ describe('loadConfig', () => {
     assert.equal(loadConfig({}, undefined, { IPPOOL_CONFIG: '' }).port, 8080);
   });
 
-  it('loadConfig reads 172.16.0 as a /24, and every size from /8 to /30', () => {
+  it('loadConfig reads --network 172.16.0 as a /24, and accepts every prefix length from /8 to /30', () => {
     const network = (text: string) => loadConfig({ network: text }, undefined, {}).network;
     assert.deepEqual(network('172.16.0'), network('172.16.0.0/24'));
     for (let length = 8; length <= 30; length++) assert.equal(network(`10.0.0.0/${length}`)?.prefixLength, length);
@@ -40,7 +40,7 @@ describe('loadConfig', () => {
     assert.match(refusal({ network: '172.16.0.1/30' }).message, /172\.16\.0\.0\/30/);
   });
 
-  it('exclusions are cleared by "none" or an empty list, but never by an empty string', () => {
+  it('the exclude setting is cleared by "none" or an empty list, and an empty string is an error', () => {
     assert.deepEqual(loadConfig({ exclude: 'none' }, undefined, {}).exclude, []);
     assert.deepEqual(loadConfig({}, fileWith({ exclude: [] }), {}).exclude, []);
     assert.equal(refusal({ exclude: '' }).details.field, '--exclude');

@@ -28,7 +28,7 @@ describe('the OpenID Connect provider', () => {
     });
   });
 
-  it('OpenID Connect redirects browsers to a host name that the service allows', () => {
+  it('the host name in --public-url, where browsers return after OpenID Connect sign-in, is added to the allowed hosts', () => {
     const flags = { ...API, 'oidc-client-id': 'web', 'public-url': 'https://ippool.test:8443' };
     assert.ok(loadConfig(flags, undefined, {}).allowedHosts.includes('ippool.test'));
   });

@@ -41,7 +41,7 @@ describe('the settings of a DNS server', () => {
     [{ ...ALL, 'dns-owner': 'a b' }, /must be 1 to 63/],
   ];
   for (const [flags, message] of REFUSED) {
-    it(`the DNS server settings refuse ${JSON.stringify(flags)}`, () => {
+    it(`loadConfig refuses the invalid settings for DNS updates ${JSON.stringify(flags)}`, () => {
       assert.throws(() => settingsOf(flags), { code: 'usage', message });
     });
   }

@@ -16,5 +16,6 @@ describe('ownerIn', () => {
     ['diversion by libc6 from: /lib64/ld-linux-x86-64.so.2\n', undefined],
   ];
   for (const [found, owner] of rows)
-    it(`ownerIn finds ${owner} in ${found.length} characters`, () => assert.equal(ownerIn(found), owner));
+    it(`the image build finds a file's Debian package, ${owner}, in dpkg's search output of ${found.length} characters`, () =>
+      assert.equal(ownerIn(found), owner));
 });

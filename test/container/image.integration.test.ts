@@ -215,7 +215,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     }
   });
 
-  it('the container names a file that root has left in the volume, and the command to repair it', async (t) => {
+  it('the container exits if a file in its volume belongs to root, and names the file and the chown command that repairs it', async (t) => {
     const volume = await newVolume('foreign-file');
     await (await start(t, volume)).stop();
     for (const name of [
@@ -252,7 +252,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.match(stderr, /connection-\w+\.js was accepted/);
   });
 
-  it('the image runs ippool by each path that a script may use', async (t) => {
+  it('in the container image, ippool runs as /bin/ippool, /usr/bin/ipam, and node /usr/bin/ippool', async (t) => {
     const server = await start(t, await newVolume('paths'));
     for (const command of [['/bin/ippool'], ['/usr/bin/ipam'], ['node', '/usr/bin/ippool']]) {
       assert.match((await server.exec([...command, 'version'])).stdout, /^ippool, /, command.join(' '));

@@ -99,12 +99,12 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     assert.equal(nodesIn(await run(`curl -s ${API}/cluster/status`)), 3);
   });
 
-  it("setting DotMac's documented variables does no harm", async (t) => {
+  it('ippool starts with all environment variables set that the guide of DotMac, another IP address manager, documents', async (t) => {
     const { start } = await make(t);
     await start(`env ${guides.variables.join(' ')} ippool`, 8080);
   });
 
-  it('ippool has the flags that the guides of other products name', async (t) => {
+  it('serve --help lists every flag that the guides of the products that ippool replaces mention', async (t) => {
     const { run } = await make(t);
     const help = await run('ippool serve --help');
     assert.ok(guides.flags.length > 0);

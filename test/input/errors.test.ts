@@ -22,7 +22,7 @@ it('readJson explains a syntax error in its own words, and quotes no text of the
     assert.throws(() => readJson(text, 'f'), { code: 'usage', message: `f is not valid JSON: ${problem}` });
 });
 
-it('an unexpected error in a file reader is reported as an error about the file', async () => {
+it('an unexpected exception while reading an import file is reported as "the file is damaged", without internal details', async () => {
   const fail = () => {
     throw new TypeError("Cannot read properties of undefined (reading 'length')");
   };

@@ -35,7 +35,8 @@ describe("Kea's configuration", () => {
     ["no vendor's option", option({ space: 'vendor-4491', data: '10.7.0.1' }), undefined],
     ['no router of another network', { ...routers('10.8.0.1'), ...subnet() }, undefined],
   ] as const)
-    it(`Kea's gateway is read from ${what}`, () => assert.deepEqual(gatewaysOf(JSON.stringify({ Dhcp4 })), [gateway]));
+    it(`reading a Kea configuration finds the expected gateway, or none, in this case: ${what}`, () =>
+      assert.deepEqual(gatewaysOf(JSON.stringify({ Dhcp4 })), [gateway]));
 
   it("a Kea file may use Kea's own numbers, commas, and comments, or be a control agent response", () => {
     const body = '"reservations": [{ "ip-address": "10.7.0.10", "hostname": "007" }]';
@@ -82,10 +83,10 @@ describe('a list of hosts', () => {
       ['10.7.0.10 fir', 'fd00::b'],
     ],
   ] as const)
-    it(`a list of hosts is read from ${JSON.stringify(text.slice(0, 30))}`, () =>
+    it(`the import reader finds the expected hosts in a file that begins with ${JSON.stringify(text.slice(0, 30))}`, () =>
       assert.deepEqual(hostsOf(text), hosts));
 
-  it('a table is not mistaken for a list of hosts', () => {
+  it("import's format detection classifies a CSV table as a table even if it resembles a hosts file or an inventory", () => {
     for (const text of [
       'Gateway,10.7.0.1\nIP,Host\n10.7.0.10,fir',
       '10.7.0.10,free',

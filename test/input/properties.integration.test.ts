@@ -40,7 +40,7 @@ type Host = { ip: string; mac: string; name: string };
 const lines = (write: (host: Host) => string) => (all: Host[]) => `${all.map(write).join('\n')}\n`;
 
 describe('what is written reads back equal', () => {
-  it('a written table reads back unchanged, with any separator, encoding, and title', () => {
+  it('readCsv returns the cells of a random table unchanged, with any separator, encoding, and title line', () => {
     const unit = fc.constantFrom('a', 'ü', ' ', ',', ';', '\t', '|', '"', "'", '\n', '#');
     const cell = fc.string({ unit }).map((text) => text.trim());
     const rows = fc.array(fc.tuple(fc.constant('x'), cell, cell));
@@ -70,7 +70,7 @@ describe('what is written reads back equal', () => {
     hosts: lines(({ ip, name }) => `${ip}\t${name}`),
   };
   for (const [format, write] of Object.entries(configurations)) {
-    it(`data written in the format ${format} reads back unchanged`, () => {
+    it(`random static hosts written in the ${format} format are read back with the same address, MAC, and name`, () => {
       fc.assert(
         fc.property(hosts, saved, (all, save) => {
           const { text } = decode(save(write(all)), 'f');
@@ -97,7 +97,7 @@ describe('what is written reads back equal', () => {
       ),
   };
   for (const [server, write] of Object.entries(leases)) {
-    it(`a written lease file of ${server} reads back unchanged`, async () => {
+    it(`random DHCP leases written in the lease file format of ${server} are read back unchanged`, async () => {
       await fc.assert(
         fc.asyncProperty(hosts, saved, async (all, save) => {
           writeFileSync(file, save(write(all)));

@@ -12,7 +12,8 @@ import { CONFIGURATIONS, SAVED } from './samples.ts';
 
 describe('decode', () => {
   for (const [how, save] of Object.entries(SAVED))
-    it(`the text decoder reads ${how}`, () => assert.equal(decode(save('a\nGröße\n'), 'f').text, 'a\nGröße\n'));
+    it(`the decoder of input files returns the original text of a file that was saved this way: ${how}`, () =>
+      assert.equal(decode(save('a\nGröße\n'), 'f').text, 'a\nGröße\n'));
 
   it('the text decoder reads the characters in which Windows-1252 differs from Latin-1', () => {
     assert.deepEqual(decode(Uint8Array.of(0x35, 0x80, 0x20, 0x96), 'f'), { text: '5€ –', encoding: 'windows-1252' });
@@ -25,7 +26,7 @@ describe('decode', () => {
     [Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0), /\.xls workbook/],
     [Uint8Array.of(0x1f, 0x8b), /gzip/],
   ] as const)
-    it(`the text decoder refuses ${message.source}`, () =>
+    it(`the decoder of input files refuses a file that is not valid text, with an error that matches ${message.source}`, () =>
       assert.throws(() => decode(bytes, 'f'), { code: 'import_refused', message }));
 });
 
@@ -49,7 +50,7 @@ describe('readCsv', () => {
     ['quotes inside of a cell', 'ip,note\n10.0.0.1,3.5" and 2.5" disks', [2, '10.0.0.1', '3.5" and 2.5" disks']],
     ['a blank before a quote', 'ip, note\n10.0.0.1, "a, b"', [2, '10.0.0.1', 'a, b']],
   ] as const)
-    it(`readCsv reads ${what}`, () => assert.deepEqual(read(text), [row]));
+    it(`readCsv returns the expected cells for a file with ${what}`, () => assert.deepEqual(read(text), [row]));
 
   it('readCsv reads a quoted cell that is longer than a chunk', () => {
     const note = 'a\n'.repeat(20_000).trim();
@@ -67,7 +68,7 @@ describe('readCsv', () => {
     [`ip\n${'x'.repeat(2 ** 21)}`, /line 2 is longer than the limit/],
     [`ip${'\n'.repeat(ROW_LIMIT + 1)}`, /more than the limit of 2000000 lines/],
   ] as const)
-    it(`readCsv refuses ${JSON.stringify(text.slice(0, 40))}`, () =>
+    it(`readCsv refuses the malformed CSV that begins with ${JSON.stringify(text.slice(0, 40))}`, () =>
       assert.throws(() => read(text), { code: 'import_refused', message }));
 });
 
@@ -101,7 +102,7 @@ describe('dateIn', () => {
     assert.equal(dateIn('2031-03-04 12:00', { offset: '-05:00' }), '2031-03-04T12:00:00-05:00');
   });
 
-  it('the date reader leaves other text for the service to refuse', () => {
+  it("import's date reader returns text that is not a valid date unchanged, so that the service can refuse it", () => {
     for (const text of ['soon', '31.02.2031', '48029']) assert.equal(dateIn(text, {}), text);
   });
 });

@@ -31,7 +31,7 @@ async function assertShared(store: object): Promise<void> {
 }
 
 describe('the library in another program', () => {
-  it('the library leaves its host process alone: no signal handler, port, variable, or output', async () => {
+  it('opening ippool as a library installs no signal handler, opens no port, ignores IPPOOL_ variables, and prints nothing', async () => {
     const program = `
       const before = process.eventNames();
       const pool = await open({ memory: true });

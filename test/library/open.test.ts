@@ -28,7 +28,7 @@ describe('open', () => {
     await again.close();
   });
 
-  it('the library refuses a folder that is in use or has another network, and leaves it usable', async (t) => {
+  it('opening ippool as a library refuses a data folder that is locked or was created for another network, and leaves the folder usable', async (t) => {
     const data = folder(t);
     const pool = await open({ data, network: '10.5.0.0/24' });
     await pool.ip.allocate({ vm_id: 'a' });

@@ -74,7 +74,7 @@ describe('the log', () => {
     assert.match(server.stdout(), /Allocated 172\S+ to vm-1 \(network default, \d+ ms\)/);
   });
 
-  it('the log is human-readable text on request', async () => {
+  it('serve --log-format text writes human-readable log lines instead of JSON', async () => {
     const server = spawnCli(['serve', '--memory', '--port', '0', '--log-format', 'text'], {});
     await server.printed(/^\[\d\d:\d\d:\d\d\] INFO: ready on http/m).finally(() => server.kill());
   });

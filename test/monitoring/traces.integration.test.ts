@@ -51,7 +51,7 @@ async function startCollector() {
 }
 
 describe('--otlp', () => {
-  it('--otlp sends a span for each request of a trace that its caller records', async (context) => {
+  it('with OpenTelemetry export on, the server sends a span for each request whose traceparent header is marked as sampled', async (context) => {
     const collector = await startCollector();
     context.after(() => collector.close());
     const began = Date.now();

@@ -137,7 +137,7 @@ describe('net: bounds of a network', () => {
     ['::/0', 128, 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff', '::1', 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff'],
   ] as const;
   for (const [text, bits, last, first, lastUsable] of table) {
-    it(`${text} has the expected size, last address, and usable range`, () => {
+    it(`the network ${text} has the expected size, last address, and usable range`, () => {
       const network = parseCidr(text)!;
       assert.equal(sizeOf(network), 2n ** BigInt(bits));
       assert.equal(formatAddress(network.family, lastAddress(network)), last);

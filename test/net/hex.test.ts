@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { hex32 } from '../../src/net/hex.ts';
 
 describe('net.hex32', () => {
-  it('hex32 writes eight digits, whatever the number', () => {
+  it('hex32 writes any 32-bit number as exactly eight hexadecimal digits', () => {
     assert.equal(hex32(0), '00000000');
     assert.equal(hex32(0x0a_00_01_ff), '0a0001ff');
     assert.equal(hex32(2 ** 32 - 1), 'ffffffff');

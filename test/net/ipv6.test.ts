@@ -203,7 +203,7 @@ describe('net.formatIPv6', () => {
 });
 
 describe('net.words', () => {
-  it('words splits an address into 32-bit words, the highest first', () => {
+  it('words() splits an IPv6 address into four 32-bit numbers, the most significant first', () => {
     assert.deepEqual(words(0x00000001_80000000_ffffffff_00000002n), [1, 0x80000000, 0xffffffff, 2]);
   });
 });

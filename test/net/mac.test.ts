@@ -85,7 +85,7 @@ describe('net.firstAttemptIn', () => {
     ['blue', 1_098_775_271],
     ['green', 9_369_183],
   ] as const) {
-    it(`deriving a MAC from an IP starts at attempt ${attempt} in the VRF ${vrf}`, () => {
+    it(`in the VRF ${vrf}, deriving a MAC from an IP always starts its retry counter at ${attempt}, so that every release derives the same MAC`, () => {
       assert.equal(firstAttemptIn(vrf), attempt);
     });
   }
@@ -123,7 +123,7 @@ describe('net.macOf', () => {
     ['::a00:1', 1, 'e2:68:17:8d:4b:e9'],
   ];
   for (const [text, attempt, mac] of table) {
-    it(`the MAC ${mac} is derived from ${text} at attempt ${attempt}`, () => {
+    it(`deriveMac returns ${mac} for the IP ${text} with the retry counter at ${attempt}`, () => {
       const quad = parseIPv4(text);
       assert.equal(
         quad === undefined ? deriveMac(6, parseIPv6(text)!, attempt) : deriveMac(4, BigInt(quad), attempt),

@@ -52,7 +52,7 @@ describe('the claims of a person', () => {
     assert.throws(() => principalOf({ sub: '1', roles: ['admin'] }, { ...names, roles }), { code: 'forbidden' });
   });
 
-  it("a user's claims must include a role", () => {
+  it('an OpenID Connect user whose token names no known role is forbidden', () => {
     for (const roles of [undefined, [], 'root', { admin: true }, ['__proto__']]) {
       assert.throws(() => principalOf({ sub: '1', roles }, names), { code: 'forbidden' }, JSON.stringify(roles));
     }

@@ -51,7 +51,7 @@ describe('the OpenID Connect provider', () => {
     assert.equal(keyRequests(), 2);
   });
 
-  it('the identity provider may rotate its keys', async () => {
+  it('after the identity provider rotates its keys, the service accepts tokens signed with the new key and rejects the old key', async () => {
     const provider = providerOf();
     const old = await site.accessToken({});
     await verify(provider, old);
@@ -116,7 +116,7 @@ describe('the OpenID Connect provider', () => {
     'has no such issuer': (_, response) => response.writeHead(404).end(),
   };
   for (const [what, listener] of Object.entries(faults)) {
-    it(`the identity provider delays no request for long if it ${what}`, async (t) => {
+    it(`a request with an OpenID Connect token fails promptly with login_unavailable if the identity provider ${what}`, async (t) => {
       const { token } = await signed('any');
       const asked = new Promise<void>((resolve) => {
         site.replace((request, response) => {

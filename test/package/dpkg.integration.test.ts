@@ -94,7 +94,7 @@ describe('the Debian package', { skip }, () => {
     ['setup.json', '{"segments":[', /setup\.json is damaged/],
   ] as const;
   for (const [file, text, message] of refusals) {
-    it(`the Debian package refuses its removal while ${file} is ${text}`, async () => {
+    it(`dpkg refuses to remove the ippool package, and says what to do, while ${file} contains ${text}`, async () => {
       await setOnly(file, text);
       const { code, stderr } = await attempt(REMOVE);
       assert.equal(code, 1);
@@ -113,7 +113,7 @@ describe('the Debian package', { skip }, () => {
     assert.match(stderr, /is a node.*setup server --undo/);
   });
 
-  it('the Debian package enables the same units again when it is reinstalled', async () => {
+  it('reinstalling the Debian package after a removal enables the systemd units that were enabled before', async () => {
     await setOnly('setup.json', '{"segments":[]}');
     assert.equal(await succeed(`${REMOVE} >&2; ${ENABLED}`), '');
     await succeed(INSTALL);

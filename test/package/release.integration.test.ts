@@ -109,7 +109,7 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     assert.match(stderr, /cli-\w+\.js was accepted/);
   });
 
-  it("a release's compile cache contains the functions that a command calls", () => {
+  it("a release's bundled V8 compile cache is larger than Node's ordinary one, because it includes the functions that commands call", () => {
     const cachedBytes = (variables: object): number => {
       const env = { NODE_DEBUG_NATIVE: 'COMPILE_CACHE', ...variables };
       const { stderr } = spawnSync(join(folder, 'link'), ['version'], { env, encoding: 'utf8' });

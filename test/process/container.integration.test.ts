@@ -22,7 +22,7 @@ describe('serverOfContainer', () => {
     [['--socket', socket], new RegExp(`^unix:${socket}$`)],
   ];
   for (const [args, url] of rows) {
-    it(`serverOfContainer finds the server of ${args[0] ?? ''} ${args[1]?.replace(folder, '') ?? ''}`, async (t) => {
+    it(`inside a container, the CLI finds the URL of a server that was started with ${args[0] ?? ''} ${args[1]?.replace(folder, '') ?? ''}`, async (t) => {
       const server = await startServer({
         command: [process.execPath, program],
         args: ['--memory', '--insecure-no-auth', ...args],
@@ -39,7 +39,7 @@ describe('serverOfContainer', () => {
     ['--host', '::1'],
     ['--socket', join(folder, 'api')],
   ] as const) {
-    it(`serverOfContainer finds the API's port, not the metrics port, with ${args.join(' ').replace(folder, '')}`, async (t) => {
+    it(`inside a container, the CLI finds the server's API rather than its metrics port, with ${args.join(' ').replace(folder, '')}`, async (t) => {
       const server = await startServer({
         command: [process.execPath, program],
         args: ['--memory', '--metrics-port', `127.0.0.1:${await freePort()}`, ...args],
@@ -49,7 +49,7 @@ describe('serverOfContainer', () => {
     });
   }
 
-  it('serverOfContainer finds the child of an init process, as with docker run --init', async (t) => {
+  it('inside a container, the CLI finds a server that is the child of an init process, as with docker run --init', async (t) => {
     // sh stays the parent, because a command follows.
     const command = ['sh', '-c', '"$0" "$@"; exit', process.execPath, program] as const;
     const server = await startServer({ command, args: ['--memory'] });
@@ -60,7 +60,7 @@ describe('serverOfContainer', () => {
     process.kill(Number(child), 'SIGKILL');
   });
 
-  it('serverOfContainer finds nothing if process 1 is another program', () => {
+  it('inside a container, the CLI finds no server if process 1 is another program', () => {
     assert.equal(serverOfContainer(), undefined);
     assert.equal(serverOfContainer(process.pid), undefined);
   });

@@ -4,7 +4,7 @@ import { getHeapStatistics } from 'node:v8';
 import { heapLimit } from '../../src/process/heap.ts';
 
 describe('the limit of the heap', () => {
-  it('the heap limit comes from the last flag, and excludes the young generation', () => {
+  it("the server takes its heap limit from the last --max-old-space-size flag, without adding V8's young generation", () => {
     assert.equal(heapLimit('--max-old-space-size=64 --expose-gc --max_old_space_size=128'), 128 * 2 ** 20);
   });
 

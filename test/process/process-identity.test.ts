@@ -7,7 +7,7 @@ describe('whether a process has ended', () => {
   const { name, hasEnded } = thisProcess();
   const of = (pid: number | string) => name.replace(/\d+$/, String(pid));
 
-  it('hasEnded tells whether a process on this machine has ended', (t) => {
+  it('hasEnded is false for a running process on this machine, and true for a process that has exited', (t) => {
     const lives = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)']);
     t.after(() => lives.kill());
     assert.equal(hasEnded(of(lives.pid ?? 0)), false);

@@ -40,7 +40,7 @@ for (const replace of [replaceFile, replaceFileSync]) {
       assert.deepEqual([readFileSync(path, 'utf8'), readFileSync(other, 'utf8')], ['new', 'other']);
     });
 
-    it('replacing a shared file leaves the temporary files of other writers alone', async (t) => {
+    it("atomically replacing a file that several processes write does not remove another writer's temporary file", async (t) => {
       const { folder, path } = setUp(t);
       writeFileSync(`${path}.tmp`, '');
       await replace(path, 'new', { isShared: true });
@@ -57,7 +57,7 @@ for (const replace of [replaceFile, replaceFileSync]) {
 }
 
 describe('the options of replaceFileSync', () => {
-  it('gives the file its exact mode if the umask is to be ignored', (t) => {
+  it('replaceFileSync with ignoresUmask gives the file exactly the requested mode, whatever the umask', (t) => {
     const { path } = setUp(t);
     const umask = process.umask(0o077);
     try {
@@ -68,7 +68,7 @@ describe('the options of replaceFileSync', () => {
     assert.equal(statSync(path).mode & 0o777, 0o755);
   });
 
-  it('starts the name of a hidden temporary file with a dot', (t) => {
+  it('replaceFileSync with isHidden uses a temporary file whose name starts with a dot', (t) => {
     const { folder, path } = setUp(t);
     for (const name of ['.file.tmp', 'file.tmp']) writeFileSync(join(folder, name), 'left by a crash');
     replaceFileSync(path, 'new', { isHidden: true });

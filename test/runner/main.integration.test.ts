@@ -130,7 +130,7 @@ describe('the test runner', () => {
     'rejection during the exit': [`process.once('beforeExit', () => setImmediate(async () => culprit()))`, ''],
   } as const;
   for (const [name, [code, origin]] of Object.entries(lateErrors)) {
-    it(`the test runner describes a late ${name} in the list of failures`, async (t) => {
+    it(`the test runner's list of failures shows the stack of an uncaught ${name} that occurs after its test has ended`, async (t) => {
       const test = `function culprit() { throw new Error('too' + ' late'); } it('leaks', () => { ${code}; });`;
       const { status, stderr } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
       const error = String.raw`Error: too late.* at \S*culprit .*1000\.test\.ts:3:`;
@@ -162,7 +162,7 @@ describe('the test runner', () => {
     assert.equal(status, 1);
   });
 
-  it('the test runner resumes with the files that failed or have not run at this size', async (t) => {
+  it("the test runner's --resume runs only the files that failed or have not yet run with the same --size", async (t) => {
     const fixture = new Fixture(t, { 'a.test.ts': PASSES, 'b.test.ts': FAILS });
     await fixture.run();
     for (const name of ['b.test.ts', 'c.test.ts']) fixture.write(name, PASSES);

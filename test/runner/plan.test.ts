@@ -38,7 +38,7 @@ describe('shards', () => {
 });
 
 describe('the plan of a run', () => {
-  it('the runner shares processes only among files that need only Node, and starts the longest first', () => {
+  it('the test runner lets only test files that need no outside program share a process, and starts the longest first', () => {
     const simulation = 'test/store/replicated/simulation/s.test.ts';
     const minutes = {
       'a.test.ts': 2,
@@ -57,7 +57,7 @@ describe('the plan of a run', () => {
     ]);
   });
 
-  it('the test runner gives a separate process to the test that counts execution steps', () => {
+  it('the test runner gives large-ranges.extended.test.ts, which counts execution steps, a process of its own', () => {
     const files = [
       'a.test.ts',
       'test/http/large-ranges.extended.test.ts',
@@ -130,11 +130,11 @@ describe('the schedule', () => {
   }
   const tasksFor = (files: string, more?: Partial<Task>) => [...files].map((file) => task(file, more));
 
-  it('the test scheduler runs three busy files at a time', async () => {
+  it('the test scheduler runs at most three CPU-bound test files at a time', async () => {
     assert.deepEqual(await run(tasksFor('abcd')), ['a', 'ab', 'abc', 'bcd']);
   });
 
-  it('the test scheduler runs as many files as it takes to fill the cores', async () => {
+  it('the test scheduler runs four test files at a time if each uses only half a core', async () => {
     assert.deepEqual(await run(tasksFor('abcde', { cost: { cpu: 1, elapsed: 2 } })), [
       'a',
       'ab',

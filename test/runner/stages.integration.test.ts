@@ -41,7 +41,7 @@ describe(
       assert.deepEqual([status, failures], [1, 'tests FAILED\n  Tests failed.\n    a.test.ts: a\n']);
     });
 
-    it('CI stages end when a background stage fails', async () => {
+    it('when a CI stage that runs in the background fails, the running foreground stage is stopped too', async () => {
       const { status, failures } = await run('stage beside 1 false & stage slow 10 sleep 600');
       assert.deepEqual([status, failures], [1, 'beside FAILED\n']);
     });

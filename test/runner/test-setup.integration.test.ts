@@ -41,7 +41,7 @@ function site(t: TestContext) {
 }
 
 describe('scripts/test-setup.sh', { skip: missingTools({ 'apt-get': 'apt', 'dpkg-deb': 'dpkg' }) }, () => {
-  it('test-setup.sh installs the other programs if a package has left the mirror, and gives advice', (t) => {
+  it('if one Debian package is no longer on the mirror, test-setup.sh still installs the others, and fails with advice to use the archive', (t) => {
     const { install, has, oldPackage } = site(t);
     const { status, stderr } = install(`${oldPackage}; cached later mkdir`);
     assert.deepEqual([status, has('old/.complete'), has('later/.complete')], [1, false, true]);
@@ -153,5 +153,6 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
   });
 
   for (const [path, program] of Object.values(COMPUTED))
-    it(`test-setup.sh finds ${program} for ${path}`, () => assert.ok(programsFor(path).includes(program)));
+    it(`test-setup.sh detects that the test ${path} needs the program ${program}`, () =>
+      assert.ok(programsFor(path).includes(program)));
 });

@@ -56,9 +56,10 @@ describe('the kind of a test', () => {
     'test/faults/kill.faults.test.ts': undefined,
   };
   for (const [file, kind] of Object.entries(kinds))
-    it(`the kind of test is ${kind ?? 'none'} for ${file}`, () => assert.equal(kindOf(file), kind));
+    it(`to limit concurrent VM and cluster tests, the test runner classifies ${file} as ${kind ?? 'none'}`, () =>
+      assert.equal(kindOf(file), kind));
 
-  it("the modules that determine a test's kind all exist", () => {
+  it('every helper module by which the test runner recognizes VM and cluster tests exists', () => {
     assert.deepEqual(
       Object.keys(MODULES).filter((path) => !existsSync(path)),
       [],

@@ -37,7 +37,7 @@ describe('the workflows', () => {
     assert.match(job?.if ?? '', /== 'schedule'/);
   });
 
-  it('the CI workflows upload what failed and flaky tests have left', () => {
+  it('every CI test job uploads its artifacts even if the job has failed', () => {
     for (const [name, { steps = [] }] of Object.entries(test)) {
       const upload = steps.find(({ uses }) => uses?.startsWith('actions/upload-artifact@'));
       assert.match(upload?.if ?? '', /always\(\)/, name);

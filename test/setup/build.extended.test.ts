@@ -107,7 +107,7 @@ describe('the compiled server', () => {
 });
 
 describe('a compiled command', () => {
-  it('a compiled command loads few files', async (t) => {
+  it('the compiled "ippool list" loads at most 18 JavaScript files', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const args = [MAIN, 'list', '--server', server.url];

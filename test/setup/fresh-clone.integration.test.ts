@@ -52,7 +52,7 @@ describe('npm start', () => {
     await stop(run);
   });
 
-  it('npm start neither installs nor compiles a second time, and the allocation is still there', async () => {
+  it('a second npm start neither installs nor compiles again, and keeps the allocation from the first run', async () => {
     const before = installed();
     const run = npmStart();
     assert.deepEqual(await allocate(run), { status: 200, ip: '172.16.0.2' });

@@ -48,7 +48,7 @@ describe('the ESLint rules of src/', () => {
     ['no-module-write', 'const STATE = make(); function f() { STATE.names.push(1) }'],
   ];
   for (const [rule, code = '', exempt] of rows) {
-    it(`the ESLint rule ${rule} reports ${code}`, async () => {
+    it(`the project's ESLint rule ${rule} reports a violation in the code ${code}`, async () => {
       assert.deepEqual(await broken('service/allocations/a.ts', code), [rule]);
       if (exempt) assert.deepEqual(await broken(exempt, code), []);
     });

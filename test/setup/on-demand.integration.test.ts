@@ -25,7 +25,7 @@ async function ippool({ url }: Server, ...args: string[]): Promise<string> {
 }
 
 describe('the packages that dist/ loads on demand', () => {
-  it('packages loaded on demand log text, read a workbook and YAML, and write CSV and metrics', async (t) => {
+  it('the compiled ippool finds the packages that it loads on demand for text logs, workbooks, YAML, CSV, and metrics', async (t) => {
     const server = await serve(t);
     await ippool(server, 'import', 'test/input/fixtures/site/06-rvtools.xlsx');
     assert.match(await ippool(server, 'list', '--output', 'csv'), /10\.0\.1\.50,.*alder/);

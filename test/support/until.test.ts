@@ -17,7 +17,7 @@ describe('until', () => {
     assert.equal(condition.mock.callCount(), 1);
   });
 
-  it('until() reports what it waited for, and the last result or the details', async () => {
+  it("when the test helper until() times out, its error says what it waited for, and gives the last result or the caller's details", async () => {
     const queue: string[] = [];
     const count = () => queue.length;
     await assert.rejects(until(count, ONCE), /queue\.length\nLast result: 0/);

@@ -10,7 +10,7 @@ describe("the store's time limits", () => {
     assert.ok(postgresQueryMs < commitMs && commitMs < transactionMs && transactionMs < 3000);
   });
 
-  it("a test server's time scale multiplies all of the store's timeouts", () => {
+  it("the time scale setting for tests multiplies all of the store's timeouts by the same factor", () => {
     const { timeLimits, withoutEffect } = loadConfig({}, undefined, timeScaleEnv(4));
     for (const [name, ms] of Object.entries(TIME_LIMITS)) assert.equal(timeLimits[name], 4 * ms, name);
     assert.deepEqual(withoutEffect, []);

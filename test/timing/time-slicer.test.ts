@@ -15,7 +15,7 @@ describe('TimeSlicer', () => {
     assert.ok(turns.mock.callCount() > 15);
   });
 
-  it('TimeSlicer continues only one long job in each turn of the event loop', async () => {
+  it('with several long jobs waiting, TimeSlicer runs a slice of only one job in each turn of the event loop', async () => {
     let [visited, mostInOneTurn, isDone] = [0, 0, false];
     const jobs = [1, 2, 3].map(() => new TimeSlicer().each(ITEMS, () => visited++));
     void Promise.all(jobs).then(() => (isDone = true));
@@ -47,7 +47,7 @@ describe('TimeSlicer', () => {
 });
 
 describe('Lane', () => {
-  it('a Lane runs jobs in order, also after a failure and after it was idle', async () => {
+  it('the job queue Lane runs jobs in the order of their addition, also after a job fails and after the queue was empty', async () => {
     const [lane, log] = [new Lane(), []];
     const add = (name, more) => {
       const job = function* () {

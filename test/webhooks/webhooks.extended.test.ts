@@ -111,7 +111,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.ok(last < received.findLastIndex((each) => each.resource === first), 'the other network did not wait');
   });
 
-  it('a webhook gives up on an event after a day, lists it, and resends it on request', async (t) => {
+  it('after a day of failed deliveries, a webhook event is listed as failed, and can be resent on request', async (t) => {
     const { give, hook, pass, get, post, feed } = await start(t);
     let isDown = true;
     const { url, received, until } = await startReceiver(t, (_, response) =>
@@ -151,7 +151,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.deepEqual([new Set(received.map(({ id }) => id)).size, new Set(messageIds).size], [1, 2]);
   });
 
-  it('a webhook pauses after a 410, and resumes when the event is resent', async (t) => {
+  it("a webhook's deliveries pause when the receiver answers 410 Gone, and resume when the event is resent", async (t) => {
     const { give, hook, get, post, feed } = await start(t);
     let status = 410;
     const { url, received, until } = await startReceiver(t, (_, response) => response.writeHead(status).end());
@@ -193,7 +193,7 @@ describe('webhooks', { concurrency: true }, () => {
     });
   }
 
-  it('resending a failed webhook event never sends a different record that now has the same ID', async (t) => {
+  it("resending a failed webhook event sends nothing if the event's ID now belongs to a different, newer event", async (t) => {
     const { webhooks, events, give, post, pass } = await startStopped(t);
     const { url } = await startReceiver(t);
     const { webhook } = (await webhooks.add(SCOPE, { url, secret: SECRET })).added;
@@ -204,7 +204,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.deepEqual((await post<Resent>(`/webhooks/${webhook}/resend`)).body, { sent: 0, left: 0, problem: null });
   });
 
-  it('the reason why webhook deliveries cannot start is logged once', async (t) => {
+  it('if webhook deliveries repeatedly fail to start because events cannot be read, the warning is logged only once', async (t) => {
     const { webhooks, deliveries, events, log } = await startStopped(t);
     await webhooks.add(SCOPE, { url: await closedUrl(), secret: SECRET });
     await new Promise<void>((resolve) => {
@@ -250,7 +250,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.match((await test(wrong)).problem ?? '', /ECONNREFUSED/);
   });
 
-  it('an invalid webhook URL is refused, and so is a second webhook with another secret', async (t) => {
+  it('adding a webhook is refused if its URL or secret is invalid, or if the URL is already registered with another secret', async (t) => {
     const { hook, post } = await start(t);
     const { url } = await startReceiver(t);
     await hook(url);

@@ -21,7 +21,7 @@ describe('bench.longestGap', () => {
 });
 
 describe('bench.ratesOf', () => {
-  it('the benchmark computes a rate per second from the acknowledgements in each quarter of a second', () => {
+  it('the cluster benchmark computes a rate per second from the number of acknowledged requests in each quarter of a second', () => {
     assert.deepEqual(ratesOf([1000, 1249, 1250, 1700, 1999, 2000], 1000, 2000), [8, 4, 4, 4]);
   });
 

@@ -11,11 +11,11 @@ function reported(...responses: readonly (readonly [ip: string, vm: string])[]):
 const figures = ({ count, duplicates, moved }: Answers) => ({ count, duplicates, moved });
 
 describe('bench.Answers', () => {
-  it("the benchmark's response check reports nothing if each owner has its own address", () => {
+  it('the cluster benchmark counts no duplicate if each owner has its own address', () => {
     assert.deepEqual(figures(reported(['.2', 'a'], ['.3', 'b'])), { count: 2, duplicates: 0, moved: 0 });
   });
 
-  it("the benchmark's response check reports nothing for a repeated response", () => {
+  it('the cluster benchmark counts no duplicate if the same owner gets the same address in several responses', () => {
     assert.deepEqual(figures(reported(['.2', 'a'], ['.2', 'a'], ['.2', 'a'])), { count: 1, duplicates: 0, moved: 0 });
   });
 
@@ -28,11 +28,11 @@ describe('bench.Answers', () => {
     assert.deepEqual(figures(responses), { count: 3, duplicates: 3, moved: 0 });
   });
 
-  it('the benchmark counts an owner that got two different addresses as moved', () => {
+  it('the cluster benchmark counts an owner as "moved" if responses gave that owner two different addresses', () => {
     assert.deepEqual(figures(reported(['.2', 'a'], ['.3', 'a'])), { count: 1, duplicates: 0, moved: 1 });
   });
 
-  it('the benchmark counts a duplicate if either address of an owner that has moved is given to another owner', () => {
+  it('the cluster benchmark counts a duplicate if an owner got two addresses, and either is also given to another owner', () => {
     assert.equal(reported(['.2', 'a'], ['.3', 'a'], ['.2', 'b']).duplicates, 1);
     assert.equal(reported(['.2', 'a'], ['.3', 'a'], ['.3', 'b']).duplicates, 1);
   });

@@ -87,7 +87,7 @@ describe('plot.draw', () => {
     }
   });
 
-  it('a plot omits missing values', () => {
+  it('a benchmark plot draws no bar for a value that is not a number', () => {
     const nothing = { ...BARS, series: [{ name: 'raw', points: [{ x: '1', y: spread(Number.NaN) }] }] };
     const svg = draw(nothing);
     assert.doesNotMatch(svg, /NaN/);
@@ -98,7 +98,7 @@ describe('plot.draw', () => {
 describe('plot axis', () => {
   const textsOf = ({ ticks }: { ticks: readonly { text: string }[] }) => ticks.map(({ text }) => text);
 
-  it("a plot's axis has round ticks around all values", () => {
+  it("a benchmark plot's axis has ticks at round numbers, and covers all values", () => {
     assert.deepEqual(textsOf(linearRange([0, 1000], true)), ['0', '200', '400', '600', '800', '1,000']);
     assert.deepEqual(textsOf(linearRange([-5, 8], false)), ['-5', '-2.5', '0', '2.5', '5', '7.5', '10']);
     assert.deepEqual(textsOf(logRange([0.3, 4])), ['0.2', '0.5', '1', '2', '5']);

@@ -14,7 +14,7 @@ describe('the verdicts of a soak', () => {
     assert.deepEqual(verdictsOf('full', leak), ['GROWS', 'GROWS']);
   });
 
-  it('a quick soak test looks for growth only in counts, and leaves other measurements unchecked', () => {
+  it('a quick soak test reports a leak in counted resources, and marks the other measurements as "not checked"', () => {
     assert.deepEqual(verdictsOf('quick', leak), ['not checked', 'GROWS']);
   });
 

@@ -9,7 +9,7 @@ import { Machine, missingMachine, quoted } from './machine.ts';
 import { missingProgram } from './tools.ts';
 
 describe('a machine', { skip: missingMachine() || missingProgram(() => cached('chroot-libvirt')) }, () => {
-  it("a test machine reports a QEMU crash, but not another signal or another program's crash", async (t) => {
+  it("the simulated machine for tests records a QEMU crash, but not a killed QEMU or another program's crash", async (t) => {
     const machine = await Machine.make();
     t.after(() => machine.stop());
     const log = join(machine.folder, 'crashes');

@@ -26,11 +26,11 @@ describe('the programs of a machine', { skip }, () => {
     return stdout.trim().split('\n');
   }
 
-  it('a test machine has only the base programs, whatever is in /usr, in a package, or on the PATH', async (t) => {
+  it('the simulated machine for tests offers only basic programs such as sh and awk, whatever else is installed on the real host', async (t) => {
     assert.deepEqual(await found(t, [], ['nftables']), ['sh', 'awk']);
   });
 
-  it('a test machine has the programs that the test names', async (t) => {
+  it('the simulated machine for tests offers the additional programs that a test asks for', async (t) => {
     assert.deepEqual(await found(t, ['dpkg', 'nft', 'elsewhere'], ['nftables']), CANDIDATES);
   });
 });
