@@ -100,7 +100,7 @@ describe('when its client leaves', () => {
     ['/api/v1/import', { allocations }],
     ['/api/v1/plans?save=true', plan],
   ] as const) {
-    it(`POST ${path} continues when the client disconnects`, async (t) => {
+    it(`the server keeps working on a long-running POST ${path} after the client has disconnected`, async (t) => {
       assert.deepEqual([...new Set(await leaveDuring(t, await start(), post(path, body)))], ['continued']);
     });
   }

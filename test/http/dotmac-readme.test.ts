@@ -15,7 +15,7 @@ const NETWORK = {
 };
 
 describe("the examples in DotMac's README", () => {
-  it("DotMac's README example adds a network whose name has spaces", async () => {
+  it("a network_name with spaces, as in the DotMac IPAM's README, is accepted, and the network gets a name with hyphens", async () => {
     const { post, patch, get } = await startSite();
     const { status, body } = await post<Named>('/networks', { ...NETWORK, tags: { team: 'web' } });
     assert.deepEqual([status, body.name, body.network_name], [201, 'Customer-Network-A', 'Customer Network A']);
@@ -27,7 +27,7 @@ describe("the examples in DotMac's README", () => {
     assert.equal((await get<Named>(`${path}?names=dotmac`)).body.network_name, 'c');
   });
 
-  it("DotMac's README example plans without a container, next to the existing networks", async () => {
+  it("a subnet plan without a parent container, as in the DotMac IPAM's README, places its network next to the existing ones", async () => {
     const { post, get } = await startSite();
     await post('/networks', NETWORK);
     const requirements = [{ purpose: 'customer', min_hosts: 1000, growth_factor: 1.5, priority: 1 }];

@@ -28,7 +28,7 @@ describe('the message of an error has the problem and the remedy, for', () => {
     assert.match(await reason('/ip/release-by-ip/10.9.0.1?network=default'), /10\.9\.0\.1 is not in network default/);
   });
 
-  it('the error for a removed default network states the problem and the remedy', async () => {
+  it('after the default network is deleted, the error from /ip/stats says how to name another network', async () => {
     const { remove, get } = await startSite();
     assert.equal((await remove('/networks/default')).status, 204);
     assert.match((await get<ErrorBody>('/ip/stats')).body.error, /default: .*--network .*\?network=/);
@@ -55,7 +55,7 @@ describe('the message of an error has the problem and the remedy, for', () => {
     for (const live of [[], ['b']]) assert.match(await error(live), /--force.*"force":true/);
   });
 
-  it('the error for an import gives the number of refused rows', async () => {
+  it('the error for a refused import says how many of its rows are invalid, in the singular or the plural', async () => {
     const { post } = await startSite();
     const error = async (rows: object[]) => (await post<ErrorBody>('/import', { allocations: rows })).body.error;
     assert.match(await error([{ ip: '10.9.0.1' }]), /1 row is refused/);

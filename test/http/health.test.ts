@@ -36,7 +36,7 @@ describe('GET /api/v1/health', () => {
     });
   });
 
-  it('/health reports the true status, and is 503 only while the service shuts down', async () => {
+  it('/health returns 200 with the status "loading" or "unavailable" when that is so, and 503 only during shutdown', async () => {
     const { api, health, store } = await start();
     const report = async () => {
       const response = await api.get('/api/v1/health');
@@ -59,7 +59,7 @@ describe('GET /api/v1/health', () => {
 });
 
 describe('GET /livez', () => {
-  it('/livez returns 200 in every phase and in every state of the store', async () => {
+  it('/livez returns 200 while the server loads, runs, or shuts down, even if its store cannot be written', async () => {
     const { api, health, store } = await start();
     store.mood = { writable: false, reason: 'the disk failed' };
     for (const phase of ['loading', 'ready', 'draining'] as const) {
@@ -79,7 +79,7 @@ for (const path of ['/readyz', '/healthz']) {
       await request(full.handler).get(path).expect(200);
     });
 
-    it('readiness is 503 with the failed check while loading, draining, or unable to write', async () => {
+    it('the readiness probe returns 503 and names the failed check while the server loads, shuts down, or cannot write', async () => {
       const { api, health, store } = await start();
       const failing = async () => {
         const answer = await api.get(path).expect(503).expect('Retry-After', /^\d+$/);
@@ -117,7 +117,7 @@ describe('GET /readyz while a data folder is being read', () => {
 });
 
 describe('the phases of the service', () => {
-  it('while loading, every request except probes gets 503 with Retry-After', async () => {
+  it('while the server loads its data, API requests other than health probes get 503 with Retry-After', async () => {
     const { api, health } = await start();
     health.phase = 'loading';
     const calls = [
@@ -135,7 +135,7 @@ describe('the phases of the service', () => {
     await api.get('/api/v1/health').expect(200);
   });
 
-  it('while draining, requests are served and their connections are closed', async () => {
+  it('while the server shuts down, it still answers an allocation request, with Connection: close', async () => {
     const { api, health } = await start();
     health.phase = 'draining';
     await api.post('/api/v1/ip/allocate').send({ vm_id: 'vm-1' }).expect(201).expect('Connection', 'close');

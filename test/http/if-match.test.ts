@@ -28,7 +28,7 @@ async function start() {
 }
 
 describe('an ETag', () => {
-  it('an ETag is strong, and the same in every response with the same object', async () => {
+  it('a network or reservation has the same strong ETag in the response to a change and in a later read', async () => {
     const { api, post, etag, describeAs, reserve } = await start();
     const added = await post<Network>('/networks', { cidr: '10.0.0.0/24' });
     assert.match(added.get('ETag') ?? '', /^"[0-9a-f]{32}"$/);
@@ -40,7 +40,7 @@ describe('an ETag', () => {
     assert.deepEqual((await api.get(reservation.path)).body, reservation.added.body);
   });
 
-  it('an ETag differs after every change, and stays the same otherwise', async () => {
+  it("a network's ETag changes whenever its settings change, but not after an identical PATCH or an allocation", async () => {
     const { api, etag, describeAs, give } = await start();
     const seen = [await etag()];
     for (const text of ['a', 'b', 'a']) seen.push((await describeAs(text)).get('ETag') ?? '');
@@ -80,7 +80,7 @@ describe('If-Match', () => {
     await describeAs('three', await etag()).expect(200);
   });
 
-  it('If-Match accepts *, and a list with the current ETag', async () => {
+  it('a change with If-Match succeeds if the header is *, or a list that contains the current ETag', async () => {
     const { etag, describeAs } = await start();
     await describeAs('a', '*').expect(200);
     await describeAs('b', `"x,y", ${await etag()}`).expect(200);
@@ -88,7 +88,7 @@ describe('If-Match', () => {
     assertError(await describeAs('d', '"x", "y"'), 412, 'precondition_failed', 'If-Match');
   });
 
-  it('If-Match never matches a weak ETag, and says so', async () => {
+  it('a change with a weak ETag in If-Match gets 412, and the error says that the ETag is weak', async () => {
     const { etag, describeAs } = await start();
     const response = await describeAs('a', `W/${await etag()}`);
     assertError(response, 412, 'precondition_failed', 'If-Match');
@@ -113,13 +113,13 @@ describe('If-Match', () => {
     await change().set('If-Match', '*').expect(200);
   });
 
-  it('If-Match does not keep a client from reading', async () => {
+  it("an If-Match header with a network's current ETag does not keep a client from reading the network or its reservations", async () => {
     const { api, etag } = await start();
     const current = await etag();
     for (const path of [DEFAULT, `${DEFAULT}/reservations`]) await api.get(path).set('If-Match', current).expect(200);
   });
 
-  it('If-Match guards a deletion', async () => {
+  it('deleting a network or a reservation gets 412 if If-Match has an outdated ETag, and succeeds with the current one', async () => {
     const { api, etag, describeAs, reserve } = await start();
     const old = await etag();
     await describeAs('a');
@@ -138,13 +138,13 @@ describe('If-Match', () => {
     assertError(await api.delete(DEFAULT).set('If-Match', old), 404, 'network_not_found');
   });
 
-  it('a failed If-Match takes precedence over other errors in the change', async () => {
+  it('deleting a network that is in use with an outdated If-Match gets 412, not the error about its allocations', async () => {
     const { api, give } = await start();
     await give({ network: 'default', vm_id: 'vm-1' });
     assertError(await api.delete(DEFAULT).set('If-Match', '"old"'), 412, 'precondition_failed', 'If-Match');
   });
 
-  it('If-Match accepts the retry of a change whose response was lost', async () => {
+  it("repeating a network's PATCH with the same, now outdated If-Match succeeds, so a client can retry after a lost response", async () => {
     const { api, etag, describeAs } = await start();
     const read = await etag();
     await describeAs('a', read).expect(200);

@@ -85,7 +85,7 @@ describe('a client of the Rust ippool', () => {
     assert.equal(await client.get(vm), null);
   });
 
-  it('a client of the Rust ippool keeps its hostname if a repeated request has null', async () => {
+  it('a VM keeps its hostname when a client of the Rust ippool repeats the allocation with hostname null', async () => {
     await client.allocate('vm-named', 'web-1');
     const again = (await client.allocate('vm-named', null)) as { hostname?: string };
     assert.equal(again.hostname, 'web-1');

@@ -146,7 +146,7 @@ describe('the Koa application, with a middleware that sets ctx.body', () => {
     assert.match(String(log[0]?.facts.err), /secret/);
   });
 
-  it('closes the connection if a response stream fails, and logs the error', async () => {
+  it('if a streamed response body fails midway, the server closes the connection and logs the error', async () => {
     const { api, log } = await respond((ctx) => {
       ctx.body = Readable.from(failing());
     });
@@ -176,7 +176,7 @@ describe('the Koa application, with an API that has an error format of its own',
     },
   };
 
-  it('a mounted API sends its own responses and its own error format', async () => {
+  it("an additional API that is mounted in ippool's server sends its own responses, and errors in its own format", async () => {
     const { api } = await start([], { apis: [other] });
     await api.get('/Driver/plain').expect(200, 'ok').expect('X-Request-Id', /./);
     await api.get('/Driver/fail').expect(400, { Err: 'broken' });
@@ -184,7 +184,7 @@ describe('the Koa application, with an API that has an error format of its own',
     await api.get('/Driver/bare').expect(409, '');
   });
 
-  it("a mounted API is protected by ippool's checks, and gets their errors in its own format", async () => {
+  it("an additional API in ippool's server rejects foreign origins and requests during startup, in its own error format", async () => {
     const { api, health } = await start([], { apis: [other] });
     const refused = await api.post('/Driver/plain').set('Origin', 'http://evil.example').expect(500);
     assert.match((refused.body as { Err: string }).Err, /^Origin /);
@@ -193,7 +193,7 @@ describe('the Koa application, with an API that has an error format of its own',
     assert.deepEqual(Object.keys(early.body as object), ['Err']);
   });
 
-  it('a mounted API leaves other paths to ippool', async () => {
+  it('an additional API that is mounted under /Driver does not receive other paths, not even /Drivers', async () => {
     const { api } = await start([], { apis: [other] });
     assertError(await api.get('/Driver.fail'), 404, 'route_not_found');
     assertError(await api.get('/Drivers'), 404, 'route_not_found');

@@ -22,7 +22,7 @@ const LISTS = [
 
 describe('a list that fails in the middle', () => {
   for (const [accept, path] of LISTS) {
-    it(`a list that fails midway is cut off, so it cannot look complete: ${path} as ${accept}`, async (t) => {
+    it(`if the store fails midway through ${path} as ${accept}, the response is cut off, so the list cannot look complete`, async (t) => {
       const store = new LongStore(sized(1500, 5000));
       const { handler, log } = await createTestApp({ store });
       const { url } = await serve(t, handler);
@@ -41,7 +41,7 @@ describe('a list that fails in the middle', () => {
     });
   }
 
-  it('a list that fails before its first entry gets a regular error response', async () => {
+  it("if the store fails before a list's first entry is sent, the client gets an ordinary 500 error", async () => {
     const { api } = await startSite({ store: new LongStore(0) });
     for (const [accept, path] of LISTS) assertError(await api.get(V1 + path).set('Accept', accept), 500, 'internal');
   });
@@ -49,7 +49,7 @@ describe('a list that fails in the middle', () => {
 
 describe('a client that reads a list', () => {
   for (const [accept, path] of LISTS) {
-    it(`a list stops at once when its client disconnects: ${path} as ${accept}`, async (t) => {
+    it(`the server stops reading the store for ${path} as ${accept} when the client disconnects in the middle of the list`, async (t) => {
       const store = new LongStore();
       const { handler, log } = await createTestApp({ store });
       const { url } = await serve(t, handler);

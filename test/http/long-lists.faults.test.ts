@@ -8,7 +8,7 @@ import { serve } from './serve-handler.ts';
 const LINES = 'application/x-ndjson';
 
 describe('a client that reads a list', () => {
-  it('a client that stops reading pauses the list without losing entries', async (t) => {
+  it('the server pauses streaming the audit log while the client does not read, and then delivers every entry', async (t) => {
     const store = new LongStore();
     const { handler } = await createTestApp({ store });
     const { url } = await serve(t, handler);

@@ -18,7 +18,7 @@ async function start() {
 }
 
 describe('warnings about names', () => {
-  it('a warning says how a host name will appear in DNS', async () => {
+  it("an allocation's response warns if its host name will get no DNS record, or will resolve under an unexpected name", async () => {
     const { warningFor, patch } = await start();
     for (const hostname of ['web', 'Web.VM.test.', 'a.b.vm.test', 'vm.test'])
       assert.equal(await warningFor({ hostname }), '');
@@ -70,14 +70,14 @@ describe('warnings about names', () => {
     assert.equal(await warningFor({ network: 'wan', vm_id: 'c', aliases: ['www'] }), '');
   });
 
-  it('warns about a host name that is the DNS domain of another network', async () => {
+  it("an allocation's response warns if its host name would equal the DNS domain of another network", async () => {
     const { warningFor, patch } = await start();
     for (const hostname of ['Lab', 'lab.vm.test']) assert.match(await warningFor({ hostname }), /another network/);
     await patch('/networks/lan6', { domain: null });
     assert.equal(await warningFor({ hostname: 'lab' }), '');
   });
 
-  it('warns about existing names that get no DNS record under a new domain', async () => {
+  it("setting a network's DNS domain warns about existing host names and aliases that will get no DNS record as a result", async () => {
     const { give, patch, post } = await start();
     await give({ network: 'wan', hostname: 'my_vm' });
     await give({ network: 'wan', hostname: 'db.dev', aliases: ['dev'] });

@@ -143,7 +143,7 @@ describe('a list as application/x-ndjson', () => {
     });
   }
 
-  it('an NDJSON list has the same errors as other lists', async () => {
+  it('a list requested as NDJSON returns the usual JSON error for an unknown network or an invalid parameter', async () => {
     const { api } = await shared();
     const ask = (path: string) => api.get(V1 + path).set('Accept', LINES);
     assertError(await ask('/allocations?network=nowhere'), 404, 'network_not_found');

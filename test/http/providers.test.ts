@@ -15,7 +15,7 @@ const PUSH = '/discovery/observations';
 const timeAt = (ms: number) => new Date(NOW + ms).toISOString();
 
 describe('providers over HTTP', () => {
-  it('the API shows the state of a provider', async () => {
+  it("GET /providers/{name} shows a discovery provider's accounts, its number of resources, and its last and next sync", async () => {
     const { get, settled } = await startLab({ request: { interval_seconds: 60 } });
     await settled();
     const { accounts, resources, sync_state } = (await get<Provider>('/providers/lab')).body;
@@ -26,7 +26,7 @@ describe('providers over HTTP', () => {
     );
   });
 
-  it('testing a provider changes nothing', async () => {
+  it("testing a discovery provider's connection reports success or denied access, and stores nothing", async () => {
     const { post, fake, store } = await startLab();
     assert.equal((await post<ProviderTest>('/providers/lab/test')).body.ok, true);
     fake.faults.intercept = () => 'denied';
@@ -42,7 +42,7 @@ describe('providers over HTTP', () => {
     [{ type: 'push', interval_seconds: 60 }, 'interval_seconds'],
     [{ reclaim: { hosts: [] } }, 'reclaim.hosts'],
   ];
-  it('the provider routes refuse invalid input, and change nothing', async () => {
+  it('adding a discovery provider with invalid settings is refused with 400, stores nothing, and does not echo a secret', async () => {
     const { post, store } = await startLab();
     for (const [body, field] of invalid) {
       const response = await post('/providers', { name: 'new', type: 'fake', ...body });
@@ -52,7 +52,7 @@ describe('providers over HTTP', () => {
     assert.equal(store.commits.length, 1);
   });
 
-  it('a provider sync appears in the audit log and events only if it found changes', async () => {
+  it('a sync with a cloud provider appears in the audit log and the events only if it found changes', async () => {
     const { sync, get, fake, remove } = await startLab();
     await sync();
     await sync();
@@ -76,7 +76,7 @@ describe('providers over HTTP', () => {
     assert.deepEqual((await get<AuditEntry[]>('/audit')).body.map(({ action }) => action).reverse(), expected);
   });
 
-  it('providers are hidden from a limited caller', async () => {
+  it('a caller limited to a tenant, network, or host is forbidden to use discovery providers and their resources', async () => {
     const { providers, discovery } = await startLab();
     for (const limit of [{ tenant: 'acme' }, { networks: new Set(['default']) }, { host: 'hv-1' }]) {
       const scope = { ...SCOPE, ...limit };
@@ -105,7 +105,7 @@ describe('discovered resources', () => {
     return lab;
   }
 
-  it('discovered resources can be filtered', async () => {
+  it('the list of discovered cloud resources can be filtered by provider, account, region, label, address, status, and text', async () => {
     const { get } = await start();
     for (const [query, expected] of Object.entries({
       'provider=lab': 'n s1 s2 s3 s4 ü€ s5',
@@ -127,7 +127,7 @@ describe('discovered resources', () => {
     }
   });
 
-  it('discovered resources are listed in pages', async () => {
+  it('the list of discovered cloud resources is split into pages by ?limit=, and each page links to the next', async () => {
     const { get } = await start();
     const pages: string[] = [];
     for (let path: string | undefined = `${RESOURCES}?limit=2`; path !== undefined;) {
@@ -138,7 +138,7 @@ describe('discovered resources', () => {
     assert.deepEqual(pages, ['n s1', 's2 s3', 's4 ü€', 's5']);
   });
 
-  it('discovered resources show when they were seen', async () => {
+  it('a discovered cloud resource shows when it was first and last seen, and since when it has been stale', async () => {
     const { get } = await start();
     const [stale] = (await get<DiscoveredResource[]>(`${RESOURCES}?status=stale`)).body;
     assert.deepEqual([stale?.first_seen, stale?.last_seen, stale?.stale_since], [timeAt(0), timeAt(0), timeAt(1000)]);

@@ -13,7 +13,7 @@ describe('clients get the responses that an earlier build gave them', () => {
   const seen = new Set<string>();
 
   for (const session of readRecording()) {
-    it(`${session.client} gets the responses that an earlier build gave it`, async (t) => {
+    it(`replaying the recorded requests of ${session.client} gives an earlier build's responses, except for listed intentional changes`, async (t) => {
       const data = mkdtempSync(join(tmpdir(), 'ippool-replay-'));
       t.after(() => rmSync(data, { recursive: true }));
       const server = await startServer({ args: ['--data', data, ...session.args] });

@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import type { Context } from 'koa';
 import { respondParts } from '../../src/http/respond.ts';
 
-it('serves other requests between the parts of a response, however fast its client reads', async () => {
+it('the server lets other work run between the parts of a large response, however fast the client reads', async () => {
   const ctx = {} as Context;
   respondParts(ctx, 200, [Buffer.from('['), Buffer.from('1'), Buffer.from(']')]);
   const order: string[] = [];

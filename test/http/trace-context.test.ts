@@ -23,7 +23,7 @@ describe('traceparent', () => {
     [`00-${TRACE}-${PARENT}-01\n`, undefined],
   ];
   for (const [header, isSampled] of table) {
-    it(`parses the traceparent header ${JSON.stringify(header ?? null)}`, () => {
+    it(`the tracing header parser returns trace IDs only if this traceparent value is valid: ${JSON.stringify(header ?? null)}`, () => {
       const expected = isSampled === undefined ? undefined : { trace: TRACE, parent: PARENT, isSampled };
       assert.deepEqual(parseTraceparent(header), expected);
     });

@@ -93,7 +93,7 @@ describe('the role of a token', () => {
     assert.deepEqual(Object.keys(OPERATIONS_BY_ID).sort(), operations.sort());
   });
 
-  it("a token's role is checked for every operation before the request is read, also for tenants", async () => {
+  it("each API operation answers 401 without a token and 403 to a role that may not call it, also for a tenant's tokens", async () => {
     const { create, send, root } = await start();
     assert.equal((await send('post', '/api/v1/tenants', root, { name: 'acme', vrfs: ['blue'] })).status, 200);
     const callers: { name: string; role: Role; secret: string }[] = [];
@@ -125,7 +125,7 @@ describe('the role of a token', () => {
 });
 
 describe('a token', () => {
-  it('authentication is required as soon as a token exists, also for existing resources', async () => {
+  it('once the first token exists, API requests without a token get 401, and an unknown route still gets 404', async () => {
     const { send, root, get, post } = await start();
     assertError(await get('/networks'), 401, 'unauthorized');
     assertError(await post('/ip/allocate', { vm_id: 'a' }), 401, 'unauthorized');

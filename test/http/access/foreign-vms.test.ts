@@ -86,7 +86,7 @@ describe('the token of a host, and a VM that is not on that host', () => {
     assert.equal((await allocate('hv2', { vm_id })).status, 201);
   });
 
-  it("a host's token does not learn that a VM has an address in a network that it cannot see", async () => {
+  it("a host's token can allocate for a VM ID that has an address in a hidden network, so no error reveals that address", async () => {
     const { give, lan, limits, allocate } = await start();
     await give({ network: 'san', vm_id, host: 'hv1' });
     limits.networks = new Set([lan.id]);

@@ -100,7 +100,7 @@ describe('a join secret in a network that another host serves', () => {
     }
   });
 
-  it('a join secret cannot shrink the range of a network that another host uses, but allows the changes that older setups make', async (t) => {
+  it('the secret with which a hypervisor joins can widen a network that another host uses, but cannot shrink its range', async (t) => {
     const { networks } = (await start(t)).setup;
     for (const change of [
       { excluded: ['10.8.0.120-10.8.0.199'] },

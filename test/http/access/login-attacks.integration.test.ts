@@ -65,7 +65,7 @@ describe('attacks on people who sign in', () => {
     assert.equal(await statusWith({ Cookie: `${SESSION}=${idToken}`, Authorization: 'Bearer wrong' }), 401);
   });
 
-  it('many sign-in attempts do not lock a browser out', async () => {
+  it('a browser can still sign in after it has started and abandoned 40 sign-ins', async () => {
     const browser = new Browser();
     browser.avoids = provider.issuer;
     for (let n = 0; n < 40; n++) await browser.open(`${server.url}/login?next=/${'x'.repeat(n * 20)}`);

@@ -41,7 +41,7 @@ describe('people who use a service', () => {
   /** Waits until a server has found the provider. Until then, it responds to the provider's tokens with 503. */
   const untilFound = (to: object) => until(async () => (await send(to, await bearer('viewer'))) !== 503);
 
-  it('with sign-in enabled, callers on a Unix socket need a token too', async (t) => {
+  it('with single sign-on enabled, a request over the Unix socket gets 401 unless it has a token', async (t) => {
     const socketPath = join(folder, 'socket');
     const server = await startServer({ args: ['--memory', '--socket', socketPath, ...flags()] });
     t.after(() => server.stop());

@@ -95,7 +95,7 @@ describe('people who sign in with a browser', () => {
     }
   });
 
-  it('a link cannot sign a user in as somebody else', async () => {
+  it('a sign-in callback link that was made in one browser gets 401 in another, so it cannot sign a victim in as someone else', async () => {
     const attacker = new Browser();
     attacker.avoids = '/login/callback?';
     await signIn('eve', '/', attacker);

@@ -84,7 +84,7 @@ describe('a read', () => {
     });
   }
 
-  it('a link from another site may be followed, but that site cannot read the response', async () => {
+  it("a user can follow another site's link to an API URL, but that site cannot read the response or show it in a frame", async () => {
     const { api } = await start();
     const link = { 'Sec-Fetch-Site': 'cross-site', 'Sec-Fetch-Mode': 'navigate', 'Sec-Fetch-Dest': 'document' };
     const response = await api.get('/api/v1/ip/held').set(link).expect(200);

@@ -41,7 +41,7 @@ async function start(t: TestContext, options: Parameters<typeof startSite>[0] = 
 }
 
 describe('a long response under way', () => {
-  it("a long response ends when the caller's token is revoked, loses rights, or expires", async (t) => {
+  it("the server cuts off a list that it is still sending when the caller's token is revoked, loses rights, or expires", async (t) => {
     const { open, post, tokens, api, pass, recheck } = await start(t);
     const { secret: root } = (await post<NewToken>('/tokens', { name: 'root', role: 'admin' })).body;
     const create = async (name: string, more: object = {}) => {
@@ -78,7 +78,7 @@ describe('a long response under way', () => {
     assert.deepEqual([...complete], ['unchanged', 'rotated']);
   });
 
-  it("an anonymous caller's long response ends when the first token is created", async (t) => {
+  it('the server cuts off an export that it is still sending to an anonymous caller when the first token is created', async (t) => {
     const { open, post, recheck } = await start(t);
     const response = await open('/api/v1/export');
     await post('/tokens', { name: 'root', role: 'admin' });
@@ -86,7 +86,7 @@ describe('a long response under way', () => {
     await assert.rejects(response.text());
   });
 
-  it("a long response ends when the user's session ends", async (t) => {
+  it("the server cuts off a response that it is still sending when the user's sign-in session ends", async (t) => {
     const provider = await startProvider('http://127.0.0.1:1/login/callback');
     t.after(() => provider.stop());
     let now = Date.now();

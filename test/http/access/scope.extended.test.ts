@@ -125,7 +125,7 @@ const ENDPOINTS = [...listEndpoints(NODE_ENDPOINTS), ...listEndpoints(CLUSTER_EN
 describe('a scope that is limited to one network', () => {
   const called = new Set<string>();
 
-  it('the isolation test has requests for every endpoint', () => {
+  it('the test that limited tokens cannot see other networks has sample requests for every API endpoint', () => {
     assert.deepEqual(ENDPOINTS.map(({ id }) => id).sort(), Object.keys(SCOPED_REQUESTS).sort());
   });
 
@@ -133,7 +133,7 @@ describe('a scope that is limited to one network', () => {
   const all = ENDPOINTS.flatMap((each) => limits.map((limit) => [each, limit] as const));
   const cases = sampled(all, 29);
   for (const [endpoint, limit] of cases) {
-    it(`${endpoint.id} responds as if hidden networks did not exist, limited by ${Object.keys(limit).join()}`, async () => {
+    it(`for a caller limited by ${Object.keys(limit).join()}, ${endpoint.id} responds as if the networks hidden from that caller did not exist`, async () => {
       const [full, bare] = [await start(true, limit), await start(false, limit)];
       const before = await hiddenState(full);
       watch(full, called);

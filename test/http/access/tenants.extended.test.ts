@@ -176,7 +176,7 @@ describe('a tenant', () => {
     );
   });
 
-  it('a tenant does not see what happened in a VRF before the VRF was assigned to it', async () => {
+  it("a tenant's audit log omits what happened in a VRF before the VRF was assigned to that tenant", async () => {
     const { send, pass } = await start();
     await send('blue', 'post', '/networks', { cidr: '10.1.0.0/24', vrf: 'b', name: 'secret' });
     pass(1000);

@@ -10,7 +10,7 @@ describe('a request that began before the first token was created', () => {
     ['/api/v1/ip/allocate', '{"vm_id":"a"}'],
     ['/api/v1/tokens', '{"name":"thief","role":"admin"}'],
   ] as const) {
-    it(`a slow request to ${path} needs a token if the first token is created meanwhile`, async (t: TestContext) => {
+    it(`a POST to ${path} without a token gets 401 if the first token is created while its body is still arriving`, async (t: TestContext) => {
       const { handler, post } = await startSite();
       const begun = new EventEmitter();
       const { url } = await serve(t, (incoming, response) => {

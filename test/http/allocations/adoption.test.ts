@@ -94,7 +94,7 @@ describe('POST /api/v1/allocations with claim', () => {
     assert.deepEqual(await ips(''), [ip]);
   });
 
-  it('a request with claim=true must name both an address and a VM', async () => {
+  it('an allocation request with claim=true (take over an unowned address) gets 400 unless it names both an address and a VM', async () => {
     const { post } = await start();
     for (const body of [{ vm_id: 'vm-1' }, { ip: '172.16.0.9' }]) {
       assertError(

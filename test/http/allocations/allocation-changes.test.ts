@@ -114,7 +114,7 @@ describe('POST /api/v1/allocations/{id}/renew', () => {
     assert.equal((await post(`${path}/renew`, { ttl: 60 })).body.expires_at, later(60));
   });
 
-  it('a renewal has the same effect as a repeated allocation with a ttl', async () => {
+  it('repeating an allocation request extends the lease if the request has a ttl, and leaves the expiry unchanged otherwise', async () => {
     const { give, post, pass } = await start();
     const body = { network: 'default', vm_id: 'l', ttl_hours: 1 };
     assert.equal((await give(body)).expires_at, later(3600));

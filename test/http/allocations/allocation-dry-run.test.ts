@@ -34,7 +34,7 @@ describe('a dry run on an allocation', () => {
   });
 
   for (const change of [{ tags: ['rack-7'] }, { vm_id: 'b', force: true }]) {
-    it(`a dry run of ${JSON.stringify(change)} responds like the real change`, async () => {
+    it(`a dry run of an allocation's PATCH with ${JSON.stringify(change)} changes nothing, and responds like the real PATCH`, async () => {
       const { patch, path, assertUnchanged } = await start();
       const { body } = await patch(`${path}?dry_run=true`, change);
       await assertUnchanged();
@@ -42,7 +42,7 @@ describe('a dry run on an allocation', () => {
     });
   }
 
-  it('a dry run on an allocation is refused if the real change would be', async () => {
+  it("a dry run of an allocation's release, update, or renewal is refused with the error that the real request would get", async () => {
     const { post, patch, path, assertUnchanged } = await start();
     assertError(await post(`${path}/release?dry_run=true&host=hv-2`), 409, 'host_mismatch');
     assertError(await patch(`${path}?dry_run=true`, { vm_id: 'b' }), 409, 'address_taken', 'vm_id');

@@ -81,7 +81,7 @@ describe('GET /api/v1/allocations', () => {
     ['status=allocated', ALL],
   ];
   for (const [query, expected] of filters) {
-    it(`filters allocations by ${query}, both streamed and in pages`, async () => {
+    it(`GET /allocations?${query} returns only the matching allocations, both streamed and in pages`, async () => {
       const site = await start();
       assert.deepEqual(await site.ips(`?${query}`), expected);
       assert.deepEqual((await pagesOf(site, `/allocations?${query}&limit=1`)).flat(), expected);
@@ -139,7 +139,7 @@ describe('GET /api/v1/allocations', () => {
 });
 
 describe('a page of a list', () => {
-  it('a page of allocations costs the same at every position in the list', async () => {
+  it('listing allocations from a cursor deep in the list does not scan the allocations before the cursor', async () => {
     const { allocations, listing } = await startSite({ cidr: '10.0.0.0/16' });
     const scope = { actor: 'test', requestId: 'r' };
     const owners = Array.from({ length: 3000 }, (_, i) => ({ vm_id: `vm-${i}`, nic: '' }));

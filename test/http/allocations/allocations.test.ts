@@ -52,7 +52,7 @@ describe('GET /api/v1/ip/allocations', () => {
     assert.deepEqual((await api.get(`${LIST}?limit=5`).expect(200)).body, []);
   });
 
-  it('GET /ip/allocations returns every entry of a list that is read in several slices', async () => {
+  it('GET /ip/allocations returns all of 2,500 allocations, although the server reads them in several batches', async () => {
     const { api } = await start(2500, { cidr: '10.0.0.0/20' });
     const all = (await api.get(LIST).expect(200)).body as { ip: string }[];
     assert.equal(new Set(all.map(({ ip }) => ip)).size, 2500);
@@ -74,7 +74,7 @@ describe('GET /api/v1/ip/allocations', () => {
     assert.deepEqual(await pages(api, `${LIST}?limit=2&vm_id_prefix=even-`), [even.slice(0, 2), even.slice(2)]);
   });
 
-  it('the next page starts after the last address of a page, even if that address was released', async () => {
+  it("the next page of GET /ip/allocations starts after the previous page's last address, even if that address was released", async () => {
     const { api } = await start(4);
     const first = await api.get(`${LIST}?limit=2`);
     await api.delete('/api/v1/ip/release-by-ip/172.16.0.3').expect(200);
@@ -142,7 +142,7 @@ describe('GET /api/v1/ip/stats', () => {
     assert.deepEqual((await api.get('/api/v1/ip/stats').expect(200)).body, after);
   });
 
-  it('usage ignores excluded addresses; a full pool is at 100 percent, and an empty range at 0', async () => {
+  it('GET /ip/stats reports 100 percent usage for a full network, and 0 if every address is excluded', async () => {
     const only = { family: 4, first: 0x0a000002n, last: 0x0a000002n } as const;
     const full = await start(1, { cidr: '10.0.0.0/30' });
     assert.equal(((await full.api.get('/api/v1/ip/stats')).body as { usage: number }).usage, 100);

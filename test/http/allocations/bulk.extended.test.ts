@@ -125,7 +125,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.equal(ipsOf(await bulk(vms(2)))[1], '10.0.0.3');
   });
 
-  it('a bulk request returns the same results as single requests', async () => {
+  it('each allocation in a bulk response is identical to the response of GET /allocations/{id} for that allocation', async () => {
     const { bulk, add, api } = await start();
     await add('fd00::/32', { name: 'six' });
     const SIX = { network: 'six' };

@@ -11,7 +11,7 @@ async function start() {
 }
 
 describe('a request for which a network has no address', () => {
-  it('the error and the log for a full network name the network, the VRF, and the owner', async () => {
+  it('when a network is full, the allocation error and the log line name the network, its VRF, and the VM that asked', async () => {
     const { id, post, log } = await start();
     const refused: [path: string, body: object, owner: object, text: string][] = [
       ['/allocations', { network: 'tiny', vm_id: 'a', nic: 'eth1' }, { vm_id: 'a', nic: 'eth1' }, 'a/eth1'],
@@ -40,7 +40,7 @@ describe('a request for which a network has no address', () => {
     assert.equal(log.length, refused.length);
   });
 
-  it('a bulk request logs exhaustion once for each full network', async () => {
+  it('a bulk allocation logs that a network is full only once, however many of its items fail for that reason', async () => {
     const { post, log } = await start();
     const requests = ['a', 'b', 'c'].flatMap((vm_id) => ['tiny', 'default'].map((network) => ({ network, vm_id })));
     assert.equal((await post<{ failed: number }>('/allocations/bulk', { requests })).body.failed, 3);

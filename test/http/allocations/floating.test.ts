@@ -35,7 +35,7 @@ describe('a floating address', () => {
     assert.equal((await get<NetworkAllocation[]>('/allocations')).body.length, 1);
   });
 
-  it('an address that its owner has marked as floating still floats after an import', async () => {
+  it('an address that was made floating (movable between VMs) can still move to another VM after an export and an import', async () => {
     const { take, post, get } = await start();
     await take('lb-1');
     await post('/allocations', { network: 'default', vm_id: 'db', nic: 'eth1', ip: '10.0.0.241' });

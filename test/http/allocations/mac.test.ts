@@ -57,7 +57,7 @@ describe('a MAC that another VM of the network has', () => {
     );
   });
 
-  it('a duplicate MAC causes no warning on the same VM, without a VM, or in another network', async () => {
+  it('reusing a MAC causes no duplicate warning on the same VM, for an allocation without a VM, or in another network', async () => {
     const { ask, add } = await start(false);
     await add('10.2.0.0/24', { name: 'other' });
     await ask('a');
@@ -140,7 +140,7 @@ describe('a network with unique_mac', () => {
     }
   });
 
-  it('unique_mac can be turned on and off, and leaves existing duplicates alone', async () => {
+  it("turning on a network's unique_mac keeps existing duplicate MACs and rejects new ones, until it is turned off again", async () => {
     const { ask, patch, get } = await start(false);
     await ask('a');
     await ask('b');

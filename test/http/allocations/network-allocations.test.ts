@@ -42,7 +42,7 @@ describe('POST /api/v1/allocations', () => {
     assert.deepEqual(again.body, first.body);
   });
 
-  it('an allocation request accepts the ID, name, or CIDR of a network in each of three fields', async () => {
+  it("an allocation request can give a network's ID, name, or CIDR in any of the fields network_id, network, and cidr", async () => {
     const { ask, vms } = await start();
     for (const field of ['network_id', 'network', 'cidr']) {
       for (const text of [vms.id, 'vms', '10.1.0.0/24']) {
@@ -82,7 +82,7 @@ describe('POST /api/v1/allocations', () => {
     }
   });
 
-  it('allocates a contiguous range completely or not at all', async () => {
+  it('a request with count=N allocates N consecutive addresses, or none if no free range is that long', async () => {
     const { ask, ips } = await start();
     await ask({ network: 'vms', vm_id: 'a', ip: '10.1.0.4' });
     const { status, body } = await ask({ network: 'vms', vm_id: 'b', count: 8 });
@@ -95,7 +95,7 @@ describe('POST /api/v1/allocations', () => {
     assert.equal((await ask({ network: 'vms', vm_id: 'd', count: 0 })).body.count, 1); // go-ipam sends 0 for none
   });
 
-  it('allocates a non-contiguous list of addresses, and returns the same list when asked again', async () => {
+  it('a request with count and contiguous=false allocates separate addresses, and returns the same ones when repeated', async () => {
     const { api, ips } = await start();
     const list = (vm_id: string, count: number) =>
       api.post('/api/v1/allocations').send({ network: 'vms', vm_id, count, contiguous: false });
@@ -115,7 +115,7 @@ describe('POST /api/v1/allocations', () => {
     assert.equal((await list('b', 250)).status, 201);
   });
 
-  it('delegates the first aligned IPv6 prefix that is free', async () => {
+  it('an allocation request with prefix_length=64 gets the first /64 of an IPv6 network that is completely free', async () => {
     const { ask } = await start();
     assert.equal((await ask({ network: 'lab', vm_id: 'a' })).body.ip, 'fd00:1::1');
     const { body } = await ask({ network: 'lab', vm_id: 'b', prefix_length: 64 });
@@ -157,7 +157,7 @@ describe('Idempotency-Key', () => {
     assert.deepEqual(await site.ips('?network=vms'), ['10.1.0.2', '10.1.0.3']);
   });
 
-  it('without an Idempotency-Key, every anonymous request makes a new allocation', async () => {
+  it('two identical allocation requests with neither a VM ID nor an Idempotency-Key make two allocations', async () => {
     const { ask, ips } = await start();
     for (const status of [201, 201]) assert.equal((await ask({ network: 'vms' })).status, status);
     assert.equal((await ips('?network=vms')).length, 2);

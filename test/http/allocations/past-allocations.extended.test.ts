@@ -99,7 +99,7 @@ describe('GET /api/v1/allocations/{id}', () => {
     assert.deepEqual(expired.body, { ...lease, status: 'expired', released_at: lease.expires_at });
   });
 
-  it('allocation IDs distinguish successive allocations of an address', async () => {
+  it('when an address is allocated again, the old and the new allocation ID each still return their own VM', async () => {
     const { all, get, give, as } = await start();
     const was = all[1] ?? assert.fail();
     const next = await give({ network: 'default', vm_id: 'vm-2b', ip: was.ip });
@@ -110,7 +110,7 @@ describe('GET /api/v1/allocations/{id}', () => {
     assert.equal((await get(`/allocations/${next.id}`)).body.vm_id, 'vm-2b');
   });
 
-  it('returns an allocation whose network has been removed', async () => {
+  it('GET /allocations/{id} still returns a released allocation after its network has been deleted', async () => {
     const { add, give, get, patch, remove, pass } = await start();
     await add('10.1.0.0/24', { name: 'gone' });
     const was = await give({ network: 'gone', vm_id: 'vm-9' });
@@ -121,7 +121,7 @@ describe('GET /api/v1/allocations/{id}', () => {
     assert.deepEqual([status, body.ip, body.status, body.network_id], [200, was.ip, 'released', was.network_id]);
   });
 
-  it('an allocation that never existed gets 404', async () => {
+  it('GET /allocations/{id} answers 404 for an ID that no current or past allocation has had', async () => {
     const { api, all } = await start();
     const { id } = all[1] ?? assert.fail();
     for (const other of [`${id}0`, id.replace(/^ac/, 'ad'), 'nothing', id.toUpperCase()]) {

@@ -154,7 +154,7 @@ describe('POST /api/v1/reconcile in a scope', () => {
     assert.deepEqual([both.checked, both.missing.map(({ vm_id }) => vm_id)], [3, ['vm-4']]);
   });
 
-  it('reconcile checks either one network or all networks', async () => {
+  it('reconcile looks for missing VMs only in the network that the request names, or in all networks if it names none', async () => {
     const { reconcile, add, give, api } = await start();
     await add('fd00::/64', { name: 'six' });
     for (const vm_id of ['vm-0', 'vm-9']) await give({ network: 'six', vm_id });
@@ -214,7 +214,7 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     assert.equal((await found(['vm-0', 'vm-1'])).length, 2, 'half is not more than half');
   });
 
-  it('reconcile applies a list that looks incomplete when force is set', async () => {
+  it('with force, reconcile accepts an empty list of running VMs, and releases all their addresses after the grace period', async () => {
     const { found, holders, pass } = await start();
     assert.equal((await found([], { ...WET, force: true })).length, 5);
     assert.equal((await holders()).length, 5);
@@ -272,7 +272,7 @@ describe('POST /api/v1/reconcile for one host', () => {
     assert.deepEqual((await reconcile(['a1'], { host: 'h1', ...NOW_WET })).missing, []);
   });
 
-  it('reconcile accepts an empty list only with allow_empty and a host', async () => {
+  it('reconcile releases addresses for an empty list of running VMs only if the request has allow_empty and names a host', async () => {
     const { ask, reconcile, hosted } = await startHosts();
     assertError(await ask([], { host: 'h1', ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
     assertError(await ask([], { allow_empty: true, ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
@@ -333,7 +333,7 @@ describe('the mark of a leak', () => {
   };
   for (const [name, step] of Object.entries({ ...SIGNS_OF_LIFE, ...OTHERS })) {
     const stays = name in OTHERS;
-    it(`${name} ${stays ? 'leaves a VM marked as missing' : 'stops reconcile from releasing a missing VM'}`, async () => {
+    it(`for a VM that reconcile has already marked as missing: ${name} ${stays ? 'leaves a VM marked as missing' : 'stops reconcile from releasing a missing VM'}`, async () => {
       const site = await startMarked();
       await step(site);
       const { host, missing_since } = await site.birch();
@@ -369,7 +369,7 @@ describe('the warnings of POST /api/v1/reconcile', () => {
     assert.equal((await reconcile(['birch', 'cedar', 'vm-0'], { host: 'kvm2' })).warnings, undefined);
   });
 
-  it('reconcile warns if no allocation was compared, unless the list of VMs is empty too', async () => {
+  it('reconcile warns if it is given running VMs for a host that has no allocations, but not if that list is empty too', async () => {
     const { reconcile } = await startMarked();
     assert.match(String((await reconcile(['oak'], { host: 'kvm3' })).warnings), /^No allocation was compared/);
     assert.equal((await reconcile([], { host: 'kvm3', allow_empty: true })).warnings, undefined);

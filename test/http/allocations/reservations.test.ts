@@ -22,7 +22,7 @@ async function start() {
 }
 
 describe('POST /api/v1/networks/{id}/reservations', () => {
-  it('reserves an address, a range, or a CIDR', async () => {
+  it('a reservation in a network can cover a single address, a range, or a CIDR', async () => {
     const { reserve, ask, stats, id, get, path } = await start();
     const { status, body } = await reserve('10.1.0.1-10.1.0.2');
     assert.equal(status, 201);
@@ -49,7 +49,7 @@ describe('POST /api/v1/networks/{id}/reservations', () => {
     assertError(await ask('b', { ip: '10.1.0.4' }), 409, 'address_reserved', 'ip');
   });
 
-  it('reserves an address for one owner, who gets it by default', async () => {
+  it("an address that is reserved for a VM's NIC goes to that NIC without being requested, and to no other NIC or VM", async () => {
     const { reserve, ask } = await start();
     await reserve('10.1.0.5', { vm_id: 'db', nic: 'eth1' });
     assert.equal((await ask('a')).body.ip, '10.1.0.1');
@@ -59,7 +59,7 @@ describe('POST /api/v1/networks/{id}/reservations', () => {
     assert.equal((await ask('db', { nic: 'eth1' })).status, 200);
   });
 
-  it('a reservation ends at its expiry time', async () => {
+  it('a reserved address can be allocated as soon as its reservation has expired, and not before', async () => {
     const { reserve, ask, pass, networks, get, path } = await start();
     const expires_at = new Date(NOW + 60_000).toISOString();
     assert.equal((await reserve('10.1.0.5', { expires_at })).body.expires_at, expires_at);

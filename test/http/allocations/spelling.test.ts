@@ -39,7 +39,7 @@ describe('the values that Go sends for absent members', () => {
     assert.equal(pool.network('default').count, 0);
   });
 
-  it('an empty filter or condition is an error, because ignoring it would match more', async () => {
+  it('an empty filter in a list, release, or reconcile request gets 400, because ignoring it would match too many allocations', async () => {
     const { api, pool } = await start();
     await api.post('/api/v1/ip/allocate').send({ vm_id: 'a', host: 'hv-1' }).expect(201);
     assertError(await api.delete('/api/v1/ip/release/a?host='), 400, 'invalid_request', 'host');
@@ -54,7 +54,7 @@ describe('the values that Go sends for absent members', () => {
 });
 
 describe('what the API returns', () => {
-  it('a network as the API returns it is a valid request body', async () => {
+  it("the API's JSON for a network can be sent back unchanged to update that network, or to recreate it after deletion", async () => {
     const { api } = await start();
     const network = (await api.post(NETWORKS).send({ cidr: '10.0.0.0/24' }).expect(201)).body as { id: string };
     await api.patch(`${NETWORKS}/${network.id}`).send(network).expect(200, network);
@@ -144,7 +144,7 @@ describe('a spelling', () => {
     assert.equal(((await api.get(`${ALLOCATIONS}?hostname=web.EXAMPLE.com.`)).body as object[]).length, 1);
   });
 
-  it('different spellings of a content encoding are all accepted', async () => {
+  it('a gzip request body is accepted with the Content-Encoding gzip or x-gzip, in upper or lower case', async () => {
     const { handler } = await start();
     for (const encoding of ['gzip', 'GZIP', 'x-gzip', 'X-GZip']) {
       const post = request(handler)
@@ -172,7 +172,7 @@ describe('a number', () => {
     assertError(await api.post(`${ALLOCATIONS}/bulk`).send(bulk(254)), 503, 'pool_exhausted');
   });
 
-  it('a duration in hours is converted exactly', async () => {
+  it('an allocation with ttl_hours 1.1 expires after exactly 66 minutes, with no rounding error', async () => {
     const { api } = await start();
     const response = await api.post(ALLOCATIONS).send({ network: 'default', ttl_hours: 1.1 }).expect(201);
     const { allocated_at, expires_at } = response.body as { allocated_at: string; expires_at: string };

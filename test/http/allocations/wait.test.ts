@@ -39,7 +39,7 @@ async function start(more: object = {}) {
 }
 
 describe('an allocation that waits', () => {
-  it('waiting requests get released addresses in order of arrival, however they name the network', async () => {
+  it('requests that wait for an address in a full network get released addresses in order of arrival, by network name or CIDR alike', async () => {
     const { first, waiting, wait, release } = await start();
     const a = await waiting('a');
     const b = await waiting('b', 20, { network: '10.1.0.0/30' });
@@ -88,7 +88,7 @@ describe('an allocation that waits', () => {
     await late.response;
   });
 
-  it('a waiting request fails with the reason when it times out or the node stops', async () => {
+  it('a request that waits for a free address gets 503 pool_exhausted when its time runs out or the node stops', async () => {
     const { waiting, wait, feed } = await start();
     assertError(await wait('a', 1), 503, 'pool_exhausted');
     const b = await waiting('b');
@@ -97,7 +97,7 @@ describe('an allocation that waits', () => {
     assertError(await wait('a', 26), 400, 'invalid_request', 'wait');
   });
 
-  it('a waiting request gets no address after its client has disconnected', async () => {
+  it('a request that waits for a free address leaves the queue when its client disconnects, so the next request gets the address', async () => {
     const { first, release, send, nextWaiter, wait } = await start();
     const client = send('/allocations', { network: 'small', vm_id: 'gone', wait: 20 });
     client.end(() => undefined);

@@ -64,7 +64,7 @@ function changesIn(messages: readonly Activity[]): Record<string, number> {
 }
 
 describe('GET /api/v1/activity', () => {
-  it('the activity stream counts changes by type and network, with the last events', async (t) => {
+  it('each message of the activity stream counts recent changes by type and network, and includes up to eight latest events', async (t) => {
     const { add, give, get, watch } = await start(t);
     const [first, second] = [await watch('auditor'), await watch('auditor')];
     const { id } = await add('10.1.0.0/24');

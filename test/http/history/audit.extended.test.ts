@@ -79,7 +79,7 @@ describe('GET /api/v1/audit', () => {
     assert.deepEqual(await actions('?user=anna&request_id=bert-1'), []);
   });
 
-  it('the audit log has its details as text, as in go-ipam, unless an object is requested', async () => {
+  it("an audit entry's details are a sentence by default, as in go-ipam, and an object with ?details=object", async () => {
     const { api, remove, net, pass } = await start();
     await remove('/ip/release/vm-2?network=vms').expect(200);
     pass(1000);

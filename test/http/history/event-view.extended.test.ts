@@ -17,7 +17,7 @@ describe('the data of an event', () => {
     ['token_added', TokenRequest, ['secret']],
     ['tenant_set', TenantRequest, []],
   ] as const) {
-    it(`the data of a ${type} event has every field that can be set`, () => {
+    it(`the API's view of a ${type} event includes every field that its schema declares`, () => {
       const names = Object.keys(properties);
       const facts = Object.fromEntries(names.filter((name) => !(name in METADATA_FIELDS)).map((name) => [name, 'x']));
       const meta = Object.fromEntries(names.filter((name) => name in METADATA_FIELDS).map((name) => [name, 'x']));
@@ -26,7 +26,7 @@ describe('the data of an event', () => {
     });
   }
 
-  it("a tenant's event lists its VRFs and networks in the same form as the API", () => {
+  it("the event for a changed tenant lists the tenant's VRFs and networks as plain names and IDs, as the API does", () => {
     const networks = [['net-1', 0]];
     assert.deepEqual(dataOf({ type: 'tenant_set', name: 'acme', vrfs: [['blue', 5]], networks }), {
       name: 'acme',

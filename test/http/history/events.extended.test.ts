@@ -41,7 +41,7 @@ const typesOf = (events: readonly Event[]) => events.map(({ type }) => type);
 const idsOf = (events: readonly { readonly id: string }[]) => events.map(({ id }) => id);
 
 describe('GET /api/v1/events', () => {
-  it('lists events oldest first, with the same IDs as the audit log', async (t) => {
+  it('GET /events lists events oldest first, with the same IDs as the audit log', async (t) => {
     const { give, list, get } = await start(t);
     const { id } = await give({ network: 'default', vm_id: 'vm-1', hostname: 'web' });
     await give({ network: 'default', vm_id: 'vm-2' });
@@ -100,7 +100,7 @@ describe('GET /api/v1/events', () => {
     }
   });
 
-  it('filters events by type, network, VRF, and tenant, in the list and in the stream', async (t) => {
+  it('the event list and the event stream can both be filtered by type, network, VRF, and tenant', async (t) => {
     const { give, add, reducers, list, next } = await start(t);
     const { id: network } = await add('10.1.0.0/24', { vrf: 'blue', name: 'vms' });
     const setup = { at: 0, actor: 'setup', request_id: 's' };
@@ -161,7 +161,7 @@ describe('GET /api/v1/events', () => {
     assertError(await get('?after=1000'), 410, 'position_gone');
   });
 
-  it('shows a tenant its own events only, in the stream as in the list', async (t) => {
+  it('a tenant that watches the event stream receives only the events of its own networks', async (t) => {
     const identify: AppOptions['identify'] = (request, id) => ({
       ...anonymous(request, id),
       ...(request.headers['x-actor'] === 'acme' && { tenant: 'acme' }),
@@ -188,7 +188,7 @@ describe('GET /api/v1/events', () => {
     );
   });
 
-  it('ends all event streams when the service stops, so that clients go to another node', async (t) => {
+  it('the server ends all event streams when it stops, so that clients reconnect to another node', async (t) => {
     const { url, feed } = await start(t);
     const headers = { Accept: 'text/event-stream' };
     const [live, reading] = [
@@ -200,7 +200,7 @@ describe('GET /api/v1/events', () => {
     assert.match(await reading.text(), /^retry: 2000\n/);
   });
 
-  it('open event streams do not count as load, so they cannot keep hypervisors out', async (t) => {
+  it('an open event stream does not count against the limit on concurrent requests, so it cannot keep other requests out', async (t) => {
     const { handler } = await startSite();
     const bounds = { active: 1, queued: 1, waitMs: 100 };
     const { url } = await serve(t, bounded(handler, createRefuser(new RequestIds()), bounds));
@@ -210,7 +210,7 @@ describe('GET /api/v1/events', () => {
     assert.equal(status, 200);
   });
 
-  it('limits the event streams of one caller, so that others can open streams too', async (t) => {
+  it('the server limits how many event streams one caller may open, so that other callers can still open theirs', async (t) => {
     const tokens = new TokenTable();
     const limits = new RateLimits({ quotas: {}, counter: localCounter({}), proxies: [], tokens });
     const identify: AppOptions['identify'] = (request, id) => ({ ...anonymous(request, id), role: 'auditor' });
@@ -226,7 +226,7 @@ describe('GET /api/v1/events', () => {
     for (const { body } of streams) await body?.cancel();
   });
 
-  it('limits the event streams of a node, and accepts a new one as soon as one closes', async (t) => {
+  it('a node at its limit of open event streams rejects another one, and accepts it as soon as a stream closes', async (t) => {
     const site = await startSite();
     const streams = new EventStreams(site.events, new CallerIds(site), new OpenStreams({ all: 2, each: 1 }));
     const open = () => streams.open({ actor: 'a', requestId: 'r' }, {}, undefined);

@@ -118,7 +118,7 @@ describe('GET /api/v1/history?ip=', () => {
     assert.deepEqual(await history('ip=fd00:0:0:2::'), []);
   });
 
-  it('the history shows the current attributes, or the last ones of a past allocation', async () => {
+  it("an address's history shows the current host name and MAC of an active allocation, and the last ones of a released one", async () => {
     const { history, patch, as, first, second, pass } = await startTwo();
     await patch(`/allocations/${second.id}`, { hostname: 'db-1', mac: '52:54:00:00:00:02' });
     const [now] = await history('ip=172.16.0.9');
@@ -257,7 +257,7 @@ describe('the history of an address whose network is restored, imported, or move
     assert.deepEqual(await spans('ip=10.1.0.9'), [['alone', 3, null]]);
   });
 
-  it('moving a network ends its history entries in one VRF and starts new ones in the other', async () => {
+  it("moving a network to another VRF ends its addresses' history entries in the old VRF, and starts new ones in the new VRF", async () => {
     const { add, give, destroy, change, spans, history } = await startLab();
     const green = await add('green');
     await give('earlier');

@@ -23,7 +23,7 @@ const ROWS: readonly [what: string, remote: string | undefined, forwarded: strin
 
 describe('clientAddress', () => {
   for (const [what, remoteAddress, forwarded, client] of ROWS) {
-    it(`the client address is ${what}`, () => {
+    it(`when the server identifies a caller from its connection and X-Forwarded-For, the client address is ${what}`, () => {
       const request = { socket: { remoteAddress }, headers: { 'x-forwarded-for': forwarded } };
       assert.equal(clientAddress(request as unknown as IncomingMessage, PROXIES), client);
     });

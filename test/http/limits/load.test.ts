@@ -57,7 +57,7 @@ async function start(t: TestContext, bounds: LoadBounds) {
 }
 
 describe('bounds on the load', () => {
-  it('under load, waiting releases are served first, then allocations', async (t) => {
+  it('when the server is at its limit of concurrent requests, it serves queued releases first, then allocations, then reads', async (t) => {
     const { send, finish, outcomes } = await start(t, { active: 1, queued: 9, waitMs: 60_000 });
     for (const [name, call] of Object.entries({ first: READ, read: READ, allocate: ALLOCATE, release: RELEASE })) {
       await send(name, call);
@@ -108,7 +108,7 @@ describe('bounds on the load', () => {
     assert.deepEqual(outcomes, ['large 200', 'small 200']);
   });
 
-  it('the load limit refuses a request that has waited too long, and drops a disconnected one', async (t) => {
+  it('the server refuses a request that has waited too long in its queue, and drops one whose client has disconnected', async (t) => {
     const { send, outcomes, finish } = await start(t, { active: 1, queued: 9, waitMs: 200 });
     await send('served', READ);
     const client = new AbortController();
@@ -130,7 +130,7 @@ describe('bounds on the load', () => {
 
   const callerOf = ({ headers }: IncomingMessage) => headers.from ?? '';
 
-  it('the request queue leaves room for others when one caller has filled it', async (t) => {
+  it("when one caller floods the server with requests, another caller's request still starts at once", async (t) => {
     const { send, active } = await start(t, { active: 4, queued: 2, waitMs: 60_000, callerOf });
     for (let sent = 0; sent < 6; sent++) await send('red', RELEASE, { headers: { From: 'red' } });
     await send('blue', READ, { headers: { From: 'blue' } });
@@ -140,7 +140,7 @@ describe('bounds on the load', () => {
     );
   });
 
-  it('the request queue serves waiting callers in turn', async (t) => {
+  it("the server's request queue alternates between callers, so one caller's backlog does not hold up another", async (t) => {
     const { send, finish, outcomes } = await start(t, { active: 1, queued: 9, waitMs: 60_000, callerOf });
     for (const From of ['red', 'red', 'red', 'blue']) await send(From, READ, { headers: { From } });
     for (let at = 0; at < 4; at++) await finish();

@@ -99,7 +99,7 @@ describe('limits in Redis', { skip: missingRedis() }, () => {
     ['a non-numeric value', (client: Redis, key: string) => client.set(key, 'x')],
     ['a number that never expires', (client: Redis, key: string) => client.set(key, '999999', 'EX', 10_000_000)],
   ] as const) {
-    it(`a Redis key with ${what} causes no request to be refused`, async (t) => {
+    it(`the rate limiter does not refuse a request if its counter key in Redis has ${what}`, async (t) => {
       const { client, bulk } = await start(t);
       assert.ok((await bulk()) !== 429);
       const [key = ''] = await client.keys('*');

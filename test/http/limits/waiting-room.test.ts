@@ -89,7 +89,7 @@ describe('a request that arrives while the server loads', () => {
     assert.deepEqual(await response, [503, 'loading']);
   });
 
-  it('a request that waits for loading never runs if its client disconnects, however late', async (t) => {
+  it('a request queued while the server loads its data never runs if its client disconnects just before loading ends', async (t) => {
     const { call, finishLoading } = await start(t);
     const gone = await call('POST', ALLOCATE, { vm_id: 'gone' });
     const waiting = await call('POST', ALLOCATE, { vm_id: 'waiting' });
@@ -125,7 +125,7 @@ describe('a request that arrives while the server loads', () => {
     assert.deepEqual(await response, [201, '172.16.0.3']);
   });
 
-  it('requests from probes and agents do not wait for the server to load', async (t) => {
+  it("while the server loads its data, health probes and agents' requests are answered at once instead of being queued", async (t) => {
     const { call } = await start(t);
     for (const [method, path, status] of [
       ['GET', '/api/v1/health', 200],

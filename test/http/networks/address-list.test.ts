@@ -92,7 +92,7 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
       );
   });
 
-  it('the address list of a /64 has only a few entries', async () => {
+  it('the address list of an IPv6 /64 shows its free addresses as ranges, instead of one entry for each address', async () => {
     const { add, give, get } = await startSite();
     await add('fd00::/64', { name: 'lan' });
     await give({ network: 'lan', vm_id: 'far', ip: 'fd00::8000:0:0:0' });

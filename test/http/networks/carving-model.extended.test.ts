@@ -58,7 +58,7 @@ function wishOf(random: Random, known: readonly Known[]) {
   };
 }
 
-it(`allocating networks from a container is atomic, idempotent by name, and agrees with a simple model, seed ${SEED}`, async () => {
+it(`random requests for networks from a container give the same results as a reference model, seed ${SEED}`, async () => {
   const random = new Random(SEED);
   const site = await startSite({ cidr: '172.16.0.0/24' });
   const known: Known[] = [];

@@ -142,7 +142,7 @@ describe('carving', () => {
     assertError(await carve({}), 400, 'invalid_request', 'prefix_length');
   });
 
-  it("a container's block list shows the free blocks and the owners of the others", async () => {
+  it("GET /networks/{id}/blocks lists a container's free prefixes, and names the networks that use the others", async () => {
     const { carved, get, site } = await startContainer('10.0.0.0/8');
     await carved({ cidr: '10.0.0.0/24', name: 'web' });
     await carved({ cidr: '10.1.0.0/16', kind: 'container', name: 'lab' });
@@ -169,7 +169,7 @@ describe('carving', () => {
     assert.deepEqual(pages, await blocks(''));
   });
 
-  it('finds the first few free blocks among an astronomical number', async () => {
+  it('listing the /128 blocks of an IPv6 /32 container with ?within= or ?containing= returns just the few that match', async () => {
     const { get } = await startContainer('2001:db8::/32');
     const cidrs = async (query: string) => {
       const { body } = await get<ContainerBlock[]>(`/networks/all/blocks?prefix_length=128&${query}`);

@@ -24,7 +24,7 @@ async function startTree() {
 }
 
 describe('containers', () => {
-  it('containers are listed with all their contents, also in pages', async () => {
+  it('GET /networks?tree=true lists each container followed by the networks inside it, also in pages', async () => {
     const { get, api, linesOf, whole } = await startTree();
     const expected = [
       '0 10.0.0.0/8 container',
@@ -53,7 +53,7 @@ describe('containers', () => {
     );
   });
 
-  it('containers are listed in the same way for a caller that sees only certain networks', async () => {
+  it('a caller limited to an explicit list of all networks gets the same network tree as an unrestricted caller, at any page size', async () => {
     const limit: { networks?: ReadonlySet<string> } = {};
     const identify = (request: IncomingMessage, id: string) => ({ ...anonymous(request, id), ...limit });
     const { post, api } = await startSite({ cidr: '10.1.0.0/24', identify });
@@ -102,7 +102,7 @@ describe('containers', () => {
     assertError(await get('/networks/web/children'), 400, 'invalid_request', 'network');
   });
 
-  it('containers are changed and deleted like networks, and their contents stay', async () => {
+  it('a container can be renamed and deleted through the network routes, and the networks inside it survive the deletion', async () => {
     const { get, patch, remove, whole, linesOf } = await startTree();
     const { body } = await get<Network>('/networks/all');
     assert.deepEqual(body, whole);

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import type { SavedPlan } from '../../../src/api/schemas/plans.ts';
 import { startSite } from '../../support/site.ts';
 
-it('a repeatable subnet plan reuses its own unnamed networks, but not those that another plan has added', async () => {
+it('reapplying a declarative subnet plan reuses the unnamed networks that it added, but not those of another plan', async () => {
   const { add, patch, post } = await startSite();
   await add('10.0.0.0/16', { kind: 'container', name: 'c' });
   const apply = async (settings: object) => {

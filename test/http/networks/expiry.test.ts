@@ -101,7 +101,7 @@ describe('a reserved network with expires_at', () => {
     'if that has passed': { expires_at: new Date(NOW).toISOString() },
     'if it is not reserved': { status: 'planned' },
   })) {
-    it(`a network is imported from an export without its expiry ${title}`, async () => {
+    it(`importing an export drops a network's expiry time ${title}`, async () => {
       const [one, other] = [await start(), await start()];
       const { id } = await one.add('10.1.0.0/24', RESERVED);
       const { body } = await one.get<{ networks: Network[] }>('/export');
@@ -136,7 +136,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual((await get('/networks')).body, before);
   });
 
-  it('a reserved network keeps its expiry when it is imported as a row', async () => {
+  it('a network with the status "reserved" that is imported with expires_at keeps that expiry, and is deleted when it passes', async () => {
     const { post, reservedAfter } = await start();
     await post('/import', { networks: [{ cidr: '10.1.0.0/24', ...RESERVED }] });
     assert.deepEqual(await reservedAfter(MINUTE - 1), ['10.1.0.0/24']);
@@ -154,7 +154,7 @@ describe('a reserved network with expires_at', () => {
     );
   });
 
-  it("a network's expires_at is refused in the past, for a container, and with a cloud subnet", async () => {
+  it('adding a network with expires_at is refused if the time is past, or if it is a container or is to get a cloud subnet', async () => {
     const { post } = await start();
     const past = new Date(NOW).toISOString();
     for (const more of [{ expires_at: past }, { kind: 'container' }, { realize: true }])

@@ -24,7 +24,7 @@ const METADATA = {
 
 describe('the metadata of a network', () => {
   for (const kind of ['network', 'container'] as const) {
-    it(`metadata is stored with a ${kind}, and changed field by field`, async () => {
+    it(`a ${kind} stores metadata such as site and labels, and a PATCH changes or clears only the fields that it names`, async () => {
       const { post, patch, get } = await startSite();
       const added = await post<Network>('/networks', { cidr: '10.1.0.0/16', kind, ...METADATA });
       assert.equal(added.status, 201, added.text);

@@ -34,7 +34,7 @@ describe('the filters of networks', () => {
     'sort=-cidr&limit=1': 'spare',
     'sort=-utilization_percent': 'rack-10 rack-9 spare outer inner',
   })) {
-    it(`the network filter ${query} lists ${expected}`, async () => {
+    it(`the network list with the filter ${query} returns only these networks: ${expected}`, async () => {
       assert.equal(await names(query), expected);
     });
   }
@@ -50,7 +50,7 @@ describe('the filters of networks', () => {
     assert.equal(await names(`sort=name&limit=2&${cursor}`), 'rack-9 rack-10');
   });
 
-  it('network filters also select allocations by their network', async () => {
+  it("GET /allocations can be filtered by the account, platform, or region of each allocation's network", async () => {
     for (const query of ['account=aws:1', 'platform=kvm', 'region=us,ap']) {
       const { body } = await site.get<{ vm_id: string }[]>(`/allocations?${query}`);
       assert.deepEqual(

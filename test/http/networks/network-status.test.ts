@@ -43,7 +43,7 @@ describe('the status of a network', () => {
     assert.deepEqual(await change({ drain: false }), ['active', false]);
   });
 
-  it("a network's status filters lists, and appears in events", async () => {
+  it('the network list can be filtered by ?status=, and the event for a new network includes its status', async () => {
     const { add, get } = await startSite({ cidr: '172.16.0.0/24' });
     await add('172.17.0.0/24');
     await add('10.0.0.0/8', { kind: 'container', status: 'reserved' });

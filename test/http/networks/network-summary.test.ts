@@ -33,7 +33,7 @@ describe('GET /api/v1/networks/{network}/summary', () => {
     assertError(await get('/networks/vms/summary?prefix=10.2.0.0/28'), 400, 'invalid_request', 'prefix');
   });
 
-  it('the summary of a container has no addresses', async () => {
+  it('GET /networks/{id}/summary for a container returns only the container, with no address counts or map', async () => {
     const { add, get } = await startSite();
     await add('10.0.0.0/8', { name: 'site', kind: 'container' });
     const { body } = await get<NetworkSummary>('/networks/site/summary');
@@ -55,7 +55,7 @@ describe('GET /api/v1/networks?free_ranges=true', () => {
     assertError(await get('/networks?free_ranges=true'), 400, 'invalid_request', 'free_ranges');
   });
 
-  it('free_ranges=true shows a caller with limited access the space between the networks that it may see', async () => {
+  it('in the network tree, free_ranges=true shows a caller with limited access the space of hidden networks as free', async () => {
     const networks = new Set<string>();
     const { add, api } = await startSite({
       identify: (request, id) => ({ ...anonymous(request, id), ...('x-actor' in request.headers && { networks }) }),
@@ -83,14 +83,14 @@ describe('GET /api/v1/networks?free_ranges=true', () => {
 });
 
 describe('?include=', () => {
-  it("?include= adds the forecast to a network's usage", async () => {
+  it('GET /networks/{id}/usage?include=forecast adds the forecast of when the network will be full', async () => {
     const { get } = await startSite();
     const { forecast, ...use } = (await get<NetworkUse>('/networks/default/usage?include=forecast')).body;
     assert.deepEqual(forecast, (await get('/networks/default/forecast')).body);
     assert.deepEqual(use, (await get('/networks/default/usage')).body);
   });
 
-  it('?include= adds the cluster status to the summary if there is a cluster', async (t) => {
+  it('GET /summary?include=cluster adds the cluster status, and omits it if the cluster has no quorum', async (t) => {
     const membership = new FakeMembership([member('1'), member('2')]);
     const { get } = await startSite({
       cluster: new Cluster({ membership, node: '1', name: '100', ownsMembers: true, ...UNPROBED }),

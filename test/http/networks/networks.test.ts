@@ -63,7 +63,7 @@ describe('POST /api/v1/networks', () => {
     }
   });
 
-  it('accepts IPv4 networks from /8 to /32 and IPv6 networks from /8 to /128', async () => {
+  it('adding a network accepts IPv4 prefixes from /8 to /32, and IPv6 prefixes from /8 to /128', async () => {
     const { add } = await startSite();
     for (const cidr of ['11.0.0.0/8', '12.0.0.0/31', '12.0.0.2/32', '2000::/8', 'fd00::/127', 'fd00::2/128']) {
       assert.equal((await add(cidr)).cidr, cidr);
@@ -94,7 +94,7 @@ describe('POST /api/v1/networks', () => {
 });
 
 describe('GET /api/v1/networks', () => {
-  it('lists networks in order of creation', async () => {
+  it('GET /networks lists the networks in order of creation', async () => {
     const { get, add } = await startSite();
     const added = [await add('fd00::/64'), await add('10.0.0.0/24')];
     const { body } = await get<Network[]>('/networks');
@@ -141,7 +141,7 @@ describe('PATCH /api/v1/networks/{id}', () => {
     });
   });
 
-  it('grows a network in both directions without changing its allocations', async () => {
+  it("a PATCH that enlarges a network's CIDR in both directions leaves its allocations unchanged", async () => {
     const { patch, add, give, ips, stats } = await startSite();
     const { id } = await add('10.1.4.0/24', { name: 'one' });
     const { ip, id: held } = await give({ network: id, vm_id: 'a' });

@@ -25,7 +25,7 @@ async function start(options: Parameters<typeof startSite>[0] = {}) {
 }
 
 describe('a plan', () => {
-  it("a subnet plan fits DotMac's template small_isp into a /16, and changes nothing", async () => {
+  it('a subnet plan for the example small-isp.yaml fits three networks into a /16, without creating any of them', async () => {
     const { plan, get } = await start();
     const before = await get('/networks');
     const { complete, blocks } = await plan(exampleOf('small-isp.yaml'));
@@ -63,7 +63,7 @@ describe('a plan', () => {
     assert.deepEqual([...new Set(lengths)].sort(), ['container /32', 'container /40', 'container /56', 'network /64']);
   });
 
-  it('a plan contains no text that a spreadsheet or Terraform would evaluate', async () => {
+  it("a subnet plan's CSV and Terraform output escapes user text that would be evaluated as a formula or an expression", async () => {
     const { api } = await start();
     const requirements = [{ name: 'web', prefix_length: 24, purpose: '=1+1 "${file("a")}" %{if}' }];
     const textOf = async (format: string) =>
@@ -183,7 +183,7 @@ describe('a plan', () => {
     );
   });
 
-  it("a plan applies a template's settings to its networks", async () => {
+  it("a subnet plan gets 400 if it names an unknown network template, or one whose settings do not fit the network's size", async () => {
     const { post } = await start({ templates: new Templates({ few: { reserve_first: 3 } }) });
     const plan = (template: string, prefix_length: number) =>
       post('/plans', { container: '10.0.0.0/16', requirements: [{ template, prefix_length }] });

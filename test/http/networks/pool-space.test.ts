@@ -100,7 +100,7 @@ describe('the remedy for a full network', () => {
 });
 
 describe('the report of a large network', () => {
-  it('the report of a large network has exact counts beside the rounded ones', async () => {
+  it("GET /report gives a huge IPv6 network's address counts as exact strings beside the rounded numbers", async () => {
     const { add, get, stats } = await startSite();
     const { id } = await add('fd00::/56');
     const [row] = (await get<Record<string, unknown>[]>('/report?within=fd00::/56')).body;
@@ -110,7 +110,7 @@ describe('the report of a large network', () => {
     );
   });
 
-  it('the summary, usage, and forecast have exact counts beside the rounded ones', async () => {
+  it("the summary, usage, and forecast give a huge IPv6 network's address counts as exact strings beside the rounded numbers", async () => {
     const { add, get, give, stats } = await startSite();
     const { id } = await add('fd00::/56', { vrf: 'red' });
     await give({ network: id, vm_id: 'a' });

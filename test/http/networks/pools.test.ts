@@ -23,7 +23,7 @@ async function start(pools: readonly object[] = [DHCP, VIP]) {
 }
 
 describe('the pools of a network', () => {
-  it("a network's pools are returned as configured, and may be sent back", async () => {
+  it("a network's response lists its pools as configured; a PATCH with the same pools changes nothing, and null removes them", async () => {
     const { network, get, patch } = await start();
     assert.deepEqual(network.pools, [DHCP, VIP]);
     const { body } = await patch<Network>('/networks/vms', network);
@@ -50,7 +50,7 @@ describe('the pools of a network', () => {
     );
   });
 
-  it('if pools cover the whole network, a request without a pool gets an address from the first', async () => {
+  it('if pools cover the whole network, a request that names no pool gets an address from the first pool', async () => {
     const { allocate } = await start([
       { name: 'b', share: 50 },
       { name: 'a', share: 50 },
@@ -58,7 +58,7 @@ describe('the pools of a network', () => {
     assert.equal((await allocate('a')).pool, 'b');
   });
 
-  it('a pool limits the duration of leases, and the response says so', async () => {
+  it("a lease that exceeds its pool's maximum duration is shortened, and the response reports this in limited_ttl", async () => {
     const { allocate, lasting, post } = await start();
     const usual = await allocate('a', { pool: 'dhcp' });
     assert.deepEqual([lasting(usual), usual.limited_ttl], [3600, undefined]);
@@ -71,7 +71,7 @@ describe('the pools of a network', () => {
     assert.equal(lasting(await allocate('d')), null);
   });
 
-  it('a pool has its own quota and cool-down', async () => {
+  it('a pool enforces its own quota, and does not reuse a released address during its own cool-down', async () => {
     const { allocate, post, patch } = await start();
     const { id } = await allocate('a', { pool: 'vip' });
     await patch('/networks/vms', { pools: [{ ...VIP, range: '10.1.0.240-10.1.0.249' }] });
@@ -107,7 +107,7 @@ describe('the pools of a network', () => {
     assert.deepEqual(body.pools, [{ name: 'a', range: '10.1.0.30-10.1.0.54' }]);
   });
 
-  it('pools that contradict each other or the network get 400', async () => {
+  it("a network's pools get 400 if they overlap, lie outside the network, exceed 100 percent, or have contradictory durations", async () => {
     const { patch } = await start();
     for (const pools of [
       [DHCP, DHCP],

@@ -49,7 +49,7 @@ describe('a renumbering', () => {
     assert.deepEqual(copy, { ...copy, ...facts, expires_at, ip: '10.2.0.200', end_ip: '10.2.0.202' });
   });
 
-  it('a renumbering moves delegated prefixes', async () => {
+  it('renumbering an IPv6 network gives a VM with a delegated /56 a prefix of the same size in the new network', async () => {
     const { add, give, post, work, pool } = await start();
     await add('fd00:1::/48', { name: 'six' });
     const { id } = await add('fd00:2::/48');
@@ -88,7 +88,7 @@ describe('a renumbering', () => {
     });
   }
 
-  it('a renumbering waits for the operator to release floating and unowned addresses', async () => {
+  it("a renumbering does not complete until an operator has released the old network's floating and unowned addresses", async () => {
     const { give, begin, confirm, post, work } = await start();
     const manual = [
       await give({ network: 'default' }),
@@ -148,7 +148,7 @@ describe('a renumbering', () => {
     assert.ok(!reducers.snapshot().families.includes('plan'));
   });
 
-  it('a renumbering stays within a tenant, and is hidden unless the caller sees both networks', async () => {
+  it("a renumbering into another tenant's network gets 400, and only callers that see both networks can see a renumbering", async () => {
     let scope: Partial<Scope> = {};
     const { post, get, begin, target } = await start(
       {},

@@ -29,7 +29,7 @@ async function start(options: Parameters<typeof startSite>[0] = {}) {
 }
 
 describe('a plan that is kept', () => {
-  it('a saved plan is applied once, as shown, in one commit that appears in the audit log', async () => {
+  it('applying a saved subnet plan adds exactly the planned networks in one audited request, and applying it again adds nothing', async () => {
     const { keep, networks, post, get } = await start();
     const plan = await keep([
       { name: 'web', min_hosts: 100 },
@@ -56,7 +56,7 @@ describe('a plan that is kept', () => {
     assert.ok(!('blocks' in (audit[3]?.details ?? {})));
   });
 
-  it('a saved plan is refused only if its planned prefixes are taken, and can be applied after it is recomputed', async () => {
+  it('applying a saved subnet plan is refused if its prefixes have since been taken, and succeeds after the plan is recomputed', async () => {
     const { keep, networks, post, add, remove } = await start();
     const first = await keep([{ min_hosts: 100, count: 2 }]);
     const second = await keep([{ prefix_length: 25, count: 3 }]);
@@ -92,7 +92,7 @@ describe('a plan that is kept', () => {
     assert.deepEqual(await plans.get(SCOPE, id), (await applied).result);
   });
 
-  it('a saved plan adds containers with their contents, even where no container existed', async () => {
+  it('applying a saved subnet plan creates its top container, the containers for its regions, and the networks inside them', async () => {
     const { keep, post, get } = await start();
     const blueprint = [{ region: ['eu', 'us'] }];
     const plan = await keep([{ name: 'web', min_hosts: 100 }], { container: '10.64.0.0/12', name: 'corp', blueprint });
@@ -110,7 +110,7 @@ describe('a plan that is kept', () => {
     assertError(await post(`/plans/${id}/apply`), 409, 'plan_outdated');
   });
 
-  it('a saved plan can be listed and discarded', async () => {
+  it('a saved subnet plan appears in GET /plans, and gets 404 after it is deleted', async () => {
     const { keep, get, remove } = await start();
     const { id } = await keep([{ min_hosts: 5 }], { name: 'small', description: 'For the lab' });
     const { body } = await get<ListedPlan[]>('/plans');

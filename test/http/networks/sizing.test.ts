@@ -53,7 +53,7 @@ describe('a number of hosts', () => {
     }
   });
 
-  it('rejects a prefix that is too small for the requested hosts', async () => {
+  it('a request for a network from a container gets 400 if its prefix length is too small for the requested number of hosts', async () => {
     const { carve } = await start();
     assertError(await carve({ hosts: 100, prefix_length: 27 }), 400, 'invalid_request', 'hosts');
     assert.equal((await carve({ hosts: 100, cidr: '10.0.0.0/24' })).status, 201);

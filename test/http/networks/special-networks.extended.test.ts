@@ -54,7 +54,7 @@ describe('a network with a special use', () => {
       .expect('Warning', /loopback/);
   });
 
-  it('a special-use network is restored from an export', async () => {
+  it('a network in a special-use range such as 127.0.0.0/24 survives an export and an import', async () => {
     const api = await start();
     await api.post(NETWORKS).send({ cidr: '127.0.0.0/24', name: 'odd', special: true }).expect(201);
     const { text } = await api.get('/api/v1/export').expect(200);
@@ -78,7 +78,7 @@ describe('the gateway of a network', () => {
     ['10.0.0.7', '10.0.0.7'],
   ];
   for (const [gateway, expected] of gateways) {
-    it(`the gateway setting ${String(gateway)} gives the gateway ${String(expected)}`, async () => {
+    it(`adding or updating a network with gateway=${String(gateway)} gives it the gateway ${String(expected)}`, async () => {
       const api = await start();
       const added = await api.post(NETWORKS).send({ cidr: '10.0.0.0/24', gateway }).expect(201);
       assert.equal((added.body as { gateway: unknown }).gateway, expected);

@@ -49,7 +49,7 @@ describe('a network that is split', () => {
     assert.equal((await get<unknown[]>(`/networks/${second?.id}/reservations`)).body.length, 1);
   });
 
-  it('a split network can be split again, and a repeated request changes nothing', async () => {
+  it('repeating a request to split a network into /26 parts succeeds, and changes nothing', async () => {
     const { split, get } = await startNetwork();
     const once = await split({ prefix_length: 26, gateway: 'none' });
     assert.equal(once.body.after.length, 4);

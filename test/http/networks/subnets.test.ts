@@ -55,7 +55,7 @@ describe('a network with a subnet for each VM', () => {
     });
   }
 
-  it('a network with per-VM subnets uses every subnet, and counts in subnets', async () => {
+  it('a network that gives each VM its own subnet can allocate all its subnets, and its stats count subnets instead of IPs', async () => {
     const { fill, stats, get, allocate, remove } = await start({ subnet_length: 31 }, '10.200.0.0/29');
     assert.equal((await stats('micro')).first_available, '10.200.0.1');
     assert.deepEqual(await fill(), [1, 3, 5, 7]);
@@ -67,7 +67,7 @@ describe('a network with a subnet for each VM', () => {
     assert.equal((await allocate('a')).body.ip, '10.200.0.7');
   });
 
-  it("a network with per-VM subnets allocates only the VM's address in each subnet", async () => {
+  it("in a network with per-VM subnets, requesting a subnet's gateway or broadcast address gets 400, which names the usable IP", async () => {
     const { allocate } = await start();
     for (const ip of ['10.200.0.4', '10.200.0.5', '10.200.0.7']) {
       const response = await allocate('a', { ip });
@@ -203,7 +203,7 @@ describe('the features of a network with a subnet for each VM', () => {
     );
   });
 
-  it('a VM is found by any address of its subnet, and lists and maps show the subnets', async () => {
+  it('in a network with per-VM subnets, a search for any address of a subnet finds its VM, and the address list counts subnets', async () => {
     const { allocate, get, post } = await start({ excluded: ['10.200.0.21'], cooldown_seconds: 60 });
     await allocate('a', { ip: '10.200.0.6' });
     await post(`/allocations/${(await allocate('b', { ip: '10.200.0.10' })).body.id}/release`);
@@ -317,7 +317,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.equal((await allocate('a')).body.subnet, '10.200.0.0/30');
   });
 
-  it('a network with per-VM subnets can be carved to fit a number of VMs', async () => {
+  it('a network with per-VM subnets that is allocated from a container is sized to fit the requested number of VMs', async () => {
     const { add, post, stats } = await start();
     await add('10.9.0.0/16', { kind: 'container', name: 'site' });
     const carve = async (more: object) =>

@@ -66,7 +66,7 @@ describe('a network in another VRF', () => {
     assertError(await get(`/networks/${blue.id}?vrf=default`), 404, 'network_not_found');
   });
 
-  it('a network is found without its VRF if it is the only candidate', async () => {
+  it('a request need not name the VRF if only one VRF has a network with the given name or address', async () => {
     const { add, get, give, remove } = await start();
     const red = await add('10.7.0.0/24', { name: 'seven', vrf: 'red' });
     assert.equal((await get<Network>('/networks/seven')).body.id, red.id);
@@ -150,7 +150,7 @@ describe('the history of another VRF', () => {
 });
 
 describe('reservations, reconcile and import', () => {
-  it('reservations accept the VRF of their network', async () => {
+  it('the reservation routes need ?vrf= to choose between networks with the same name in two VRFs', async () => {
     const { one, blue, get, post, remove, assertAmbiguous } = await start();
     const body = { range: '10.1.0.8/30', reason: 'printers' };
     assertAmbiguous(await post('/networks/vms/reservations', body));
@@ -178,7 +178,7 @@ describe('reservations, reconcile and import', () => {
     assert.notEqual(one.mac, blue.mac);
   });
 
-  it('imports a network and its allocations into a VRF', async () => {
+  it('an import puts networks and allocations into the VRF that each row names, and rejects a row whose VRF is ambiguous', async () => {
     const { post, ips } = await start();
     const rows = (vrf?: string) => ({ allocations: [{ ip: '10.1.0.5', vm_id: 'vm-1', vrf }] });
     const { refused } = assertError(await post('/import', rows()), 409, 'import_refused');

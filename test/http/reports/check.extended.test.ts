@@ -89,7 +89,7 @@ const CAUSES: Readonly<Record<(typeof RULE_NAMES)[number], (site: Site) => Promi
 const start = (options: AppOptions = {}) => startSite({ name: 'vms', ...options });
 
 describe('GET /check', () => {
-  it('GET /check finds nothing in a new network', async () => {
+  it('GET /check reports no configuration problems for a new installation with one network', async () => {
     const { findings, counts, networks } = await check(await start());
     assert.deepEqual(
       { findings, counts, networks },
@@ -148,7 +148,7 @@ describe('GET /check', () => {
     assert.deepEqual([findings.map(({ rule }) => rule), networks], [['fragmentation'], 8]);
   });
 
-  it('check rules can be turned off, globally or for a tenant', async () => {
+  it('a rule of GET /check can be turned off for the whole site, and turned on or off for a single tenant', async () => {
     const switches = new RuleSwitches(['naming=off', 'acme/naming=on', 'globex/empty_container=off']);
     const site = await start({ checks: { switches, names: /^vm/u } });
     for (const [vrf, second] of [

@@ -40,7 +40,7 @@ describe('GET /api/v1/networks/{network}/forecast', () => {
     );
   });
 
-  it('the forecast ignores the days before a merge, a split, or a restore', async () => {
+  it("a network's usage forecast ignores the history from before a merge or a restore, so neither counts as growth", async () => {
     const { add, post, get, patch, remove, pass, allocations } = await startSite();
     for (const [name, cidr] of Object.entries({ a: '10.0.0.0/25', b: '10.0.0.128/25', c: '10.0.1.0/24' }))
       await add(cidr, { name });

@@ -28,7 +28,7 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual(await children(), ['10.0.0.0/27']);
   });
 
-  it('a recommended plan adds a similar network if a full network cannot grow', async () => {
+  it('if a full network cannot grow, applying the recommendation adds a network with the same site, VLAN, and labels', async () => {
     const { add, give, get, apply } = await start();
     const copied = { team: 'web', 'local-to': 'hv1' };
     const labels = { ...copied, 'ippool/netbox': 'created' };
@@ -40,7 +40,7 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual([body.site, body.vlan, body.labels], ['ams1', 7, copied]);
   });
 
-  it('a recommended plan merges adjacent networks', async () => {
+  it('applying the recommendation to consolidate merges two adjacent /24 networks into one /23', async () => {
     const { add, apply, children } = await start();
     for (const cidr of ['10.0.0.0/24', '10.0.1.0/24']) await add(cidr);
     await apply('consolidate');

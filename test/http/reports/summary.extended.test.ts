@@ -4,7 +4,7 @@ import type { Summary } from '../../../src/api/schemas/summary.ts';
 import { startSite } from '../../support/site.ts';
 
 describe('GET /api/v1/summary', () => {
-  it('the summary counts addresses, full networks, leases that end today, and VMs that are gone', async () => {
+  it('GET /summary counts addresses, full networks, leases that end today, and VMs that reconcile found missing', async () => {
     const { post, get } = await startSite({ cidr: '10.0.0.0/29' });
     await post('/networks', { cidr: '10.0.0.0/8', kind: 'container', name: 'site' });
     await post('/networks', { cidr: '10.1.0.0/24', name: 'web', account: 'aws:1', labels: { team: 'web' } });

@@ -44,7 +44,7 @@ function contextOf(stream: Readable, length: number): Context {
 const read = (ctx: Context) => bodyReader()(ctx, (value) => ({ value }));
 
 describe('http.bodyReader', () => {
-  it('lets koa-bodyparser parse an ordinary body, even if it arrives byte by byte', async () => {
+  it('the request body reader parses UTF-8 JSON correctly even if it arrives byte by byte', async () => {
     const bytes = [...Buffer.from('\ufeff{"description":"é\ufffd"}')].map((byte) => Buffer.of(byte));
     const ctx = contextOf(Readable.from(bytes), bytes.length);
     const value = await read(ctx);
@@ -52,7 +52,7 @@ describe('http.bodyReader', () => {
     assert.equal(ctx.request.body, value);
   });
 
-  it('does not report invalid JSON if the client has disconnected in the middle of the body', async () => {
+  it('the request body reader reports invalid_request, not invalid JSON, if the client disconnects before the body is complete', async () => {
     await assert.rejects(read(contextOf(new PassThrough().destroy(), 2)), { code: 'invalid_request' });
   });
 

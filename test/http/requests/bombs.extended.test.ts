@@ -47,7 +47,7 @@ describe('a body that grows', () => {
     await api.get('/readyz').expect(200);
   });
 
-  it('a body with very many unknown fields is accepted, and the fields after them still count', async () => {
+  it('an import row with very many unknown fields is accepted, and the known fields that follow them still take effect', async () => {
     const { post, get } = await startSite();
     const unknown = Object.fromEntries(Array.from({ length: MAX_NAMES + 1 }, (_, n) => [`x${n}`, 0]));
     const row = { ...unknown, network: 'default', vm_id: 'last', labels: { team: 'web' } };

@@ -48,7 +48,7 @@ describe('a request for a dry run that a call does not offer', () => {
 });
 
 describe('vrf in a body', () => {
-  it('vrf in a body selects the network, as the query parameter does', async () => {
+  it('"vrf" in a request body chooses between networks with the same name in different VRFs, as ?vrf= does', async () => {
     const { add, post, patch } = await startSite();
     await add('10.0.0.0/16', { kind: 'container', name: 'c', vrf: 'red' });
     const carve = (more: object, query = '') =>
@@ -68,7 +68,7 @@ describe('vrf in a body', () => {
 });
 
 describe('a field of a response that the call cannot set', () => {
-  it("a read-only field is refused if it differs from the network's or allocation's value", async () => {
+  it('a PATCH of a network or allocation is refused if it gives a read-only field, such as vrf or ip, a different value', async () => {
     const { add, give, patch } = await startSite();
     const network = await add('10.0.0.0/24');
     assertRefused(await patch(`/networks/${network.id}`, { ...network, kind: 'container' }), 'kind');
@@ -81,7 +81,7 @@ describe('a field of a response that the call cannot set', () => {
     assert.equal((await patch(`/allocations/${allocation.id}`, allocation)).status, 200);
   });
 
-  it('a read-only field that repeats the current value causes only a warning', async () => {
+  it('an update or renewal succeeds if its body repeats the current value of a field that it cannot change', async () => {
     const { add, give, patch, post } = await startSite();
     await add('10.0.0.0/16', { kind: 'container', name: 'c' });
     const request = { network: 'default', vm_id: 'a', hostname: 'a', ttl: 60 };
@@ -105,7 +105,7 @@ describe('a field of a response that the call cannot set', () => {
 });
 
 describe('the list of networks', () => {
-  it('the flat list of networks and the list of deleted networks have pages', async () => {
+  it('GET /networks returns pages with ?limit=, both for current and for deleted networks', async () => {
     const { add, get, remove } = await startSite();
     const pagesOf = async (first: string) => {
       const pages: string[][] = [];
@@ -170,14 +170,14 @@ describe('an unknown name on a route of the first release', () => {
     assert.deepEqual(await ips(''), [d.ip]);
   });
 
-  it('an ignored force parameter does not skip a check', async () => {
+  it("force=true on a route that does not support it does not let a caller release or reassign another's allocation", async () => {
     const { give, patch, remove } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a', host: 'hv1' });
     assert.equal((await remove('/ip/release/a?host=hv2&force=true')).status, 409);
     assert.equal((await patch(`/allocations/${id}?force=true`, { vm_id: 'b' })).status, 409);
   });
 
-  it('an unknown field that would change the result is refused, even on the oldest routes', async () => {
+  it('an unknown parameter that looks like a filter, such as ?nic= in a release, is refused even on routes that ignore other unknown ones', async () => {
     const { get, give, patch, post, remove } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
     for (const name of ['page', 'offset', 'hostname', 'tenant_id', 'filter', 'createdAfter'])
@@ -194,7 +194,7 @@ describe('the encoding of a body', () => {
     Buffer.concat([Buffer.from('{"network":"default","description":"'), Buffer.from(bytes), Buffer.from('"}')]);
 
   for (const encoding of ['', 'gzip']) {
-    it(`the character encoding of a body is judged by its bytes (${encoding || 'plain'})`, async () => {
+    it(`a request body gets 400 if it is invalid UTF-8, but may contain a properly encoded U+FFFD (${encoding || 'plain'})`, async () => {
       const { api } = await startSite();
       const send = (bytes: Buffer) =>
         api

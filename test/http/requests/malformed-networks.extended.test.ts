@@ -75,7 +75,7 @@ for (const [noun, rows] of Object.entries(TABLES)) {
 }
 
 describe('the malformed requests for networks and allocations', () => {
-  it('the malformed network and allocation requests cover at least 120 different inputs', () => {
+  it('the test tables of malformed network and allocation requests contain at least 120 distinct inputs', () => {
     const rows: readonly Row[] = Object.values(TABLES).flat();
     assert.ok(rows.length >= 120, `only ${rows.length}`);
     assert.equal(new Set(rows.map(([name]) => name)).size, rows.length);

@@ -68,7 +68,7 @@ describe('a request that is never finished', () => {
 });
 
 describe('the malformed requests', () => {
-  it('the malformed requests cover at least 80 different inputs', () => {
+  it('the test tables of malformed HTTP requests contain at least 80 distinct inputs', () => {
     const rows = [...Object.values(TABLES).flat(), ...UNFINISHED];
     assert.ok(rows.length >= 80, `only ${rows.length}`);
     assert.equal(new Set(rows.map(([name]) => name)).size, rows.length);

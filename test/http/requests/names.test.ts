@@ -64,7 +64,7 @@ describe('an unknown name', () => {
     assert.equal(pool.network('default').count, 1);
   });
 
-  it('a parameter is refused in the wrong part of a request, where it would have no effect', async () => {
+  it('a body field sent in the query, or a query parameter sent in the body, is refused instead of being ignored', async () => {
     const { api, pool } = await start();
     const refused = await api.post(`${ALLOCATIONS}?vm_id=a`).send({ network: 'default' });
     assertError(refused, 400, 'invalid_request', 'vm_id');
@@ -97,7 +97,7 @@ describe('an unknown name', () => {
     }
   });
 
-  it('routes that need not be compatible with other products refuse unknown fields', async () => {
+  it("ippool's own newer routes, such as resizing a network or adding a tenant, refuse an unknown field with 400", async () => {
     const { api } = await start();
     assertError(await api.post(`${NETWORKS}/default/resize`).send({ color: 'red' }), 400, 'invalid_request', 'color');
     assertError(await api.post('/api/v1/tenants').send({ name: 'a', color: 'red' }), 400, 'invalid_request', 'color');
@@ -149,7 +149,7 @@ describe('an unknown name', () => {
     );
   });
 
-  it('a request may contain the fields that the API returns', async () => {
+  it('the API accepts its own response for a network or an allocation as a request body, read-only fields included', async () => {
     const { api } = await start();
     const network = (await api.post(NETWORKS).send({ cidr: '10.0.0.0/24' })).body as object;
     const changed = await api.patch(`${NETWORKS}/10.0.0.0%2F24`).send({ ...network, name: 'vms' });

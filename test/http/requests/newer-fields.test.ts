@@ -46,7 +46,7 @@ describe('a newer field of a lenient call', () => {
     });
   }
 
-  it('a field that was added to an old route takes effect even if its number or boolean is sent as a string', async () => {
+  it('an optional field that a later release added to a route takes effect even if its number or boolean is sent as a string', async () => {
     const api = await start();
     const post = (path: string, body: object) => api.post(`/api/v1/${path}`).send(body);
     const { body } = await post('networks', { cidr, subnet_length: '30' });
@@ -60,12 +60,12 @@ describe('a newer field of a lenient call', () => {
     await post('reconcile', { live: [], host: 'hv1', allow_empty: 'true', dry_run: false }).expect(200);
   });
 
-  it('a text field that was added to an old route keeps a value such as "30" as a string', async () => {
+  it('a network\'s boot_file of "30" keeps its string type, although numeric strings in other newer fields are converted', async () => {
     const { body } = await (await start()).post('/api/v1/networks').send({ cidr, boot_file: '30' });
     assert.equal(body.boot_file, '30');
   });
 
-  it('a response with warnings about ignored fields may be sent back as a request', async () => {
+  it('a network\'s response that includes "warnings" can be sent back in a PATCH without causing a new warning', async () => {
     const api = await start();
     const { body } = await api.post('/api/v1/networks').send({ cidr, color: 'red' });
     assert.deepEqual(body.warnings, ['Unknown names are ignored: color']);
@@ -79,7 +79,7 @@ describe('a newer field of a lenient call', () => {
     assert.equal(response.body.warnings, undefined);
   });
 
-  it('an invalid value for a field that was added to an old route is an error with Prefer: handling=strict', async () => {
+  it('with Prefer: handling=strict, an invalid value in a field that a later release added gets 400 instead of a warning', async () => {
     const strict = (await start()).post('/api/v1/allocations').set('Prefer', 'wait=5, handling=strict');
     assertError(await strict.send({ network, ptr: true }), 400, 'invalid_request', 'ptr');
   });
@@ -145,7 +145,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       ]);
     });
 
-    it('a response has no warnings if no field is ignored, even when it is sent back unchanged', async () => {
+    it("an allocation's response has warnings only if a request field was ignored, not when a response is sent back unchanged", async () => {
       const api = await start();
       const allocation = (await api.post(path).send({ vm_id: 'a' })).body as object;
       assert.equal('warnings' in allocation, false);

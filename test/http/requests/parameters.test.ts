@@ -63,7 +63,7 @@ describe('http.queryParser', () => {
 });
 
 describe('http.pathParser', () => {
-  it('the path parser returns the declared parameters', () => {
+  it('the parser for URL path parameters returns only those that the route declares as part of its path', () => {
     const texts = { id: 'a', other: 'b' };
     assert.deepEqual(pathParser([path('id', '', TEXT), query('other', '', TEXT)])(texts), { id: 'a' });
   });

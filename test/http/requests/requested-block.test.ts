@@ -28,7 +28,7 @@ describe('POST /api/v1/allocations', () => {
     ],
   ];
   for (const [what, body, expected] of taken) {
-    it(`an allocation request accepts ${what}`, async () => {
+    it(`a request to allocate from an IPv6 network succeeds with ${what}`, async () => {
       const { give } = await start();
       const allocation = await give({ network: 'six', vm_id: 'a', ...body });
       assert.deepEqual({ ...allocation, ...expected }, allocation);
@@ -52,7 +52,7 @@ describe('POST /api/v1/allocations', () => {
     ['a lease with two expiries', { expires_at: '2030-01-01', ttl: 60 }, 'ttl'],
   ];
   for (const [what, body, field] of refused) {
-    it(`an allocation request refuses ${what}`, async () => {
+    it(`a request to allocate from an IPv6 network is refused with 400 if it has ${what}`, async () => {
       const { api, ips } = await start();
       const response = await api.post('/api/v1/allocations').send({ network: 'six', vm_id: 'a', ...body });
       assertError(response, 400, 'invalid_request', field);
@@ -60,7 +60,7 @@ describe('POST /api/v1/allocations', () => {
     });
   }
 
-  it('a request with an expiry time renews a lease, and keeps its duration', async () => {
+  it("repeating an allocation with expires_at keeps the lease's original duration for later renewals", async () => {
     const { give, post, pass } = await start();
     const { id } = await give({ network: 'six', vm_id: 'a', ttl: 60 });
     assert.equal((await post('/allocations', { network: 'six', vm_id: 'a', expires_at: '2030-01-01' })).status, 200);

@@ -106,7 +106,7 @@ describe('http.secure', () => {
     }
   });
 
-  it('refuses TLS 1.0 and 1.1, also with node --tls-min-v1.0', async (t) => {
+  it("the TLS server refuses TLS 1.0 and 1.1, even if Node's default minimum version allows them", async (t) => {
     const before = tls.DEFAULT_MIN_VERSION;
     t.after(() => (tls.DEFAULT_MIN_VERSION = before));
     tls.DEFAULT_MIN_VERSION = 'TLSv1';
@@ -145,7 +145,7 @@ describe('http.secure: new certificate files', () => {
     assert.equal(again.socket, socket);
   });
 
-  it('the certificate and key files may be replaced one after the other', async (t) => {
+  it('if the TLS certificate file is replaced before its key, the server keeps the old certificate until both files match', async (t) => {
     const { port, put, until } = await start(t);
     const before = await certificateOf(port);
     put('cert', others.cert);
@@ -174,7 +174,7 @@ describe('http.secure: client certificates', () => {
     return { cert: readFileSync(cert), key: readFileSync(key) };
   };
 
-  it('client certificates are required for everything but probes', async (t) => {
+  it('with a client CA configured, a request without a trusted client certificate gets 403, except for health probes', async (t) => {
     const { url, port } = await start(t, ours.ca);
     assert.match((await exchange(port, read(ours))).text, /^HTTP\/1.1 200 /);
     for (const options of [{}, read(others)]) {

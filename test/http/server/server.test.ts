@@ -24,20 +24,20 @@ const KEPT = 'POST /api/v1/ip/allocate HTTP/1.1\r\nHost: a\r\nContent-Length: 16
 const statuses = (text: string) => [...text.matchAll(/HTTP\/1\.1 (\d{3})/g)].map(([, status]) => Number(status));
 
 describe('the connection', () => {
-  it('responds to pipelined requests in order', async (t) => {
+  it('the HTTP server answers requests that are pipelined on one connection in their order', async (t) => {
     const { url } = await startApp(t);
     const { text } = await sendRaw(url, KEPT + KEPT.replace('vm-1', 'vm-2') + call('GET', '/nowhere'));
     assert.deepEqual(statuses(text), [201, 201, 404]);
   });
 
-  it('responds to a valid request before the invalid request that is pipelined after it', async (t) => {
+  it('the HTTP server answers a valid request before it rejects the malformed request that is pipelined after it', async (t) => {
     const { url, pool } = await startApp(t);
     const { text } = await sendRaw(url, `${KEPT}NONSENSE\r\n\r\n`);
     assert.deepEqual(statuses(text), [201, 400]); // 400 alone would say that nothing was allocated
     assert.equal(pool.network('default').allocated, 1n);
   });
 
-  it('reads a refused body to its end, so that the client receives the response', async (t) => {
+  it('the HTTP server reads a large refused body to its end, so that the client receives the error response', async (t) => {
     const { url } = await startApp(t);
     const body = 'x'.repeat(5_000_000);
     const chunked = post('Transfer-Encoding: chunked\r\n');
@@ -47,7 +47,7 @@ describe('the connection', () => {
     assert.equal((await sendRaw(url, allocate(body, 'Origin: http://evil.example\r\n'))).status, 403);
   });
 
-  it('a connection stays open after an error response', async (t) => {
+  it('the HTTP server keeps a connection open after a 400 or 413 response, and serves the next request on it', async (t) => {
     const { url } = await startApp(t);
     const big = KEPT.replace('16', '70000').replace('{"vm_id":"vm-1"}', 'x'.repeat(70_000));
     const { text } = await sendRaw(url, KEPT.replace('vm_id', 'other') + big + KEPT + call('GET', '/livez'));
@@ -62,14 +62,14 @@ describe('the connection', () => {
     assert.equal(text.split('\r\n\r\n').filter((part) => part.startsWith('{')).length, 2);
   });
 
-  it('responds with 100 to Expect: 100-continue, and ignores other expectations', async (t) => {
+  it('the HTTP server answers Expect: 100-continue with 100, and ignores any other Expect header', async (t) => {
     const { url } = await startApp(t);
     const continued = await sendRaw(url, allocate('{"vm_id":"vm-1"}', 'Expect: 100-continue\r\n'));
     assert.deepEqual(statuses(continued.text), [100, 201]);
     assert.deepEqual(statuses((await sendRaw(url, allocate('{"vm_id":"vm-1"}', 'Expect: tea\r\n'))).text), [200]);
   });
 
-  it('serves an HTTP/1.0 request without a Host header, and closes the connection', async (t) => {
+  it('the HTTP server answers an HTTP/1.0 request without a Host header, and closes the connection', async (t) => {
     const { url } = await startApp(t);
     assert.equal((await sendRaw(url, 'GET /livez HTTP/1.0\r\n\r\n')).status, 200);
   });
@@ -80,7 +80,7 @@ describe('the connection', () => {
     assert.equal((await sendRaw(url, upgrade)).status, 200);
   });
 
-  it('ignores a request whose client disconnects within the body', async (t) => {
+  it('the server allocates nothing if the client closes the connection before it has sent the whole request body', async (t) => {
     const { url, pool } = await startApp(t);
     await sendRaw(url, `${post('Content-Length: 17\r\n')}{"vm_id":"vm-1"}`, { end: true });
     assert.equal(pool.network('default').allocated, 0n);
@@ -88,13 +88,13 @@ describe('the connection', () => {
 });
 
 describe('listen', () => {
-  it('listen returns the selected port', async (t) => {
+  it("the HTTP server's listen() returns a working URL with the port that the system has chosen", async (t) => {
     const { url } = await startApp(t);
     assert.match(url, /^http:\/\/127\.0\.0\.1:[1-9]\d*$/);
     assert.equal((await fetch(`${url}/livez`)).status, 200);
   });
 
-  it('listen rejects with listen_failed if it cannot bind', async (t) => {
+  it("the HTTP server's listen() fails with listen_failed if the port is in use or the IP is not local", async (t) => {
     const { url } = await startApp(t);
     const refused = (host: string, port: number) =>
       assert.rejects(
@@ -107,7 +107,7 @@ describe('listen', () => {
 });
 
 describe('more connections than permitted', () => {
-  it('closes the oldest idle connection at the limit, and never an active one', async (t) => {
+  it('at its connection limit, the HTTP server closes the oldest idle connection, and never one with a request in progress', async (t) => {
     const waiting = new EventEmitter<{ request: [ServerResponse] }>();
     const handler = (request: IncomingMessage, response: ServerResponse) =>
       request.url === '/slow' ? waiting.emit('request', response) : response.end('ok');

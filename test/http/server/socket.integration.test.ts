@@ -20,7 +20,7 @@ async function textFrom(path: string): Promise<string> {
 }
 
 describe('http.bindSocket', () => {
-  it("refuses another user's stale socket file, and keeps it", { skip: process.getuid?.() !== 0 }, (t) => {
+  it("the server refuses and keeps another user's stale socket file", { skip: process.getuid?.() !== 0 }, (t) => {
     const shared = mkdtempSync(join(tmpdir(), 'ippool-socket-'));
     t.after(() => rmSync(shared, { recursive: true }));
     chmodSync(shared, 0o1777);
@@ -41,7 +41,7 @@ await bindSocket(createServer().unref(), process.argv[1]).catch(({ code, message
   const slowly = `-D -f -qq -o /dev/null -e trace=${calls} -e inject=${calls}:delay_exit=10000`.split(' ');
   const skip = missingTools({ strace: 'strace' });
 
-  it('lets exactly one of several processes replace a stale socket file', { skip }, async (t) => {
+  it('when processes race to replace a stale socket file, exactly one ends up listening', { skip }, async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-socket-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const paths = Array.from({ length: 20 }, (_, index) => join(folder, `many-${index}`));

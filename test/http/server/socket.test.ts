@@ -37,7 +37,7 @@ const refused = (remedy: RegExp) => (error: unknown) =>
   error instanceof PoolError && error.code === 'listen_failed' && remedy.test(error.message);
 
 describe('http.listenOnSocket', () => {
-  it('creates a Unix socket for its user and group, and removes it on close', async () => {
+  it('the server creates its Unix socket with access for its user and group only, and removes the file when it closes', async () => {
     const { path, url, server } = await start('a');
     assert.equal(url, `unix:${path}`);
     assert.equal(statSync(path).mode & 0o777, 0o660);
@@ -55,7 +55,7 @@ describe('http.listenOnSocket', () => {
     assert.equal(await allocate(path, { Host: '%2frun%2fippool.sock' }), 200);
   });
 
-  it('replaces a stale socket file', async (t) => {
+  it('the server replaces a Unix socket file on which no process listens any more, and serves requests there', async (t) => {
     const path = join(folder, 'c');
     leaveStale(path);
     const { server } = await start('c');
@@ -63,7 +63,7 @@ describe('http.listenOnSocket', () => {
     assert.equal(await allocate(path, { Host: 'a' }), 201);
   });
 
-  it('lets only one of two servers replace a stale socket file', async (t) => {
+  it('when two servers start at once on the same stale Unix socket file, one listens and the other fails', async (t) => {
     const path = join(folder, 'race');
     leaveStale(path);
     const starts = await Promise.allSettled([start('race'), start('race')]);
@@ -75,7 +75,7 @@ describe('http.listenOnSocket', () => {
     assert.equal(await allocate(path, { Host: 'a' }), 201);
   });
 
-  it('refuses to listen on a socket that is in use, and keeps its file', async (t) => {
+  it('the server refuses to start on a Unix socket on which another process listens, and keeps the socket file', async (t) => {
     const path = join(folder, 'd');
     const other = createServer((socket) => socket.end());
     await new Promise<void>((resolve) => other.listen(path, resolve));
@@ -84,7 +84,7 @@ describe('http.listenOnSocket', () => {
     assert.equal(statSync(path).isSocket(), true);
   });
 
-  it('refuses a socket path that is an ordinary file or in a missing folder', async () => {
+  it('the server refuses a Unix socket path that is an ordinary file or lies in a missing folder', async () => {
     writeFileSync(join(folder, 'e'), 'precious');
     await assert.rejects(start('e'), refused(/is not a socket/));
     assert.equal(readFileSync(join(folder, 'e'), 'utf8'), 'precious');

@@ -90,7 +90,7 @@ describe('a client that does not read', () => {
 });
 
 describe('a client that waits for a long report', () => {
-  it('a client that waits for a long report stays connected', async (t) => {
+  it("the server's timeout for stalled clients does not disconnect a client that is waiting for a slow response", async (t) => {
     const answer = ({ socket }: IncomingMessage, response: ServerResponse) =>
       socket.once('timeout', () => setImmediate(() => response.end('done')));
     const server = await listen(answer, '127.0.0.1', 0, { stalledMs: 1000 });

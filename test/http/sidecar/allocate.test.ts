@@ -41,7 +41,7 @@ describe('POST /api/v1/ip/allocate', () => {
     assert.deepEqual(again.body, HELD);
   });
 
-  it('allocates all 253 addresses of a /24 except network, gateway, and broadcast', async () => {
+  it('/ip/allocate hands out all 253 usable addresses of a /24, and never the network, gateway, or broadcast address', async () => {
     const { allocate } = await start();
     const given = new Set<unknown>();
     for (let i = 0; i < 253; i++) given.add(((await allocate({ vm_id: `vm-${i}` })).body as { ip: string }).ip);
@@ -84,7 +84,7 @@ describe('POST /api/v1/ip/allocate', () => {
 });
 
 describe('the hostname of an allocation', () => {
-  it('a hostname is stored, appears in every response, and survives a request that omits it', async () => {
+  it('a hostname sent to /ip/allocate appears in every response, and survives a repeated request that omits it', async () => {
     const { allocate, api } = await start();
     const first = await allocate({ vm_id: 'vm-1', hostname: 'web-1.example.net' });
     assert.deepEqual(first.body, { ...HELD, hostname: 'web-1.example.net' });
@@ -95,7 +95,7 @@ describe('the hostname of an allocation', () => {
     assert.deepEqual((await api.get('/api/v1/ip/allocations')).body, [{ ...HELD, hostname: 'web-1.example.net' }]);
   });
 
-  it('a repeated request with another hostname replaces the stored hostname', async () => {
+  it('repeating /ip/allocate for a VM with a different hostname replaces the stored hostname', async () => {
     const { allocate, api } = await start();
     await allocate({ vm_id: 'vm-1', hostname: 'old' });
     const changed = await allocate({ vm_id: 'vm-1', hostname: 'new' });
@@ -104,7 +104,7 @@ describe('the hostname of an allocation', () => {
     assert.deepEqual((await api.get('/api/v1/ip/vm-1')).body, { ...HELD, hostname: 'new' });
   });
 
-  it('an allocation has no hostname if the field is null or missing', async () => {
+  it('/ip/allocate with hostname null makes an allocation without a hostname', async () => {
     const { allocate } = await start();
     assert.deepEqual((await allocate({ vm_id: 'vm-1', hostname: null })).body, HELD);
   });
@@ -127,14 +127,14 @@ describe('the hostname of an allocation', () => {
     });
   }
 
-  it('an empty hostname means no hostname', async () => {
+  it('/ip/allocate with an empty string as the hostname makes an allocation without a hostname', async () => {
     const { allocate } = await start();
     assert.deepEqual((await allocate({ vm_id: 'vm-1', hostname: '' })).body, HELD);
   });
 
   const unprintable = ['a\n', '\u0000', '\u001b[2J', '\u0085', 'a\u2028b', 'a\u202eb', 'a\ud800', '\ufeffa'];
   for (const hostname of [...unprintable, 'a'.repeat(256), 7, true, {}, []]) {
-    it(`a hostname may not be ${JSON.stringify(hostname).slice(0, 30)}`, async () => {
+    it(`/ip/allocate answers 400 and allocates nothing for the hostname ${JSON.stringify(hostname).slice(0, 30)}`, async () => {
       const { allocate, pool } = await start();
       assertError(await allocate({ vm_id: 'vm-1', hostname }), 400, 'invalid_request', 'hostname');
       assert.equal(pool.network('default').allocated, 0n);
@@ -158,7 +158,7 @@ describe('vm_id', () => {
     'allocations2',
   ];
   for (const vm_id of [...good, 'constructor', 'toString', 'b3a9f1de-3c1c-4f77-9c1d-0a1b2c3d4e5f']) {
-    it(`vm_id may be ${vm_id.slice(0, 40)}, in a body and in a path`, async () => {
+    it(`the /ip routes allocate, look up, and release for the VM ID ${vm_id.slice(0, 40)}`, async () => {
       const { allocate, api } = await start();
       await api.get(`/api/v1/ip/${vm_id}`).expect(404);
       assert.equal((await allocate({ vm_id })).status, 201);
@@ -169,7 +169,7 @@ describe('vm_id', () => {
 
   const bad = ['', '-a', 'a-', '.a', 'a.', 'a b', 'a/b', 'a\\b', 'ä', 'a\u0000', 'a\n', 'a%', 'a'.repeat(129), '..'];
   for (const vm_id of [...bad, '@a', 'a:', ...ROUTE_WORDS, null, 7, true, {}, ['vm-1']]) {
-    it(`vm_id may not be ${JSON.stringify(vm_id).slice(0, 30)}`, async () => {
+    it(`/ip/allocate answers 400 and allocates nothing for the VM ID ${JSON.stringify(vm_id).slice(0, 30)}`, async () => {
       const { allocate, api, pool } = await start();
       assertError(await allocate({ vm_id }), 400, 'invalid_request', 'vm_id');
       assert.equal(pool.network('default').allocated, 0n);
@@ -178,7 +178,7 @@ describe('vm_id', () => {
     });
   }
 
-  it('vm_id is required', async () => {
+  it('/ip/allocate answers 400 if the request has no vm_id', async () => {
     const { allocate, api } = await start();
     assertError(await allocate({}), 400, 'invalid_request', 'vm_id');
     assertError(await allocate({ VM_ID: 'a' }), 400, 'invalid_request', 'VM_ID'); // a misspelled name

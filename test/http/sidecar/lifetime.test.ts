@@ -25,7 +25,7 @@ async function start(options?: Parameters<typeof createTestApp>[0]) {
 }
 
 describe('take_over: false', () => {
-  it('take_over: false refuses a VM of another host; without that option, the VM moves', async () => {
+  it('/ip/allocate with take_over: false refuses a VM that is recorded on another host; without it, the VM moves to the new host', async () => {
     const { allocate, run, list } = await start();
     await run();
     const before = await list();
@@ -66,7 +66,7 @@ describe('the lifetime of an allocation', () => {
     assert.deepEqual(await list(), []);
   });
 
-  it('a start with lifetime "run" does not make an existing ordinary allocation end with that run', async () => {
+  it('a request with lifetime "run" (release when the VM stops) leaves an existing permanent allocation permanent', async () => {
     const { allocate, run, end } = await start();
     await allocate({ vm_id: 'a' }).expect(201);
     const { lifetime, warnings } = await run();
@@ -101,7 +101,7 @@ describe('the lifetime of an allocation', () => {
     });
   }
 
-  it('an allocation made for one run of a VM can still be released as such after its description is changed', async () => {
+  it('a release with if_lifetime=run still frees an allocation made for one run of a VM after its description is edited', async () => {
     const { api, run, list, end } = await start();
     await run();
     await api
@@ -122,7 +122,7 @@ describe('the lifetime of an allocation', () => {
     assert.equal((await list('host=h2'))[0]?.lifetime, 'kept');
   });
 
-  it('an allocation made for one run of a VM can still be released as such after an export and an import', async () => {
+  it('a release with if_lifetime=run still frees an allocation made for one run of a VM after an export and an import', async () => {
     const [source, target] = [await start(), await start()];
     await source.run();
     const exported = (await source.api.get('/api/v1/export').expect(200)).body as object;

@@ -59,7 +59,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     }
   });
 
-  it('a released address is the last to be reused', async () => {
+  it('/ip/allocate reuses a released address only after it has handed out all the other free addresses', async () => {
     const { api } = await start({ cidr: '10.0.0.0/29' }); // five addresses
     await api.delete('/api/v1/ip/release/vm-1').expect(200);
     const given: string[] = [];
@@ -76,7 +76,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     assert.equal(await ipOf('vm-1'), undefined);
   });
 
-  it('a release with ?ip= of an earlier address gets 409, so that a late retry is harmless', async () => {
+  it('releasing a VM with ?ip= of an address that it no longer has gets 409, so that a late retry frees nothing', async () => {
     const { api, ipOf } = await start();
     await api.delete('/api/v1/ip/release/vm-1?ip=172.16.0.2').expect(200);
     await api.post('/api/v1/ip/allocate').send({ vm_id: 'vm-1' }).expect(201);
@@ -101,7 +101,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
 });
 
 describe('DELETE /api/v1/ip/release-by-ip/{ip}', () => {
-  it('release-by-ip releases the address of any owner', async () => {
+  it('DELETE /ip/release-by-ip frees an address without being told its VM, and names that VM in the response', async () => {
     const { api, ipOf } = await start();
     const answer = await api.delete('/api/v1/ip/release-by-ip/172.16.0.2');
     assert.equal(answer.status, 200);

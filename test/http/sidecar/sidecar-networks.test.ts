@@ -29,7 +29,7 @@ describe('?network= on /api/v1/ip', () => {
     assert.equal((await remove('/ip/release/a?network=lab')).status, 200);
   });
 
-  it('?network= is optional for a release by address', async () => {
+  it('DELETE /ip/release-by-ip finds an address outside the default network even without ?network=', async () => {
     const { give, remove } = await start();
     await give({ network: 'lab', vm_id: 'a' });
     assert.equal((await remove('/ip/release-by-ip/10.1.0.1')).status, 200);

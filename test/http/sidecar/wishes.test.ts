@@ -39,7 +39,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal((await allocate({ vm_id: 'b' })).ip, '172.16.0.2');
     });
 
-    it('a preferred address never replaces the address that a VM already has', async () => {
+    it('/ip/allocate ignores a preferred address, with a warning, if the VM already has another address', async () => {
       const { allocate, api } = await start();
       await allocate({ vm_id: 'a' });
       const response = await api.post(path).send({ vm_id: 'a', ip: '172.16.0.99' }).expect(200);
@@ -48,7 +48,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal(response.get('Warning'), '299 - "ip was ignored: a already has 172.16.0.2"');
     });
 
-    it('an unavailable preferred address yields another address and the reason', async () => {
+    it('if the address that a VM prefers is unavailable, /ip/allocate gives it another one, with a warning that says why', async () => {
       const { allocate, api, post, refusalOf } = await start();
       await api
         .patch('/api/v1/networks/default')
@@ -119,7 +119,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
   });
 
   describe(`mac in POST ${path}`, () => {
-    it('a MAC in any notation is stored if the allocation has none, and then always returned', async () => {
+    it('/ip/allocate adds a MAC in any notation to an allocation that has none, and later responses include that MAC', async () => {
       const { allocate, api } = await start();
       assert.equal('mac' in (await allocate({ vm_id: 'a' })), false);
       const stored = await allocate({ vm_id: 'a', mac: '52-54-00-00-00-01' });
@@ -130,7 +130,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       await api.get('/api/v1/ip/allocations').expect(200, [stored]);
     });
 
-    it('an unusable MAC in an allocation request is ignored with a warning', async () => {
+    it("/ip/allocate ignores a MAC with a warning if it is invalid, multicast, used by another VM, or not the VM's stored MAC", async () => {
       const { allocate } = await start();
       await allocate({ vm_id: 'a', mac: MAC });
       const cases = [
@@ -146,7 +146,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       }
     });
 
-    it('the MAC comes from the address if the network ties MACs to addresses', async () => {
+    it('in a network that ties MACs to addresses, /ip/allocate returns the tied pair, and warns if it ignores a requested IP or MAC', async () => {
       const { allocate, api } = await start({ cidr: '10.0.0.0/29' });
       const fixed_macs = { '10.0.0.2': MAC, '10.0.0.3': OTHER_MAC, '10.0.0.4': '52:54:00:00:00:03' };
       await api

@@ -5,7 +5,7 @@ import type { ImportResponse } from '../../../src/api/schemas/imports.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 
-it('accounts are exported, and are unchanged after an import', async () => {
+it('cloud accounts are included in an export, and are identical after an import into another server', async () => {
   const [one, other] = [await startSite(), await startSite()];
   const facts = { name: 'shop', regions: ['eu-west-1', 'us-east-1'], tier: 'prd', external_id: '=1', description: 'é' };
   await one.post('/accounts', { key: 'gcp:shop' });

@@ -108,7 +108,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     ]);
   });
 
-  it("an import is refused if a row's network is missing, refused, full, or draining", async () => {
+  it("an import is refused if an allocation's network does not exist, is itself invalid, is full, or is draining", async () => {
     const { refused, add } = await startIntake();
     await add('10.9.0.0/30', { drain: true });
     const rows = {
@@ -131,7 +131,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     ]);
   });
 
-  it('the import route rejects a body that is not an import', async () => {
+  it('POST /import answers 400 if the body is not an object, or if "networks" or "allocations" is not a list', async () => {
     const { api } = await startIntake();
     for (const [body, field] of [
       [{ networks: {} }, 'networks'],

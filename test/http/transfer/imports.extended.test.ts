@@ -25,7 +25,7 @@ describe('POST /api/v1/import', () => {
     );
   });
 
-  it('imports IPv4 and IPv6 networks and their allocations in one request', async () => {
+  it('one POST /import adds IPv4 and IPv6 networks together with their allocations', async () => {
     const { taken, ips, get, stats } = await startIntake();
     const rows = {
       networks: [
@@ -69,7 +69,7 @@ describe('POST /api/v1/import', () => {
     assert.deepEqual(await ips('?vm_id=other'), ['172.16.0.7']);
   });
 
-  it('a refused import leaves all addresses free', async () => {
+  it('a refused import allocates nothing, so the addresses of its valid rows stay free', async () => {
     const { refused, give, stats } = await startIntake();
     const before = await stats('default');
     await refused({ allocations: [at(7), { network: 'default', count: 16 }, at(1)] });
@@ -125,7 +125,7 @@ describe('POST /api/v1/import', () => {
     assert.equal((await get<Network>('/networks/default')).body.name, '');
   });
 
-  it('accepts an empty import', async () => {
+  it('POST /import with empty lists succeeds, and reports that nothing was imported', async () => {
     const { taken } = await startIntake();
     const none = { networks: 0, allocations: 0, unchanged: 0 };
     assert.deepEqual(await taken({ networks: [] }), none);

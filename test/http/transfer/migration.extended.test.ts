@@ -46,7 +46,7 @@ describe('the address of a VM that migrates from host a to host b', () => {
     assert.equal((await stopped('a'))[0], 200);
   });
 
-  it("a migrating VM's address belongs to the target once the target reports completion", async () => {
+  it("once the target host reports that a VM's migration is complete, the source host can no longer release the VM's address", async () => {
     const { report, stopped, runsOn } = await site();
     await report({ host: 'a' });
     await report({ host: 'b', migrating: true });
@@ -66,7 +66,7 @@ describe('the address of a VM that migrates from host a to host b', () => {
     assert.equal((await stopped('a'))[0], 200);
   });
 
-  it('a migration needs a target host', async () => {
+  it('/ip/allocate with migrating: true gets 400 unless it names the host to which the VM is migrating', async () => {
     const { send } = await site();
     const response = await send.post('/api/v1/ip/allocate').send({ vm_id: 'vm', migrating: true });
     assert.deepEqual([response.status, (response.body as { details: object }).details], [400, { field: 'migrating' }]);

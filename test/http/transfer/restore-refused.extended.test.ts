@@ -65,7 +65,7 @@ describe('POST /api/v1/import of an export', () => {
     ]);
   });
 
-  it('an export from a machine whose clock is ahead keeps its IDs and names, and no lease ends early', async () => {
+  it('importing an export from a machine whose clock is ahead keeps allocation IDs and host names, and ends no lease early', async () => {
     const { taken, give, get, post } = await startIntake();
     const leased = await give({ network: 'default', vm_id: 'leased', ttl: 60 });
     const allocated_at = new Date(Date.parse(leased.allocated_at) + 300_000).toISOString();

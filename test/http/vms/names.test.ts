@@ -8,7 +8,7 @@ const NONE = { aliases: undefined, ptr: undefined };
 const namesIn = ({ aliases, ptr }) => ({ aliases, ptr });
 
 describe('the aliases and the PTR name of a VM', () => {
-  it("a VM's aliases and PTR name survive a declaration that omits them, and can be removed", async () => {
+  it("a VM's DNS aliases and PTR name survive a PUT of the VM that omits them, and are removed by null or an empty value", async () => {
     const { declare, get } = await startVmSite();
     await declare('web', [nic('eth0')], NAMES);
     assert.deepEqual(namesIn(await declare('web', [nic('eth0')], { hostname: 'other' })), NAMES);
@@ -47,7 +47,7 @@ describe('the aliases and the PTR name of a VM', () => {
     assert.deepEqual(await handOver({ vm_id: 'web', hostname: 'web' }), NONE);
   });
 
-  it('invalid aliases and PTR names are refused', async () => {
+  it('PUT of a VM is refused with 400 if a DNS alias or the PTR name is not a valid DNS name', async () => {
     const { put, get } = await startVmSite();
     const aliases = [['*.web'], ['a b'], ['a\n'], [''], ['a'.repeat(64)], Array(17).fill('a'), 'www'];
     for (const names of [...aliases.map((each) => ({ aliases: each })), { ptr: 'mx' }, { ptr: 'a_b.example.org' }]) {

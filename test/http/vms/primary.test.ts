@@ -79,7 +79,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(primaryOf(await vm('web2')), []);
   });
 
-  it('a choice of primary NIC is refused if it is ambiguous or cannot work', async () => {
+  it("PUT of a VM is refused if two NICs are primary, or if the primary network is not the NIC's or has no gateway", async () => {
     const { put, add } = await startVmSite();
     await add('10.3.0.0/24', { name: 'storage', gateway: 'none' });
     const refused = async (field: string, ...nics: object[]) =>

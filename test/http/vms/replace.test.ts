@@ -58,7 +58,7 @@ describe('replacing an address', () => {
     assert.equal((await give({ network: 'lan', vm_id: 'web' })).ip, NEW);
   });
 
-  it('an address replacement can be previewed, repeated, and undone, despite cool-down and quota', async () => {
+  it("replacing a VM's address can be previewed, repeated, and undone, even in a network with a cool-down and a full quota", async () => {
     const { replace, reserved, patch, ips } = await start();
     assert.equal((await patch('/networks/lan', { cooldown_seconds: 600, max_addresses: 1 })).status, 200);
     assert.deepEqual(ipsOf((await replace([NEW], {}, '?dry_run=true')).body), { '': [NEW] });

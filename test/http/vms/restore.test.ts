@@ -68,7 +68,7 @@ describe('restoring a VM', () => {
     }
   });
 
-  it('refuses to restore a VM that exists, never existed, or has expired', async () => {
+  it('restoring a deleted VM is refused if its ID is in use again, was never used, or last had a lease that expired', async () => {
     const { declare, remove, restore, pass } = await start();
     assert.deepEqual(
       [(await restore()).code, (await restore('nobody')).code],
@@ -81,7 +81,7 @@ describe('restoring a VM', () => {
     assert.equal((await restore()).code, 'allocation_not_found');
   });
 
-  it('restoring a VM finds an address after a split, but not after its network was deleted', async () => {
+  it("a deleted VM's address can be restored after its network was split, but not after the network was deleted", async () => {
     const { post, remove, restore } = await start();
     await remove('/vms/web');
     assert.equal((await post('/networks/lan/split', { prefix_length: 25, gateway: 'first' })).status, 200);
@@ -90,7 +90,7 @@ describe('restoring a VM', () => {
     assert.equal((await restore()).code, 'network_not_found');
   });
 
-  it("restoring a VM keeps to the token's networks, and ignores the same ID in another VRF", async () => {
+  it('restoring a deleted VM keeps to the networks that the token may access, and ignores a VM with the same ID in another VRF', async () => {
     const { add, give, remove, restore, limit, wan } = await start();
     await remove('/vms/web');
     const blue = await add('10.1.0.0/24', { vrf: 'blue' });

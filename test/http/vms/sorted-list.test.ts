@@ -26,7 +26,7 @@ describe('GET /api/v1/vms', () => {
     assert.equal(await ids('sort=-host'), 'b a mail');
   });
 
-  it('the VM list finds a VM once, by any of its addresses or texts', async () => {
+  it('a search of the VM list by address, MAC, name, or hypervisor returns each matching VM once', async () => {
     const { ids } = await startVms();
     assert.equal(await ids('q=WEB&sort=name'), 'b a');
     for (const q of ['10.2.0.5', 'a-storage', 'hv-1']) assert.equal(await ids(`q=${q}`), 'a', q);

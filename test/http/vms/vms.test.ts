@@ -50,7 +50,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(await ips(`?mac=${mac}`), ['10.2.0.2']);
   });
 
-  it('PUT of a VM releases only what an earlier PUT declared, and never a floating address', async () => {
+  it('PUT of a VM releases omitted addresses only if an earlier PUT allocated them, and never releases a floating address', async () => {
     const { declare, give } = await startVmSite();
     await declare('a', [nic('eth0'), nic('eth1', WAN), nic('eth2', { ips: ['10.1.0.9'] })]);
     await give({ network: 'lan', vm_id: 'a', nic: 'extra', ip: '10.1.0.50' });
@@ -220,7 +220,7 @@ describe('a VM on a host', () => {
   const NICS = [nic('eth0')];
   const placeOf = ({ host, migrating_to }: Vm) => [host, migrating_to];
 
-  it('another host takes over a VM only by a migration or by force', async () => {
+  it("PUT of a VM with a different host gets 409 without a migration, unless force is set, which moves all the VM's addresses", async () => {
     const { declare, put, give, get } = await startVmSite();
     const { id } = await give({ network: 'wan', vm_id: 'a', nic: 'extra', host: 'hv1' });
     for (const more of [{}, { migrating: false }])
@@ -230,7 +230,7 @@ describe('a VM on a host', () => {
     assert.equal((await get(`/allocations/${id}`)).body.host, 'hv2', 'all addresses move');
   });
 
-  it('a VM keeps its addresses through a migration, whoever repeats the PUT', async () => {
+  it("a migrating VM keeps its addresses when the source or the target host repeats the VM's PUT", async () => {
     const { declare, remove, vm } = await startVmSite();
     await declare('a', NICS, { host: 'hv1' });
     await declare('a', NICS, { host: 'hv2', migrating: true });
@@ -265,7 +265,7 @@ describe('a VM on a host', () => {
     assert.deepEqual(ipsOf(await declare('a', NICS)), { eth0: ['10.1.0.2'] });
   });
 
-  it("a VM is hidden from another host's token until it is handed over", async () => {
+  it("a host's token cannot see or change another host's VM until that host starts to migrate the VM to it", async () => {
     const { declare, put, get, remove, limit } = await startVmSite();
     limit({ host: 'hv1' });
     assert.equal((await declare('a', NICS)).host, 'hv1');
@@ -436,7 +436,7 @@ describe('a VM during a renumbering', () => {
 });
 
 describe('DELETE /vms/{vm_id}', () => {
-  it('deleting a VM releases everything, except in a dry run, and a second attempt gets 404', async () => {
+  it('DELETE of a VM releases all its IPs, including floating ones; a dry run releases none, and a second DELETE gets 404', async () => {
     const { declare, give, remove, ips } = await startVmSite();
     await declare('a', [nic('eth0')]);
     await give({ network: 'wan', vm_id: 'a', nic: 'ha', ip: '10.2.0.9', floating: true });
@@ -513,7 +513,7 @@ describe('GET /vms/{vm_id}/config', () => {
 });
 
 describe('GET /vms', () => {
-  it('lists each VM once, filtered by host, network, or name, in pages', async () => {
+  it('GET /vms lists each VM once across pages, and filters by host, network, or host name', async () => {
     const { declare, give, get } = await startVmSite();
     await declare('a', [nic('eth0', { networks: ['lan', 'lan6'] }), nic('eth1', WAN)], {
       host: 'hv1',
@@ -541,7 +541,7 @@ describe('GET /vms', () => {
     for (const [query, vms] of Object.entries(expected)) assert.equal(await ids(query), vms, query);
   });
 
-  it('finds a VM after its network is split or moved', async () => {
+  it("GET /vms/{id} still returns a VM's address after its network is split, or moved to another VRF", async () => {
     const { declare, post, vm } = await startVmSite();
     await declare('a', [nic('eth0', { ...WAN, ips: ['10.2.0.200'] })]);
     assert.equal((await post('/networks/wan/split', { prefix_length: 25, gateway: 'first' })).status, 200);
