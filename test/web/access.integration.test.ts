@@ -7,7 +7,7 @@ import { accessPage } from './pages/access.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
 describe('the page for access', () => {
-  it('the access page creates the first token, and then tokens, tenants, and webhooks', async () => {
+  it("the console's access page creates the first token, replaces and revokes other tokens, and adds tenants and webhooks", async () => {
     const { browser } = await consoleSite();
     const server = await startServer({ args: ['--memory'] }); // with a token, the others could not use it
     try {
@@ -53,7 +53,7 @@ describe('the page for access', () => {
     }
   });
 
-  it("the access page lists a webhook's failed deliveries as text, and resends them", async () => {
+  it("the console's access page lists a webhook's failed deliveries as text, and resends them", async () => {
     const { page, problems } = await (await consoleSite()).open('#/api');
     const { form, press, shows, visit, countImages, pressIn } = accessPage(page);
     // Fake responses: the service gives up on an event only after a day.
@@ -71,7 +71,7 @@ describe('the page for access', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the access page explains what each role may do', async () => {
+  it("the console's access page explains what each role may do", async () => {
     const { page, problems } = await (await consoleSite()).open('#/access/roles');
     const { heading, rights } = accessPage(page);
     await heading('Roles').waitFor();

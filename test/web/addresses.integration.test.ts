@@ -9,7 +9,7 @@ import { consoleSite, MARKUP } from './site.ts';
 const UUID = '3c9e4d52-71aa-4b08-b6f3-0d15e8a7c294';
 
 describe("the list of a network's addresses", () => {
-  it("a network's address list shows each owner and the free ranges, and allocates from them", async () => {
+  it("a network's address list in the console shows owners and free ranges, and lets the user allocate or reserve from a range", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({
       cidr: '10.180.0.0/28',
@@ -45,7 +45,7 @@ describe("the list of a network's addresses", () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the address list labels a former gateway "retired", and the current gateway "excluded"', async () => {
+  it('the console\'s address list labels a former gateway "retired", and the current gateway "excluded"', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.180.77.0/28', gateway: 'first' });
     await client.allocations.create({ network, vm_id: 'older' });
@@ -55,7 +55,7 @@ describe("the list of a network's addresses", () => {
     assert.match(await row('10.180.77.9').innerText(), /Gateway\s+Excluded/);
   });
 
-  it('the address list can be edited in place by keyboard, and keeps a refused value in its field', async () => {
+  it("the console's address list can be edited in place by keyboard, and keeps a refused value in its field", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.180.1.0/28' });
     const { id } = await client.allocations.create({ network, ip: '10.180.1.5', vm_id: 'edited', hostname: 'old' });

@@ -5,7 +5,7 @@ import { apiPage } from './pages/api.ts';
 import { consoleSite } from './site.ts';
 
 describe('the page of the API', () => {
-  it('the API page finds an operation, and shows its fields and an example command', async () => {
+  it("the console's API reference page finds an operation by search, and shows its fields and an example command", async () => {
     const { open } = await consoleSite();
     const { page, problems } = await open('#/api');
     const { shows, search, expand } = apiPage(page);

@@ -31,7 +31,7 @@ describe('the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console shows other users' changes, and errors in the API's wording", async () => {
+  it("the console shows a network that another user has just added, and the API's error when a new network overlaps it", async () => {
     const { client, open } = await consoleSite();
     const { page } = await open('#/networks');
     const { form, press, shows } = networksPage(page);

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { settingDifferencesOf } from '../../src/web/network/differences.ts';
 
 describe('the differences of two settings', () => {
-  it('a settings diff lists changed, removed, and added fields, but not fields that an update omits', () => {
+  it("the console's comparison of a network's old and new settings lists changed, removed, and added fields, but not omitted ones", () => {
     const before = {
       network: 'n',
       cidr: '10.0.0.0/24',

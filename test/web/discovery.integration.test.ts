@@ -6,7 +6,7 @@ import { push } from './sample-discovery.ts';
 import { discoverySite, MARKUP, sampleSite } from './site.ts';
 
 describe('the pages of discovery', () => {
-  it('the discovery pages add, test, sync, edit, and remove a provider, and list its jobs', async () => {
+  it("the console's discovery pages add, test, sync, edit, and remove a provider, and list its jobs", async () => {
     const { client, open } = await discoverySite();
     const { page, problems } = await open('#/discovery');
     const { form, link, shows, row, pressIn, actOn, newProvider } = discoveryPage(page);
@@ -30,7 +30,7 @@ describe('the pages of discovery', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the discovery pages show the progress of a sync, and can cancel it', async (t) => {
+  it("the console's discovery pages show the progress of a sync, and can cancel it", async (t) => {
     const { client, open } = await discoverySite();
     // 50,000 requests, each of which waits for a back-off: it does not end by itself.
     const settings = { accounts: '50', regions: '20', subnets: '50', page_size: '1', throttle_every: '2' };
@@ -46,7 +46,7 @@ describe('the pages of discovery', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the discovery pages say why a provider fails, and reject a new provider with the same name', async () => {
+  it("the console's discovery pages say why a provider fails, and reject a new provider with the same name", async () => {
     const { client, open } = await sampleSite();
     const { page } = await open('#/discovery');
     const { form, row, pressIn, newProvider } = discoveryPage(page);
@@ -59,7 +59,7 @@ describe('the pages of discovery', () => {
     assert.equal((await client.providers.get('lab')).settings.regions, '2');
   });
 
-  it('the discovery pages add, edit, and remove an account', async () => {
+  it("the console's discovery pages add, edit, and remove an account", async () => {
     const { client, open } = await discoverySite();
     const { page, problems } = await open('#/discovery/accounts?text=gcp:typed');
     const { form, act, row, pressIn, actOn } = discoveryPage(page);
@@ -74,7 +74,7 @@ describe('the pages of discovery', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the discovery pages filter and export resources, and show when a resource becomes stale', async () => {
+  it("the console's discovery pages filter and export resources, and show when a resource becomes stale", async () => {
     const { client, open } = await discoverySite();
     const subnet = (n: number) => ({
       kind: 'subnet' as const,
@@ -95,7 +95,7 @@ describe('the pages of discovery', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the discovery and drift pages show markup from a provider as plain text', async () => {
+  it("the console's discovery and drift pages show markup from a provider as plain text", async () => {
     const { client, open } = await discoverySite();
     await client.networks.add({ cidr: '192.168.21.0/24' });
     const named = { id: MARKUP, name: MARKUP, tags: { [MARKUP]: MARKUP } };

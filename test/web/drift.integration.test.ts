@@ -21,7 +21,7 @@ async function start(provider: string, subnets: readonly Resource[]) {
 }
 
 describe('the page of drift', () => {
-  it('the drift page imports a discovered subnet after a preview, shows when its CIDR changes, and updates the network', async () => {
+  it("the console's drift page imports a discovered subnet after a preview, shows when its CIDR changes, and updates the network", async () => {
     const { client, page, problems, report, card, pressIn, form } = await start('one', [
       subnet('grows', '192.168.30.0/24'),
     ]);
@@ -44,7 +44,7 @@ describe('the page of drift', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the drift page ignores several drifts until a date, counts them, and un-ignores one', async () => {
+  it("the console's drift page lets the user ignore several differences from a provider until a date, and stop ignoring one", async () => {
     const cidrs = ['192.168.40.0/24', '192.168.41.0/24'] as const;
     const { client, page, problems, card, pressIn, select, selection, severity, form } = await start(
       'quiet',
@@ -71,7 +71,7 @@ describe('the page of drift', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the drift page applies a fix to the selected differences, or to exactly those that match the filters', async () => {
+  it("the console's drift page applies a fix to the selected differences, or to exactly those that match the filters", async () => {
     const subnets = [50, 51, 52, 53].map((n) => subnet(`bulk-${n}`, `192.168.${n}.0/24`));
     const { client, report, press, select, selection, severity, form } = await start('bulk', subnets);
     await push(client, 'apart', [subnet('apart', '192.168.59.0/24')]);

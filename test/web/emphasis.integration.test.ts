@@ -12,7 +12,7 @@ const CUT_OFF = `[...document.querySelectorAll('main *:not(.hidden)')]
   .map((each) => each.textContent)`;
 
 describe('what the console shows first', () => {
-  it('every list highlights a full network, and the tree shows its VLAN, site, and description', async (t) => {
+  it("the console's network lists highlight a full network, and the network tree shows its VLAN, site, and description", async (t) => {
     const { client, open } = await consoleSite();
     const details = { vlan: 182, site: 'fra2', description: 'the last rack' };
     const { id: network } = await client.networks.add({ cidr: '10.182.0.0/29', name: 'brim-full', ...details });
@@ -45,7 +45,7 @@ describe('what the console shows first', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the console shows only panels that have data, and charts with both axes', async (t) => {
+  it("the console's overview and reports hide panels that have no data, and label both axes of a chart", async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const client = new Client({ server: server.url });
@@ -65,7 +65,7 @@ describe('what the console shows first', () => {
     await heading('By network').waitFor();
   });
 
-  it('tables break no word in two, and keep network names visible on a narrow screen', async () => {
+  it("the console's network table does not wrap inside a word, and keeps network names visible on a narrow screen", async () => {
     const { page } = await (await sampleSite()).open('#/networks?view=table');
     const { row, visit } = tablePage(page);
     const linesIn = (name: string) =>

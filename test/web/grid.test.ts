@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { gridOf, turnIn } from '../../src/web/map/grid.ts';
 
 describe('the grid of a map', () => {
-  it('a small address map uses rows, and a large map keeps consecutive cells adjacent', () => {
+  it('the console draws a small address map in rows, and keeps consecutive addresses in adjacent cells in a large map', () => {
     assert.deepEqual([...gridOf(64).placeOf].slice(30, 34), [30, 31, 32, 33]);
     for (const turn of [0, 1, 2, 3]) {
       const { columns, rows, placeOf, indexAt } = gridOf(4096, turn);
@@ -16,7 +16,7 @@ describe('the grid of a map', () => {
     }
   });
 
-  it('the address map keeps the layout of a section when the user zooms into it', () => {
+  it("the console's address map keeps the layout of a section when the user zooms into it", () => {
     const whole = gridOf(4096, 0);
     for (let quarter = 0; quarter < 16; quarter++) {
       // 256 cells of the whole, each of which is 16 cells of the part.

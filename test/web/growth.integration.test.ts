@@ -4,7 +4,7 @@ import { networkPage } from './pages/network.ts';
 import { consoleSite } from './site.ts';
 
 describe('the form of a served network', () => {
-  it('the network form shows the steps needed to enlarge a network before saving, and the remaining steps afterward', async () => {
+  it("the console's network form shows the steps needed to enlarge a network before saving, and the remaining steps afterward", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.174.0.0/24', gateway: 'first', unique_mac: true });
     const cidr = '10.174.0.0/23';
@@ -26,7 +26,7 @@ describe('the form of a served network', () => {
     await shows('On hv2, restart dnsmasq');
   });
 
-  it('the network form warns before saving a CIDR that is too large for DHCP', async () => {
+  it("the console's network form warns before saving a CIDR that is too large for DHCP", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: 'fd00:174::/64', gateway: 'none', unique_mac: true });
     const { page } = await open(`#/networks/${id}?tab=settings`);

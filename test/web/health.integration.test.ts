@@ -4,7 +4,7 @@ import { healthPage } from './pages/health.ts';
 import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
 describe('the page of health', () => {
-  it('the health page checks again on request, shows markup as text, and links to its findings', async () => {
+  it("the console's health page finds a new problem on request, shows HTML as plain text, and links to the affected allocation", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.72.0.0/28' });
     const { page, problems } = await open('#/health?text=10.72.0.2');
@@ -21,7 +21,7 @@ describe('the page of health', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the health page filters findings by network attributes, and by address', async () => {
+  it("the console's health page filters findings by network attributes, and by address", async () => {
     const { client, open } = await consoleSite();
     for (const [cidr, platform] of [
       ['10.143.0.0/24', 'checked'],
@@ -38,7 +38,7 @@ describe('the page of health', () => {
     }
   });
 
-  it('the health page groups findings by rule, and keeps groups of minor findings collapsed until they are opened', async () => {
+  it("the console's health page groups findings by rule, and keeps groups of minor findings collapsed until they are opened", async () => {
     const { page, problems } = await (await sampleSite()).open('#/health');
     const { group } = healthPage(page);
     await group('Networks that are nearly full').getByText('2 findings').waitFor();
@@ -51,7 +51,7 @@ describe('the page of health', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the health page dismisses a recommendation with a reason', async () => {
+  it("the console's health page dismisses a recommendation with a reason", async () => {
     const { client, open } = await sampleSite();
     const { page, problems } = await open('#/health/recommendations?kind=resize');
     const { row, dismiss } = healthPage(page);

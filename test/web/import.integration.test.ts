@@ -25,7 +25,7 @@ async function contentsOf(client: Client) {
 }
 
 describe('the import page', () => {
-  it('the import page reports an unsupported file, unread addresses, and a file with no usable row', async (t) => {
+  it("the console's import page explains an unsupported file, an ignored column of addresses, and a file with no usable row", async (t) => {
     const { page, choose, shows, importButton } = await start(t);
     await choose('zone.txt', fixture('11-zone.txt'));
     await shows('zone.txt is a DNS zone file');
@@ -40,7 +40,7 @@ describe('the import page', () => {
     await shows('Would import 2 networks');
   });
 
-  it('the import page asks how to read an ambiguous file, and shows only the RVTools sheets it reads', async (t) => {
+  it("the console's import page asks which of two columns has the address, and skips the irrelevant sheets of an RVTools export", async (t) => {
     const { page, choose, meaningOf, shows } = await start(t);
     await choose('vms.csv', 'VM,Front,Back\nweb1,10.6.0.10,10.6.0.11');
     await shows('Set "Back" to "Address"');
@@ -58,7 +58,7 @@ describe('the import page', () => {
     await shows('is an export of RVTools');
   });
 
-  it('the import page offers to add a missing network, and turns a column into a label', async (t) => {
+  it("the console's import page offers to add a missing network, and turns a column into a label", async (t) => {
     const { client, page, choose, meaningOf, press, shows, importButton } = await start(t);
     await choose('vms.csv', 'VM,IP,Hypervisor,Cost center\nweb1,10.8.0.10,hv1,7\nweb2,10.8.0.11,hv2,8');
     await shows('ippool has no network for 2 addresses');
@@ -75,7 +75,7 @@ describe('the import page', () => {
     assert.deepEqual([network, hostname, host, labels], ['10.8.0.0/23', 'web1', 'hv1', { 'cost-center': '7' }]);
   });
 
-  it('the import page previews a CSV file without changes, and then imports it as the CLI does', async (t) => {
+  it("the console's import page previews a CSV file without changes, and then imports it as the CLI does", async (t) => {
     const { client, page, problems, choose, meaningOf, press, shows, countImages } = await start(t);
     const csv = Buffer.from(
       [
@@ -114,7 +114,7 @@ describe('the import page', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the import page imports a large workbook with several sheets as the CLI does', async (t) => {
+  it("the console's import page imports a large workbook with several sheets as the CLI does", async (t) => {
     const { client, problems, choose, press, shows } = await start(t);
     // The library would unpack a sheet above 512 KiB in a worker.
     const hosts = Array.from({ length: 1000 }, (_, n) => [
@@ -137,7 +137,7 @@ describe('the import page', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the import page keeps column mappings when a sheet is deselected, and reads at least one sheet', async (t) => {
+  it("the console's import page keeps column mappings when a sheet is deselected, and reads at least one sheet", async (t) => {
     const { client, page, choose, meaningOf, press, shows } = await start(t);
     const sheets = {
       Live: [
@@ -162,7 +162,7 @@ describe('the import page', () => {
     assert.equal((await client.vms.get('web1')).vm_id, 'web1');
   });
 
-  it('the import page says what is wrong with a file, and offers the remedy', async (t) => {
+  it("the console's import page explains an old .xls file or an unrecognized column, and says how to fix it", async (t) => {
     const { client, page, choose, meaningOf, importButton, shows } = await start(t);
     await choose('old.xls', Buffer.from([0xd0, 0xcf, 0x11, 0xe0]));
     await shows('old.xls is an .xls workbook');
@@ -183,7 +183,7 @@ describe('the import page', () => {
     await shows('Nothing is imported: 1 row refused');
   });
 
-  it("the import page imports a DHCP server's static hosts, and an ippool export", async (t) => {
+  it("the console's import page imports a DHCP server's static hosts, and an ippool export", async (t) => {
     const { client, page, choose, press, shows } = await start(t);
     await choose('dnsmasq.conf', 'dhcp-host=52:54:00:00:00:01,10.6.0.9,db1\n');
     await page.getByLabel('Host names are VM names').check();

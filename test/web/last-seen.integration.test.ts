@@ -8,7 +8,7 @@ import { consoleSite } from './site.ts';
 const macOf = (number: number) => `52:54:00:19:00:0${number}`;
 
 describe('what agents have seen', () => {
-  it('the address list and the allocation page show when agents last saw an address', async () => {
+  it("the console's address list and allocation page show when agents last saw an address", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.190.0.0/28', gateway: 'first', unique_mac: true });
     await client.hosts.report('hv1', { bindings: [{ networks: [network] }] });

@@ -9,7 +9,7 @@ import { startServer } from '../support/server.ts';
 import { consoleSite } from './site.ts';
 
 describe('an open page', () => {
-  it('an open page says when its connection is lost, and then shows the changes that it missed', async (t) => {
+  it('a console page says when its connection to the server is lost, and shows the missed changes after it reconnects', async (t) => {
     const { browser, server, client } = await consoleSite();
     const sockets: Socket[] = [];
     let isCut = false;
@@ -32,7 +32,7 @@ describe('an open page', () => {
     assert.equal(await page.locator('.state').innerText(), 'live');
   });
 
-  it('an open page reconnects after the service has refused the event stream', async () => {
+  it('a console page retries after the server has refused its event stream with 503, and then shows the changes that it missed', async () => {
     const { client, open } = await consoleSite();
     const { page } = await open('#/networks?text=refused');
     await page.route('**/activity', (route) => route.fulfill({ status: 503 }));
@@ -44,7 +44,7 @@ describe('an open page', () => {
     await page.getByRole('link', { name: '10.74.1.0/24' }).waitFor();
   });
 
-  it('an open page counts all changes of the last minute, and lists the latest', async (t) => {
+  it('after 700 allocations at once, open console pages count all of them in the activity chart, and list the latest', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const client = new Client({ server: server.url });
@@ -62,7 +62,7 @@ describe('an open page', () => {
     await report.getByTitle(/minutes ago: 70\d$/).waitFor({ state: 'attached' });
   });
 
-  it('an open page reloads its data after a request that got no response', async () => {
+  it('a console page retries loading its data after an API request that got no response', async () => {
     const { page } = await (await consoleSite()).open('#/api');
     await page.route(/\/api\/v1\/networks\?/, (route) => route.abort(), { times: 1 });
     await page.getByRole('link', { name: 'Networks', exact: true }).click();

@@ -39,7 +39,7 @@ function start(t: TestContext, read: () => Promise<unknown> = () => Promise.reso
 }
 
 describe('a load', () => {
-  it('a page refreshes at once after one change, less often while changes go on, and once at the end', async (t) => {
+  it('a console page refreshes at once after one change, less often while changes go on, and once more when they stop', async (t) => {
     const { times, pass, change } = start(t);
     await change(1, 26_000);
     await pass(4000);
@@ -71,7 +71,7 @@ describe('a load', () => {
     assert.deepEqual(times, [1000, 1300]);
   });
 
-  it('a page refresh sends one request at a time, pauses after a slow one, and ends when stopped', async (t) => {
+  it('a console page sends one refresh request at a time, pauses after a slow one, and ignores a response after it is stopped', async (t) => {
     const { load, times, shown, pass } = start(t, () => new Promise((resolve) => setTimeout(resolve, 200, 'slow')));
     load.run();
     load.run();
@@ -81,7 +81,7 @@ describe('a load', () => {
     assert.deepEqual([times, shown], [[0, 1200], [{ value: 'slow' }]]);
   });
 
-  it('a page refresh is retried after no response, but not after an error response', async (t) => {
+  it('a console page retries a refresh if the server is unreachable, but not if it responds with an error', async (t) => {
     const errors = [new Unreachable('server', 'it is down'), new Error('refused')];
     const { load, times, pass } = start(t, () => Promise.reject(errors.shift() ?? assert.fail()));
     load.run();

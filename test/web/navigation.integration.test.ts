@@ -7,7 +7,7 @@ import { push } from './sample-discovery.ts';
 import { consoleSite } from './site.ts';
 
 describe('the sidebar', () => {
-  it('the sidebar lists everyday pages first, and cloud pages only while a provider exists', async (t) => {
+  it("the console's sidebar lists everyday pages first, and cloud pages only while a provider exists", async (t) => {
     const { client, page, problems } = await openNewSite(t, '#/networks');
     const pages = page.getByRole('navigation', { name: 'Pages' });
     const linksIn = (name: string) => pages.getByRole('group', { name }).getByRole('link');
@@ -30,7 +30,7 @@ describe('the sidebar', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the sidebar can be skipped with the keyboard, and becomes a menu in a narrow window', async () => {
+  it("the console's sidebar can be skipped with the keyboard, and becomes a menu in a narrow window", async () => {
     const { page } = await (await consoleSite()).open('#/access/roles');
     const { link, press, heading } = consolePage(page);
     await page.locator('.roles').waitFor();
@@ -48,7 +48,7 @@ describe('the sidebar', () => {
 });
 
 describe('a malformed link', () => {
-  it('a malformed link shows a message, whether it opens the console or is followed inside it', async () => {
+  it('the console shows "This link is malformed" for a URL with invalid percent-encoding, on first load and on navigation', async () => {
     const { page, problems } = await (await consoleSite()).open('#/networks/100%');
     const { heading, link, shows, visit } = consolePage(page);
     await heading('This link is malformed').waitFor();

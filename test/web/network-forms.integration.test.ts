@@ -6,7 +6,7 @@ import { tablePage } from './pages/table.ts';
 import { consoleSite } from './site.ts';
 
 describe('the forms for networks', () => {
-  it('network forms keep the changes that another user made while they were open', async () => {
+  it("saving the console's network form keeps a field that another user changed while the form was open", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.172.0.0/24', name: 'edited' });
     const { page } = await open(`#/networks/${id}?tab=settings`);
@@ -20,7 +20,7 @@ describe('the forms for networks', () => {
     assert.deepEqual({ description, tags }, { description: 'mine', tags: ['theirs'] });
   });
 
-  it('network forms set and clear the VLAN, labels, and DNS servers', async () => {
+  it("the console's network forms set and clear the VLAN, labels, and DNS servers", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.141.0.0/24', labels: { note: 'a, b', old: '1' } });
     const { page } = await open(`#/networks/${id}?tab=settings`);
@@ -41,7 +41,7 @@ describe('the forms for networks', () => {
     assert.deepEqual(await edit({ VLAN: '', Labels: '', 'DNS servers': '' }), [undefined, undefined, undefined]);
   });
 
-  it("network forms change, add, and remove pools, and keep the pools' other settings", async () => {
+  it("the console's network forms change, add, and remove pools, and keep the pools' other settings", async () => {
     const { client, open } = await consoleSite();
     const pools = [
       { name: 'dhcp', range: '10.141.1.10-10.141.1.19', ttl: 600 },
@@ -65,7 +65,7 @@ describe('the forms for networks', () => {
     ]);
   });
 
-  it('the network page shows a blocked network as blocked, and offers Drain only after it is made active', async () => {
+  it("the console's network page shows a blocked network as blocked, and offers Drain only after it is made active", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.172.1.0/24', status: 'blocked' });
     const { page } = await open(`#/networks/${id}`);
@@ -91,7 +91,7 @@ describe('the forms for networks', () => {
 });
 
 describe('the lists of networks', () => {
-  it('the network tree and the utilization report export only the networks that match a metadata filter', async () => {
+  it("the console's network tree and the utilization report export only the networks that match a metadata filter", async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.174.0.0/24', platform: 'exported' });
     await client.networks.add({ cidr: '10.174.1.0/24' });

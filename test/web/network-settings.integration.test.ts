@@ -32,7 +32,7 @@ async function namesIn(page: Page): Promise<string[]> {
 }
 
 describe('the form of a network', () => {
-  it('the network form has a field for every API setting, and warns if nobody can approve the proposed cloud subnet', async (t) => {
+  it("the console's network form has a field for every API setting, and warns if nobody can approve the proposed cloud subnet", async (t) => {
     const { client, page } = await startWithCloud(t, 'one');
     const { form, press, visit, askForSubnet } = networksPage(page);
     const preview = async (fields = {}) => {
@@ -58,7 +58,7 @@ describe('the form of a network', () => {
     assert.deepEqual(await namesIn(page), settingsIn(NetworkChange, 'dry_run', 'kind', 'vrf', 'keep_allocations'));
   });
 
-  it('the network form defaults to the first address as gateway, keeps released addresses for a day, and hides rare settings', async () => {
+  it("the console's network form defaults to the first address as gateway, keeps released addresses for a day, and hides rare settings", async () => {
     const { client, open } = await consoleSite();
     const { page } = await open('#/networks?add=1');
     const { form, act } = networksPage(page);
@@ -75,7 +75,7 @@ describe('the form of a network', () => {
     assert.deepEqual(await added('10.150.1.7/32'), [null, 86_400]);
   });
 
-  it('the network form adds a network with a subnet for each VM, and without a gateway', async () => {
+  it("the console's network form adds a network with a subnet for each VM, and without a gateway", async () => {
     const { client, open } = await consoleSite();
     const { page } = await open('#/networks?add=1');
     const { form, visit } = networksPage(page);
@@ -89,7 +89,7 @@ describe('the form of a network', () => {
     await page.getByText('10.159.0.0/30').waitFor();
   });
 
-  it('the network form sends and changes each kind of setting, and reveals a refused field', async () => {
+  it("the console's network form saves each kind of setting, and expands and focuses a field that the API has refused", async () => {
     const { client, open } = await consoleSite();
     const { page } = await open('#/networks?add=1');
     const { form, press, visit } = networksPage(page);
@@ -136,7 +136,7 @@ describe('the form of a network', () => {
     assert.equal(changed.expires_at, undefined);
   });
 
-  it("the network form keeps the duration of sticky addresses when toggled, and warns before overwriting another user's change", async () => {
+  it("the console's network form keeps the duration of sticky addresses when toggled, and warns before overwriting another user's change", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.152.0.0/24', sticky_seconds: 604_800 });
     const { page } = await open(`#/networks/${id}`);
@@ -153,7 +153,7 @@ describe('the form of a network', () => {
     assert.deepEqual([excluded, mtu, sticky_seconds], [['10.152.0.5', '10.152.0.9'], 9000, 604_800]);
   });
 
-  it('the network form applies a template over its defaults, adds a container, and shows API warnings', async (t) => {
+  it("the console's network form applies a template over its defaults, adds a container, and shows API warnings", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-templates-'));
     t.after(() => rmSync(folder, { recursive: true }));
     writeFileSync(join(folder, 'templates.json'), '{"edge":{"gateway":"last","sticky_seconds":60}}');

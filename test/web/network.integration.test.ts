@@ -5,7 +5,7 @@ import { networkPage } from './pages/network.ts';
 import { consoleSite } from './site.ts';
 
 describe('the page of a network', () => {
-  it('the network page reserves, excludes, and allocates the addresses selected in the map', async () => {
+  it("the console's network page reserves, excludes, and allocates the addresses selected in the map", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.11.0.0/26', name: 'mapped' });
     const { page, problems } = await open(`#/networks/${id}?tab=map`);
@@ -39,7 +39,7 @@ describe('the page of a network', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the network page keeps the map in place when the pointer hovers over a long name', async () => {
+  it("the console's network page keeps the map in place when the pointer hovers over a long name", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.11.1.0/26', name: 'wordy' });
     const [vm_id, hostname] = ['vm-wordy'.repeat(12), 'host-wordy'.repeat(6)];
@@ -53,7 +53,7 @@ describe('the page of a network', () => {
     assert.equal((await map.boundingBox())?.y, before?.y);
   });
 
-  it('the network page allocates the selected subnet in a network with a subnet for each VM', async () => {
+  it("the console's network page allocates the selected subnet in a network with a subnet for each VM", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.158.0.0/24', subnet_length: 30 });
     const { page, problems } = await open(`#/networks/${id}?tab=map`);
@@ -97,7 +97,7 @@ describe('the page of a network', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the network page lists the first 100 reservations, and all on request', async () => {
+  it("the console's network page lists the first 100 reservations, and all on request", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.12.1.0/24' });
     const ranges = Array.from({ length: 101 }, (_, index) => `10.12.1.${index + 2}`);
@@ -108,7 +108,7 @@ describe('the page of a network', () => {
     await page.locator('.reservations li').nth(100).waitFor();
   });
 
-  it('the network page shows utilization over time, and the details of each settings change', async () => {
+  it("the console's network page shows utilization over time, and the details of each settings change", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.12.0.0/28', name: 'before' });
     const { page, problems } = await open(`#/networks/${id}?tab=usage`);

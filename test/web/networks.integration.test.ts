@@ -5,7 +5,7 @@ import { networksPage } from './pages/networks.ts';
 import { consoleSite } from './site.ts';
 
 describe('the page of networks', () => {
-  it('the networks page creates a network in a chosen free block, splits it, and edits and deletes several networks', async () => {
+  it("the console's networks page creates a network in a chosen free block, splits it, and edits and deletes several networks", async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.62.0.0/16', kind: 'container', name: 'tree' });
     await client.networks.add({ cidr: '10.62.0.0/24', name: 'taken' });
@@ -38,7 +38,7 @@ describe('the page of networks', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the networks page pages through a large container, shows its total use, and collapses it', async () => {
+  it("the console's networks page pages through a large container, shows its total use, and collapses it", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '172.20.0.0/16', kind: 'container', vrf: 'paged' });
     await client.networks.carve(id, { prefix_length: 24, count: 192 });
@@ -56,7 +56,7 @@ describe('the page of networks', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the networks page has a table whose columns, filters, and order are stored in the URL', async () => {
+  it("the console's networks page has a table whose columns, filters, and order are stored in the URL", async () => {
     const { client, open } = await consoleSite();
     for (const [index, region] of ['eu-west-1', 'us-east-1', 'eu-west-1'].entries()) {
       await client.networks.add({ cidr: `10.63.${index}.0/24`, name: `listed-${index}`, region });

@@ -9,7 +9,7 @@ import { lastTuesday, REUSED } from './sample.ts';
 import { consoleSite, SAMPLE_TIME, sampleSite } from './site.ts';
 
 describe('a newcomer who does not begin on the overview', () => {
-  it('the console links to the forecast of full networks from the network lists and from the search', async () => {
+  it("the console's network lists and its search link to the forecast of which network fills up first", async () => {
     const { page, problems } = await (await sampleSite()).open('#/networks');
     const { link, visit, filling } = overviewPage(page);
     for (const hash of ['#/networks', '#/reports/utilization']) {
@@ -35,20 +35,20 @@ describe('a newcomer who does not begin on the overview', () => {
     await assertAccessible(page);
   });
 
-  it('a new user sees that an address is free now, and on which day its last owner released it', async () => {
+  it('searching the console for a released address says that nobody has it now, and shows the weekday in its timeline', async () => {
     const { page } = await (await sampleSite()).open('#/allocations?text=10.20.8.36');
     const { shows, timeline } = allocationsPage(page);
     await shows('Nobody has 10.20.8.36 now');
     assert.match(await timeline().locator('time').last().innerText(), /^\p{L}/u, 'it begins with the weekday');
   });
 
-  it('a new user can distinguish the same address in two VRFs', async () => {
+  it("searching the console for an address that exists in two VRFs shows the VRF in the result's row", async () => {
     const { page } = await (await sampleSite()).open('#/allocations?text=10.20.0.5');
     const { row } = allocationsPage(page);
     await row('lab-4').getByText('blue').waitFor();
   });
 
-  it('a new user sees free addresses before reserving, and can abbreviate the end of a range', async () => {
+  it("the console's reservation form shows which addresses are free, and accepts a short range such as 10.171.0.100-120", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.171.0.0/24' });
     await client.allocations.create({ network: id, ip: '10.171.0.99', vm_id: 'in-the-way' });
@@ -60,14 +60,14 @@ describe('a newcomer who does not begin on the overview', () => {
     await reservation('10.171.0.100-10.171.0.120').waitFor();
   });
 
-  it('a new user can start a reservation by choosing the network, and sees its free addresses', async () => {
+  it("the console's reservation form shows a network's free addresses as soon as the user selects that network", async () => {
     const { page } = await (await sampleSite()).open('#/networks?reserve=1');
     const { form, shows } = networkPage(page);
     await form.dialog.getByRole('combobox').selectOption('net_management');
     await shows(/Free: 10\.30\.0\./);
   });
 
-  it('a dialog focuses the first field that still needs a value', async () => {
+  it("the console's reservation dialog focuses the Reason field if the address map has already filled in the range", async () => {
     const { page } = await (await sampleSite()).open('#/networks/net_management?tab=map');
     const { choose } = networkPage(page);
     await choose('Reserve');

@@ -33,7 +33,7 @@ describe('the overview', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the overview links to a hypervisor that is out of sync', async (t) => {
+  it("the console's overview reports a hypervisor whose agent has a problem, and links to the page that shows the problem", async (t) => {
     const { client, page } = await openNewSite(t, '');
     await client.hosts.report('hv-ill', { bindings: [], problems: ['dnsmasq is not running'] });
     await page.reload();
@@ -42,7 +42,7 @@ describe('the overview', () => {
     assert.match(page.url(), /#\/hypervisors$/);
   });
 
-  it('the overview counts only the out-of-sync hypervisor in red, not all hypervisors', async (t) => {
+  it("the console's summary report shows only the count of out-of-sync hypervisors in red, and the total in the normal color", async (t) => {
     const { client, page } = await openNewSite(t, '#/api');
     await client.hosts.report('hv-well', { bindings: [] });
     await client.hosts.report('hv-ill', { bindings: [], problems: ['dnsmasq is not running'] });
@@ -68,7 +68,7 @@ describe('the overview', () => {
     assert.deepEqual([await countImages(), problems], [0, []]);
   });
 
-  it('the overview finds the VMs on misspelled hypervisors without an API call for each', async (t) => {
+  it("the console's overview finds the VMs on misspelled hypervisors without an API call for each", async (t) => {
     const { client, page } = await openNewSite(t, '#/access/roles');
     const { id: served } = await client.networks.add({ cidr: '10.7.0.0/24', unique_mac: true });
     await client.hosts.report('hv1', { bindings: [{ networks: [served] }] });
@@ -114,7 +114,7 @@ describe('the overview', () => {
     await problem('https://hv1:8080 still answers').getByText('Run ippool doctor').waitFor();
   });
 
-  it('the overview links to critical drift', async () => {
+  it("the console's overview counts the critical differences from a cloud provider, and links to them on the drift page", async () => {
     const { client, open } = await sampleSite();
     await client.drift.summary({}); // the service compares only some seconds after a sync
     const { page } = await open('#/?account=aws:123456789012');
@@ -122,7 +122,7 @@ describe('the overview', () => {
     await driftPage(page).card('10.20.0.244').waitFor();
   });
 
-  it('the overview links to the leases that expire today, and to suspected leaks', async () => {
+  it("the console's overview links to the leases that expire today, and to allocations whose VMs seem to be gone", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.140.0.0/24', account: 'onprem:leaky' });
     for (const [vm_id, ttl] of [
@@ -149,7 +149,7 @@ describe('the overview', () => {
     }
   });
 
-  it('the overview shows the members of a fake cluster, their lag, and the member that is down', async () => {
+  it("the console's overview reports an unhealthy cluster member, and links to a list of all members with their lag", async () => {
     const { client, open } = await sampleSite();
     const summary = { ...(await client.summary({ vms: true })), cluster_mode: true };
     const { page, problems } = await open('#/access/roles');
@@ -176,7 +176,7 @@ describe('the overview', () => {
 });
 
 describe('the palette', () => {
-  it('the command palette opens networks, pages, and actions by keyboard alone', async () => {
+  it("the console's command palette opens networks, pages, and actions by keyboard alone", async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.61.0.0/24', name: 'by-keyboard' });
     const { page, problems } = await open('');

@@ -5,7 +5,7 @@ import { plansPage } from './pages/plans.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
 describe('the page of plans', () => {
-  it('the plans page says what does not fit, and saves, exports, and applies a plan that fits', async () => {
+  it("the console's subnet planner says which networks do not fit, and saves, exports, and applies a plan that fits", async () => {
     const { client, open } = await consoleSite();
     const { page, problems } = await open('#/plans');
     const { press, act, link, heading, shows, download, need } = plansPage(page);
@@ -30,7 +30,7 @@ describe('the page of plans', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the plans page recomputes a subnet plan whose space was taken, discards it, and shows HTML as plain text', async () => {
+  it("the console's plans page recomputes a subnet plan whose space was taken, discards it, and shows HTML as plain text", async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.71.0.0/23', kind: 'container' });
     const { id } = await client.plans.create({

@@ -14,7 +14,7 @@ import { sync } from './sample-discovery.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
 describe('a proposal', () => {
-  it('a proposal made from drift in the console is carried out after two other users approve it', async (t) => {
+  it("a change to a cloud subnet's tags that is proposed on the console's drift page is made after two other users approve it", async (t) => {
     const roles = { alice: ['operator', 'approver'], bob: ['approver'], carol: ['approver'] };
     const { url, admin } = await startWithPeople(t, roles);
     await addCloud(admin);
@@ -99,7 +99,7 @@ describe('a proposal', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the console shows that a proposal waits for a frozen provider, or why it failed, and can retry it', async (t) => {
+  it('the console shows that a proposed cloud change waits while its provider is frozen, says why it failed, and can retry it', async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'none');
     const providers = discoveryPage(page);
     await providers.visit('#/discovery');

@@ -36,7 +36,7 @@ describe('a realized network', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the console says why a network has no cloud subnet, retries, and can unlink the subnet', async (t) => {
+  it("the console shows why the creation of a network's cloud subnet was rejected, and lets the user try again or give up", async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'one');
     const { id } = await client.networks.add({ cidr: '10.1.3.0/24' });
     const { visit, press, act, form, realization, shows } = networkPage(page);

@@ -21,7 +21,7 @@ describe('the page of reports', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the reports page charts when networks were created', async () => {
+  it("the console's reports page charts when networks were created", async () => {
     const { page, problems } = await (await sampleSite()).open('#/reports');
     const { groupBy, legend } = reportsPage(page);
     // A fake response: the legend shows the last day, which for real changes would be another one after midnight.
@@ -33,13 +33,13 @@ describe('the page of reports', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the reports page saves the filtered utilization report as CSV', async () => {
+  it("the console's reports page saves the filtered utilization report as CSV", async () => {
     const { page } = await (await sampleSite()).open('#/reports/utilization?text=berlin');
     const { csv } = reportsPage(page);
     assert.match(await csv(), /^cidr,.*\r\n10\.40\.0\.0\/26,office-berlin,default,\w*,64,58,.*\r\n$/);
   });
 
-  it('the reports page runs a job as a dry run, unless that option is turned off', async () => {
+  it('"Run now" on the console\'s reports page runs a maintenance job as a dry run, unless the user unchecks that option', async () => {
     const { page, problems } = await (await consoleSite()).open('#/reports/jobs');
     const { form, row, pressIn, actOn } = reportsPage(page);
     await actOn('expired reservations', 'Run now', 'Run');
@@ -53,7 +53,7 @@ describe('the page of reports', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the reports page shows markup as text', async () => {
+  it("the console's reports page shows HTML in a site's or user's name as plain text", async () => {
     const { server, open } = await consoleSite();
     const client = new Client({ server: server.url, actor: MARKUP });
     await client.networks.add({ cidr: '10.73.0.0/28', site: MARKUP });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { linkTo, routeOf } from '../../src/web/route.ts';
 
 describe('routeOf', () => {
-  it("the console's router returns the ID in a link unchanged", () => {
+  it("the console's router reads back an ID with characters such as /, %, and # unchanged from a link that it has built", () => {
     for (const id of ['a/b', '100%', 'a?b#c', '{a+b}']) assert.equal(routeOf(linkTo('vms', id, { a: '?' })).id, id);
   });
 

@@ -29,7 +29,7 @@ function page(request: Partial<RowsRequest>) {
 }
 
 describe('the rows of a table', () => {
-  it("a table row passes each network filter only if it has the filter's value", () => {
+  it("each network filter of a console table shows only the rows that have the filter's value", () => {
     const { labels: _, ...texts } = web;
     const values: Readonly<Record<string, string>> = {
       ...texts,
@@ -45,7 +45,7 @@ describe('the rows of a table', () => {
     assert.deepEqual(page({ filters: { label: 'team' } }).names, ['web', lab.name]);
   });
 
-  it('table rows are sorted in address order, and split into pages', () => {
+  it('a console table sorted by CIDR orders its rows by address, and splits them into pages', () => {
     assert.deepEqual(page({ sort: '-cidr', limit: 2 }), { names: [lab.name, 'plain'], next: '2' });
     assert.deepEqual(page({ sort: '-cidr', limit: 2, cursor: '2' }), { names: ['web'], next: undefined });
   });

@@ -12,7 +12,7 @@ describe("the console's sentence for a change", () => {
     assert.equal(sentence('ip_remembered', cooling), 'Restored the cool-down of 10.0.0.2 for vm-2');
   });
 
-  it("the console's description of an update says what has changed", () => {
+  it('the console describes an update of an allocation or a network by naming each changed field, as in "host from hv1 to hv2"', () => {
     for (const [details, expected] of [
       [{ host: 'hv2', before: { host: 'hv1', epoch: 1 } }, ': host from hv1 to hv2'],
       [{ tags: ['a', 'b'], before: { tags: null, hostname: 'web' } }, ': tags set to a, b; host name removed'],

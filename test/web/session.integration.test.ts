@@ -28,7 +28,7 @@ describe('a session with a token', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('a console session keeps the token from scripts, needs the CSRF token for changes, and can end', async () => {
+  it('a console session keeps the API token hidden from scripts, rejects changes without the CSRF token, and ends at sign-out', async () => {
     const { page } = await openPage((await consoleSite()).browser, local);
     const { press, shows, token, signIn } = loginPage(page);
     await signIn(`${SECRET}wrong`);
@@ -45,7 +45,7 @@ describe('a session with a token', () => {
     assert.equal(await page.evaluate(change), 401);
   });
 
-  it('a console session starts on a page that its role may see, and ends when the token is revoked', async () => {
+  it("signing in to the console with an auditor's token opens the audit page, and revoking the token signs the user out", async () => {
     const admin = new Client({ server: local, token: SECRET });
     const { secret } = await admin.tokens.create({ name: 'guest', role: 'auditor' });
     const { page } = await openPage((await consoleSite()).browser, local);
@@ -114,7 +114,7 @@ describe('a session with a token', () => {
 });
 
 describe('a session with the provider of the site', () => {
-  it('a single sign-on session starts at the identity provider, gets its role there, and ends there', async (t) => {
+  it("with single sign-on, the console takes the user's role from the identity provider, and also signs the user out there", async (t) => {
     const { url, issuer } = await startWithPeople(t, { alice: ['operator'] });
     const { page } = await openPage((await consoleSite()).browser, url);
     const { press, token, signInAs } = loginPage(page);

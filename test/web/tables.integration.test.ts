@@ -19,7 +19,7 @@ describe('the tables of the console', () => {
     await client.allocations.bulk({ requests });
   });
 
-  it('the audit table loads more on scrolling, keeps at most 200 rows, and keeps the focus in view', async () => {
+  it("the console's audit table loads more on scrolling, keeps at most 200 rows, and keeps the focus in view", async () => {
     const { page, problems } = await site.open(`#/audit?resource=${network}`);
     const { press, rows, row } = auditPage(page);
     const entry = (vm: number) => row(new RegExp(`to vm-${vm}(?!\\d)`));
@@ -56,7 +56,7 @@ describe('the tables of the console', () => {
     }
   });
 
-  it('console tables export all matches of a search, and show all of them on request', async () => {
+  it("the console's allocation table exports all matches of a search as CSV, and displays more of them on request", async () => {
     const { page, problems } = await site.open('#/allocations?text=vm-&within=10.96.0.0/22');
     const { press, csv } = allocationsPage(page);
     const lines = (await csv()).trim().split('\r\n');
@@ -86,7 +86,7 @@ describe('the tables of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the audit table shows a change as before and after, with the other changes of its request', async () => {
+  it("the console's audit table shows a change as before and after, with the other changes of its request", async () => {
     const { client } = site;
     await client.networks.update(network, { description: 'earlier', tags: ['a'] });
     await client.networks.update(network, { description: 'later' });
@@ -103,7 +103,7 @@ describe('the tables of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('console tables and pages show markup in every field as text', async () => {
+  it("the console's tables and pages show HTML in user-supplied fields as plain text", async () => {
     const other = new Client({ server: site.server.url, actor: MARKUP });
     const metadata = { role: MARKUP, purpose: MARKUP, environment: MARKUP, labels: { team: MARKUP } };
     const shared = { description: MARKUP, ...metadata };

@@ -8,7 +8,7 @@ import { tourOf } from './tour.ts';
 const WITHOUT_CALLS = '#/access/roles';
 
 describe('every page of the console', () => {
-  it('every console page is accessible, fits in 360 pixels, and stays within its call and size limits', async () => {
+  it('every console page passes accessibility checks, fits a 360-pixel screen, and stays within its limits on API calls and size', async () => {
     const { client, server, open } = await sampleSite();
     const { page, problems } = await open(WITHOUT_CALLS);
     const [tooWide, tooMany] = [[], []] as [string[], string[]];

@@ -19,7 +19,7 @@ async function siteWith(octet: number) {
 }
 
 describe('one dialog of the console', () => {
-  it('the VM dialog adds a VM that its agent then serves, but never overwrites an existing VM', async () => {
+  it("the console's Add a VM dialog creates a VM with a DHCP entry on its hypervisor, and rejects an ID that already exists", async () => {
     const { client, open, network, nics } = await siteWith(0);
     await client.hosts.report('hv-adding', { bindings: [{ networks: [network] }] });
     await client.vms.set('taken', { nics });
@@ -41,7 +41,7 @@ describe('one dialog of the console', () => {
     assert.equal(await countImages(), 0);
   });
 
-  it('the VM dialog shows the warning about a VM that no agent will serve', async () => {
+  it("the console's VM dialog shows the warning about a VM that no agent will serve", async () => {
     const { client, open, network } = await siteWith(1);
     await client.hosts.report('hv-spelled', { bindings: [{ networks: [network] }] });
     const { page } = await open('#/vms?add=1');
@@ -51,7 +51,7 @@ describe('one dialog of the console', () => {
     await page.getByRole('alert').filter({ hasText: 'hv-misspelled' }).waitFor();
   });
 
-  it('the VM dialog changes an address, and keeps every field that it does not show', async () => {
+  it("the console's VM dialog changes an address, and keeps every field that it does not show", async () => {
     const { client, open, network, nics } = await siteWith(2);
     const second = { name: 'eth1', networks: [network], mac: 'auto' };
     await client.vms.set(
@@ -102,7 +102,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the VM dialog adds and removes NICs, but not a NIC that was added while it was open', async () => {
+  it("the console's VM dialog adds and removes NICs, but not a NIC that was added while it was open", async () => {
     const { client, open, network, nics } = await siteWith(3);
     await client.vms.set('raced', { nics });
     const { page } = await open('#/vms/raced');
@@ -125,7 +125,7 @@ describe('one dialog of the console', () => {
     );
   });
 
-  it('the VM dialog sets the primary NIC, aliases, and a PTR name, which a later edit keeps', async () => {
+  it("the console's VM dialog sets the primary NIC, aliases, and a PTR name, which a later edit keeps", async () => {
     const { client, open, network, nics } = await siteWith(6);
     await client.networks.update(network, { domain: 'example.net', gateway: '10.182.6.254' });
     await client.vms.set('relay', {
@@ -146,7 +146,7 @@ describe('one dialog of the console', () => {
     );
   });
 
-  it('the VM dialog chooses the gateway of a NIC in two networks, and can undo the choice', async () => {
+  it("for a NIC in two networks, the console's VM dialog lets the user choose which gateway is the default route, and undo that", async () => {
     const { client, open } = await consoleSite();
     const networks = ['10.182.200.0/24', '10.182.201.0/24'];
     for (const cidr of networks) await client.networks.add({ cidr, gateway: 'first' });
@@ -219,7 +219,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the VM dialog says which address will be replaced, and replaces only that address', async () => {
+  it("the console's VM dialog says which address will be replaced, and replaces only that address", async () => {
     const { client, open, network } = await siteWith(7);
     const { network: other } = await siteWith(8);
     await client.vms.set('paired', { nics: [{ name: 'eth0', networks: [network, other] }] });
@@ -237,7 +237,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(ipsOf(await client.vms.get('paired')).sort(), ['10.182.7.9', '10.182.8.1']);
   });
 
-  it('the VM dialog refuses an edit in which a new NIC would keep the address of a NIC that is being removed', async () => {
+  it("the console's VM dialog refuses an edit in which a new NIC would keep the address of a NIC that is being removed", async () => {
     const { client, open, network, nics } = await siteWith(9);
     await client.vms.set('heir', { nics: [...nics, { name: 'eth1', networks: [network] }] });
     const before = await client.vms.get('heir');
@@ -257,7 +257,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(await client.vms.get('heir'), before);
   });
 
-  it('the VM dialog sends only changed fields, so editing a description does not clear a VM\'s "missing" state', async () => {
+  it('the console\'s VM dialog sends only changed fields, so editing a description does not clear a VM\'s "missing" state', async () => {
     const { client, open, network, nics } = await siteWith(10);
     await client.vms.set('leaked', { host: 'hv-a', nics });
     await client.reconcile({ network, live: ['another'], force: true });

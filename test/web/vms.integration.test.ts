@@ -8,7 +8,7 @@ import { MAIL } from './sample-vms.ts';
 import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
 describe('the pages of VMs', () => {
-  it('the VM list shows VMs by name, with their hypervisor and their addresses', async () => {
+  it("the console's VM list shows VMs by name, with their hypervisor and their addresses", async () => {
     const { page, problems } = await (await sampleSite()).open('#/vms?network=servers');
     const { row, rows, link, heading } = tablePage(page);
     assert.match(await row(MAIL.name).innerText(), /^mail\s.*\shv-1\s+10\.70\.0\.\d+\s+10\.70\.1\.\d+/);
@@ -21,7 +21,7 @@ describe('the pages of VMs', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the VM list shows each VM's age, and keeps its state visible on a narrow screen", async () => {
+  it("the console's VM list shows each VM's age, and keeps its state visible on a narrow screen", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: 'fd12:3456:789a:bcde:1234:5678:9abc:0/112' });
     const { allocated_at } = await client.allocations.create({ network, vm_id: 'aged-vm' });
@@ -40,7 +40,7 @@ describe('the pages of VMs', () => {
     await assertAccessible(page);
   });
 
-  it("the command palette finds a VM by name, and the VM's page shows its details", async () => {
+  it("the console's command palette finds a VM by name, and the VM's page shows its details", async () => {
     const { client, open } = await sampleSite();
     const { page, problems } = await open('#/vms?network=servers');
     const { heading, nic, dnsNames, history, config, chooseFormat, press, shows } = vmPage(page);
@@ -80,7 +80,7 @@ describe('the pages of VMs', () => {
     await assertAccessible(page);
   });
 
-  it('the VM pages distinguish VMs that have the same ID in several VRFs', async () => {
+  it("the console's VM pages distinguish VMs that have the same ID in several VRFs", async () => {
     const { client, open } = await consoleSite();
     for (const [index, vrf] of ['twin-a', 'twin-b'].entries()) {
       const { id: network } = await client.networks.add({ cidr: '10.181.2.0/28', vrf });
@@ -101,7 +101,7 @@ describe('the pages of VMs', () => {
 });
 
 describe('the page of hypervisors', () => {
-  it('the hypervisors page shows whether each agent is in sync, and can declare a silent host dead', async () => {
+  it("the console's hypervisors page shows whether each agent is in sync, and can declare a silent host dead", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.181.1.0/28', unique_mac: true });
     const bindings = [{ networks: [id] }];
@@ -136,7 +136,7 @@ describe('the page of hypervisors', () => {
     await row('hosted').waitFor();
   });
 
-  it('the hypervisors page lists a host without an agent, which the API omits', async () => {
+  it("the console's hypervisors page lists a host without an agent, which the API omits", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.181.3.0/28' });
     for (const vm_id of ['hooked-1', 'hooked-2']) await client.allocations.create({ network, vm_id, host: 'hv-hook' });
@@ -150,7 +150,7 @@ describe('the page of hypervisors', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the hypervisors page shows an agent's version, why its host still holds released addresses, and its missing VMs", async () => {
+  it("the console's hypervisors page shows an agent's version, why its host still holds released addresses, and its missing VMs", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.181.2.0/28', unique_mac: true, strategy: 'lowest' });
     const agent = client.hosts.as({ version: '2.3.4', machine: [] });

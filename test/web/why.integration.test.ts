@@ -5,7 +5,7 @@ import { assertAccessible } from '../support/programs/chromium.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
 describe("the diagnosis on a VM's page", () => {
-  it("the diagnosis on a VM's page names the failing step, and updates after repairs and agent reports", async (t) => {
+  it("the diagnosis on a VM's console page names the first cause of a network failure, and updates when that cause changes", async (t) => {
     const { client, open, server } = await consoleSite();
     await client.networks.add({ name: 'lan', cidr: '10.183.0.0/28', unique_mac: true });
     const hv1 = await new Hypervisor(t, 'hv1', server.url, { dnsmasqOf: withoutProcess }).start();
