@@ -15,7 +15,7 @@ describe('the sentence of an entry of the audit log', () => {
     assert.equal(sentence('ip_remembered', { vm_id: 'vm-2' }), 'Restored the cool-down of 10.0.0.2 for vm-2');
   });
 
-  it('the text of audit entries stays as existing programs expect it', () => {
+  it("the audit log's one-line text for an update or a removed reservation keeps the wording that existing programs expect", () => {
     assert.equal(sentence('ip_updated', { vm_id: 'a', host: 'hv2', before: { host: 'hv1' } }), 'Updated 10.0.0.2 of a');
     assert.equal(sentence('network_updated', { name: 'lan', changed: ['name'] }), 'Updated network 10.0.0.2');
     assert.equal(

@@ -8,7 +8,7 @@ import { documentOf } from './document.ts';
 type Method = 'get' | 'post' | 'put' | 'patch' | 'delete';
 
 describe('dry_run', () => {
-  it('every API operation either declares or refuses dry_run, in the query and in the body', async () => {
+  it('no API operation silently ignores dry_run: each one documents it or refuses it, in the query and in the body', async () => {
     const { api, handler } = await startSite({ cluster: {} as Cluster }); // for its routes, whose handlers are never reached
     const { paths } = await documentOf(handler);
     const ignoring: string[] = [];

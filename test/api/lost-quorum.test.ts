@@ -14,7 +14,7 @@ describe('a lost quorum', () => {
       assert.match(describeLostQuorum({ reached, total, missing }), expected);
   });
 
-  it('the error for a lost quorum names the missing nodes only if they are certain', () => {
+  it('the error for a lost quorum names the unreachable nodes only if the client can tell for certain which ones they are', () => {
     const known = ['c', 'b', 'a', 'd'].map((name) => ({ name, urls: [`https://${name}`] as const }));
     const missing = (reached: number, total: number, url: string) =>
       withKnownNames({ reached, total }, known, url).missing;

@@ -47,7 +47,7 @@ describe('the cost of odd bodies', () => {
     assert.ok(reads <= 2 * refuse(700).reads, `${reads} reads`);
   });
 
-  it('validation names an invalid field next to a long, valid list', () => {
+  it('request validation blames the invalid field, and not a valid list of 1,000 entries in the same body', () => {
     assert.equal(refuse(1000, {}, 7).field, 'provider');
   });
 

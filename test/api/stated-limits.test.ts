@@ -22,7 +22,7 @@ function* unstated(schema: Schema, path: string, outer = ''): Generator<string> 
   for (const inner of items ? [items, ...anyOf] : anyOf) yield* unstated(inner, path, text);
 }
 
-it('every list in a request has a limit, which its refusal states', () => {
+it('every list in an API request body has a maximum length, and the refusal of a longer list states that maximum', () => {
   const bodies = Object.entries(OPERATIONS_BY_ID).map(
     ([id, operation]) => [id, (operation as { body?: Schema }).body] as const,
   );

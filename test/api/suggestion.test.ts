@@ -17,7 +17,7 @@ function spellingsOf(name: string): string[] {
 }
 
 describe('the suggestion for a name in another case or with other separators', () => {
-  it('a name in another case or with other separators gets the correct name as a suggestion', () => {
+  it('for a request field written in the wrong case or with the wrong separators, the API suggests the correct field name', () => {
     const wrong = LISTS.flatMap((names) => {
       const known = new KnownNames(names);
       return names.flatMap((name) =>

@@ -12,7 +12,7 @@ describe('checker', () => {
     return 'problem' in checked ? checked.problem : assert.fail('accepted');
   };
 
-  it('validation returns a valid value unchanged, including unknown fields', () => {
+  it('request validation returns a valid body unchanged, including its unknown fields', () => {
     for (const value of [{ vm_id: 'a' }, { vm_id: 'a', hostname: 'b' }, { vm_id: 'a', hostname: null, more: 1 }]) {
       assert.deepEqual(check(value), { value });
     }
@@ -26,12 +26,12 @@ describe('checker', () => {
     assert.match(problemOf({ vm_id: 'a', hostname: '\n' }).message, /255 printable characters/);
   });
 
-  it('validation names the first of several problems', () => {
+  it('request validation reports the first invalid field if a body has several', () => {
     assert.equal(problemOf({ hostname: '\n' }).field, 'vm_id');
     assert.equal(problemOf({ vm_id: '-', hostname: '\n' }).field, 'vm_id');
   });
 
-  it('validation names the body if it is not an object', () => {
+  it('request validation reports an error for the field "body" if the request body is not a JSON object', () => {
     for (const value of [undefined, null, 'a', 7, [], [{ vm_id: 'a' }]]) assert.equal(problemOf(value).field, 'body');
   });
 

@@ -96,7 +96,7 @@ describe('client.allocations', () => {
 });
 
 describe('client: records', () => {
-  it('the client sends the actor, which appears in the audit log and the history', async () => {
+  it('the API client sends its configured user name, which then appears in the audit log and the address history', async () => {
     const { ip } = await client.ip.allocate({ vm_id: 'vm-audited' });
     const entries = [];
     for await (const entry of client.audit({ action: 'ip_allocated', limit: 1 })) entries.push(entry);
@@ -108,7 +108,7 @@ describe('client: records', () => {
     assert.deepEqual([tenure?.ip, tenure?.allocated_by], [ip, 'operator']);
   });
 
-  it('the client reconciles and imports', async () => {
+  it('the API client runs reconcile as a dry run by default, and imports allocations with or without a dry run', async () => {
     const report = await client.reconcile({ live: ['vm-audited'], scope: { vm_id_prefix: 'vm-aud' } });
     assert.deepEqual([report.dry_run, report.checked, report.released], [true, 1, 0]);
     const rows = { allocations: [{ ip: '10.20.0.99', vm_id: 'vm-imported' }] };
@@ -118,7 +118,7 @@ describe('client: records', () => {
     assert.equal((await client.ip.get('vm-imported')).ip, '10.20.0.99');
   });
 
-  it('the client gets the health of the service', async () => {
+  it("the API client's health() reports a healthy service that has ignored none of the fields that the client sent", async () => {
     const { status, ignored_names } = await client.health();
     assert.deepEqual([status, ignored_names], ['healthy', undefined], 'every name that was sent is known');
   });
@@ -132,7 +132,7 @@ describe('client: errors', () => {
     assert.notEqual(error.message, '');
   });
 
-  it('the client reports the errors of a proxy too', async () => {
+  it('the API client turns a proxy\'s HTML error page into an error with status 502 and the code "unknown"', async () => {
     const fetch: Fetch = () => Promise.resolve(new Response('<h1>Bad gateway</h1>', { status: 502 }));
     const error = await refusal(new Client({ server: 'http://localhost', fetch }).networks.list());
     assert.deepEqual([error.status, error.code, error.details], [502, 'unknown', {}]);
@@ -237,7 +237,7 @@ describe('client: streams', () => {
     await assert.rejects(rowsOf(slow.allocations.stream()), Unreachable);
   });
 
-  it('a client stream throws the error of the service', async () => {
+  it("streaming the allocations of an unknown network makes the API client throw the service's 404 error", async () => {
     const error = await refusal(rowsOf(client.allocations.stream({ network: 'none' })));
     assert.deepEqual([error.status, error.code], [404, 'network_not_found']);
   });

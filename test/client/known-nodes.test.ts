@@ -18,7 +18,7 @@ function after(known: KnownNode[], used: string, nodes: Record<string, string[]>
 }
 
 describe('the nodes that a client knows', () => {
-  it('a client learns all nodes from one URL, but no plain http URLs', () => {
+  it("given one node's URL, a client learns the URLs of the other cluster nodes, except those that use plain http", () => {
     assert.deepEqual(after(given(A), A, { a: [A], b: [B], c: [C], d: ['http://d:8080'] }), [A, B, C]);
   });
 
@@ -35,7 +35,7 @@ describe('the nodes that a client knows', () => {
     assert.deepEqual(after(THREE, B, { '': [B] }), [B]);
   });
 
-  it("a client's node list keeps an operator's URL that belongs to no node", () => {
+  it("when a client updates its list of cluster nodes, it keeps a configured URL that belongs to no node, such as a proxy's", () => {
     assert.deepEqual(after(given(PROXY), PROXY, {}), [PROXY]);
     assert.deepEqual(after(given(PROXY, A), A, { a: [A], b: [B] }), [PROXY, A, B]);
   });

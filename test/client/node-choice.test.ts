@@ -27,7 +27,7 @@ function clusterOf(states: { a: State; b: State }) {
 
 describe('a command with several nodes', () => {
   for (const a of ['not ready', 'down', 'silent'] as const)
-    it(`a command sends nothing to a node that is ${a}`, async () => {
+    it(`a CLI command sends its change to a ready cluster node, and nothing to a node that is ${a}`, async () => {
       const { sent, send } = clusterOf({ a, b: 'ready' });
       assert.deepEqual([await send('POST'), sent], [200, ['POST b']]);
     });
@@ -50,7 +50,7 @@ describe('a command with several nodes', () => {
     });
   }
 
-  it('a command uses any node that responds if no node is ready, and probes the nodes only once', async () => {
+  it('if no cluster node is ready, a CLI command probes each node once and sends its request to one that responds', async () => {
     const { states, sent, probed, send } = clusterOf({ a: 'down', b: 'not ready' });
     assert.deepEqual([await send('GET'), sent, probed], [503, ['GET b'], ['a', 'b']]);
     states.a = 'ready';
@@ -67,7 +67,7 @@ describe('a command with several nodes', () => {
     assert.deepEqual(sent, ['GET a']);
   });
 
-  it("a command fails with the preferred node's error if no node responds, and finds one that returns", async () => {
+  it("a CLI command fails with the first node's error while all cluster nodes are down, and succeeds once any node is back", async () => {
     const { states, send } = clusterOf({ a: 'down', b: 'down' });
     await assert.rejects(send('GET'), /a does not answer/);
     states.b = 'ready';

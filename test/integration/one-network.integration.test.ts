@@ -39,7 +39,7 @@ for _ in range(2):
 const skip = missingHypervisor() || missingAutomation() || missingProgram(debianPlugins);
 
 describe('libvirt, CNI, Terraform, and the NetBox API', { skip }, () => {
-  it('libvirt, CNI, Terraform, and the NetBox API share one network without a duplicate', async (t) => {
+  it('libvirt, CNI, Terraform, and the NetBox API allocate from one network, and no IP is handed out to two of them', async (t) => {
     const host = await Hypervisor.make();
     t.after(() => host.stop());
     const tools = automationExports(host.machine.folder);

@@ -93,7 +93,7 @@ describe('the CNI routes', () => {
     }
   });
 
-  it("CNI warns of the network's routes that it omits", async () => {
+  it("CNI ADD omits a network's route that is for another IP family or for the container's own subnet, and warns about it", async () => {
     const site = await start();
     const ipv4 = ['10.1.0.0/24', '0.0.0.0/0'].map((to) => ({ to, via: '10.1.0.9' }));
     await site.patch('/networks/lan', { routes: [...ipv4, { to: 'fd00:9::/64', via: 'fd00:1::9' }] });
@@ -109,7 +109,7 @@ describe('the CNI routes', () => {
     assert.equal((await site.call('ADD', { config: { mtu: 1400 } })).warnings, undefined);
   });
 
-  it("CNI responds in the configuration's version, with the networks' settings", async () => {
+  it('CNI ADD returns the IPs, gateways, routes, and DNS servers in the format of the requested CNI version', async () => {
     const site = await start();
     await site.patch('/networks/lan', { dns_servers: ['10.9.0.53'], routes: [{ to: '10.9.0.0/16', via: '10.1.0.1' }] });
     const ipam = { network: ['lan', 'lan6'], routes: [{ dst: '0.0.0.0/0' }] };
@@ -198,7 +198,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), []);
   });
 
-  it('CNI returns each route once, and only routes that the interface can have', async () => {
+  it('CNI ADD merges configured and network routes without duplicates, and drops those of an IP family that the container lacks', async () => {
     const site = await start();
     const routes = [
       { to: '10.9.0.0/16', via: '10.1.0.9' },
@@ -343,7 +343,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), []);
   });
 
-  it('CNI stays available during a renumbering, and GC collects in the new network', async () => {
+  it("while a network is being renumbered, CNI ADD allocates in the new network, and CNI GC releases stale containers' IPs in both", async () => {
     const site = await start();
     await site.add({ id: 'before' });
     await site.post('/networks/lan/renumbering', { to: 'wan' });
@@ -355,7 +355,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), []);
   });
 
-  it('CNI reports a full pool', async () => {
+  it('CNI STATUS returns error code 50 once the configured pool has no free IP, and code 7 for an unknown pool', async () => {
     const site = await start();
     await site.patch('/networks/lan', { pools: [{ name: 'one', range: '10.1.0.9-10.1.0.9' }] });
     const ipam = { pool: 'one' };
@@ -366,7 +366,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.call('STATUS'), 'ok');
   });
 
-  it('CNI reports a full network', async () => {
+  it('when a network has no free IP, CNI STATUS returns error code 50 and CNI ADD returns code 100', async () => {
     const site = await start();
     await site.addNetwork('10.3.0.0/30', { name: 'tiny', gateway: 'first' });
     const ipam = { network: 'tiny' };
@@ -376,7 +376,7 @@ describe('the CNI routes', () => {
     assert.equal((await site.call('ADD', { id: 'c2', ipam })).code, 100);
   });
 
-  it('CNI names the replacement for a setting of the host-local plugin', async () => {
+  it('CNI ADD rejects a setting of the host-local plugin, such as "subnet", and names the ippool command or flag to use instead', async () => {
     const site = await start();
     for (const [ipam, remedy] of [
       [{ resolvConf: '/etc/resolv.conf' }, /--dns-servers/],
@@ -433,7 +433,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.call('DEL'), 'ok');
   });
 
-  it('CNI keeps a limited token to its networks', async () => {
+  it("a token limited to other networks cannot add, check, or release a container's address through CNI", async () => {
     const site = await start();
     await site.add();
     site.limit({ networks: new Set([site.wan.id]) });

@@ -103,7 +103,7 @@ describe('the NetBox API', () => {
     assert.deepEqual(await netbox.list('/ip-addresses/?address=172.16.0.9'), [current]);
   });
 
-  it('the NetBox API leaves an address alone that a VM takes over during the request', async () => {
+  it('a NetBox API DELETE or PATCH of an address gets 409 if a VM takes over that address while the request is running', async () => {
     const site = await startNetbox();
     for (const [method, name, ip] of [
       ['DELETE', 'releaseById', '172.16.0.8'],
@@ -158,7 +158,7 @@ describe('the NetBox API', () => {
     await netbox.expect(204, 'DELETE', `/ip-addresses/${own.id}/`);
   });
 
-  it('the NetBox API keeps the IDs that clients have stored', async () => {
+  it('the NetBox API keeps deriving the same numeric IDs for addresses, prefixes, ranges, and VRFs, since clients store them', async () => {
     const network = (await startNetbox()).pool.network('default');
     const ids = [
       addressId(network, 2n, 1_700_000_000_000),
@@ -171,7 +171,7 @@ describe('the NetBox API', () => {
     );
   });
 
-  it('the NetBox API pages and filters lists', async () => {
+  it("the NetBox API's address list links its pages with next and previous, and applies filters such as parent and status", async () => {
     const { netbox, add, give } = await startNetbox();
     await add('10.1.0.0/24', { name: 'lan', gateway: 'first' });
     await add('fd00::/64', { name: 'v6', vrf: 'blue' });
@@ -257,7 +257,7 @@ describe('the NetBox API', () => {
     assert.ok(meter.most > 0 && meter.most <= 100, `${meter.most} rows in one turn`);
   });
 
-  it('the NetBox API never guesses the VRF of an address', async () => {
+  it('the NetBox API answers 400 to a new address if its VRF is unknown, or is omitted and ambiguous', async () => {
     const { netbox, add } = await startNetbox();
     await add('172.16.0.0/24', { vrf: 'blue' });
     const address = '172.16.0.9/24';
@@ -363,7 +363,7 @@ describe('the NetBox API', () => {
     assert.deepEqual([next, results[0].url], [`${list}?limit=1&offset=1`, `${list}${results[0].id}/`]);
   });
 
-  it('the NetBox API keeps ranges that are added at the same time', async () => {
+  it('the NetBox API keeps all of three IP ranges that are added to one network concurrently', async () => {
     const { netbox } = await startNetbox();
     const ends = [10, 20, 30].map((n) => ({ start_address: `172.16.0.${n}`, end_address: `172.16.0.${n + 5}` }));
     await Promise.all(ends.map((body) => netbox.create('/ip-ranges/', body)));

@@ -35,7 +35,7 @@ function testClients(variablesOf: typeof automationVariables): void {
     return stdout;
   }
 
-  it('the NetBox clients work as written in the guide', async () => {
+  it('the example commands in the NetBox API guide run successfully as written', async () => {
     await followOn(machine, scriptOf('docs/guides/netbox-api.md'), automationExports(machine.folder, variablesOf));
   });
 
@@ -84,7 +84,7 @@ print(json.dumps(seen))`;
     });
   });
 
-  it("Ansible's NetBox modules change only what differs, also in a VRF", async () => {
+  it("Ansible's NetBox modules report a change only if an IP differs from the requested state, also inside a VRF", async () => {
     await machine.run('source .variables; ippool network add 10.8.0.0/24 --vrf blue');
     const address = { address: '10.8.0.3/24', vrf: 'blue' };
     const steps = [
@@ -108,7 +108,7 @@ print(json.dumps(seen))`;
     assert.match((await machine.run('source .variables; ippool list --network lab')).stdout, /10\.8\.0\.3 .* db/);
   });
 
-  it('Ansible adds, changes, carves, and deletes prefixes, or fails with the reason', async () => {
+  it("Ansible's netbox_prefix module adds, allocates, changes, and deletes prefixes, and shows ippool's reason for a failure", async () => {
     const steps = [
       { data: { prefix: '10.20.0.0/16', status: 'Container' } },
       { data: { prefix: '10.20.0.0/16', status: 'Container' } },

@@ -93,7 +93,7 @@ describe('the conventions of NetBox', () => {
     assert.equal((await get('/networks/closed')).body.status, 'blocked');
   });
 
-  it('the NetBox API allocates prefixes from a container, and includes containers in only some lists', async () => {
+  it('the NetBox API allocates prefixes from a container, and lists the container by ID, prefix, or status, but not by "contains"', async () => {
     const { netbox } = await startNetbox();
     const { status } = (await netbox.expect(200, 'OPTIONS', '/prefixes/')).actions.POST;
     assert.deepEqual(status.choices[0], { value: 'container', display_name: 'Container' });
@@ -115,7 +115,7 @@ describe('the conventions of NetBox', () => {
     assert.deepEqual(await netbox.list('/prefixes/?prefix=10.1.0.0/22&prefix=10.1.0.0/24'), []);
   });
 
-  it('the NetBox API changes a prefix, and never reports a change that it has not made', async () => {
+  it("the NetBox API updates a prefix's status and description, and answers 400 to changes that it cannot make, such as the CIDR", async () => {
     const { netbox, add, get } = await startNetbox();
     await add('10.1.0.0/24', { name: 'lan', vrf: 'blue', status: 'planned' });
     await add('10.0.0.0/8', { kind: 'container' });

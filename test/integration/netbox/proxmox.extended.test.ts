@@ -81,7 +81,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     });
   }
 
-  it("Proxmox SDN's addresses are keyed by MAC, not by name, and follow a new MAC", async () => {
+  it("the NetBox API identifies Proxmox SDN's addresses by MAC instead of VM name, and lets Proxmox change an address's MAC", async () => {
     const { proxmox, ips } = await start();
     await proxmox.addSubnet('10.250.0.1');
     const repeated = await Promise.all([proxmox.next(mac(1), 'web'), proxmox.next(mac(1), 'web')]);
@@ -173,7 +173,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     assert.deepEqual(new Set([await boot(mac(2)), await boot(mac(1))]), new Set(DHCP));
   });
 
-  it('Proxmox SDN can replace a range that contains VMs', async () => {
+  it('Proxmox SDN can replace a DHCP range with a larger one through the NetBox API, and the VMs in it retain their IPs', async () => {
     const { proxmox } = await start();
     await proxmox.addSubnet('10.250.0.1', [DHCP]);
     await proxmox.next(mac(1), 'web', [DHCP]);
@@ -184,7 +184,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     assert.deepEqual(await proxmox.ipsOf(mac(1)), ['10.250.0.100/24']);
   });
 
-  it('a Proxmox SDN subnet has two gateways while one replaces the other', async () => {
+  it("when Proxmox SDN adds a new gateway to a subnet, the old gateway's IP cannot be allocated until Proxmox deletes it", async () => {
     const { proxmox, netbox, network, post } = await start();
     await proxmox.addSubnet('10.250.0.1');
     await proxmox.addIp('10.250.0.9', null);

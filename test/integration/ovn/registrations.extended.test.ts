@@ -19,7 +19,7 @@ describe('a network of OVN-Kubernetes', () => {
     );
   });
 
-  it('a registered OVN network refuses other subnets or exclusions, and names its current ones', async () => {
+  it('registering an existing OVN network with different subnets or exclusions is refused, and the error names the current ones', async () => {
     const { cluster } = await startBlue();
     for (const body of [{ subnets: BLUE.subnets }, { ...BLUE, subnets: ['10.50.0.0/29'] }]) {
       const { status, body: problem } = await cluster('north').register(body);
@@ -72,7 +72,7 @@ describe('a network of OVN-Kubernetes', () => {
     assert.deepEqual(await ips('?vm_id=vm-1'), ['10.50.0.2']);
   });
 
-  it('the OVN status lists each network, and returns 200 even while the service loads', async () => {
+  it("GET /ovn/v1/status shows each network's subnets and usage, and returns 200 with ready=false while the service loads", async () => {
     const { api, east, health } = await startBlue();
     await east.allocate('a');
     const status = async () => (await api.get('/ovn/v1/status').expect(200)).body as { ready: boolean; pools: object };

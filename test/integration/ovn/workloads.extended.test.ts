@@ -40,7 +40,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal((await west.allocate('x', { owner: 'east/shop/web/1' })).status, 201, 'an owner of that name');
   });
 
-  it('an OVN workload is found again, whatever characters its ID or labels contain', async () => {
+  it("the OVN API releases a workload's IPs even if its ID has quotes or backslashes, or its labels have non-ASCII text", async () => {
     const { east, pool, get, patch } = await startBlue();
     for (const id of ['a"b', 'a\\b', 'plain'])
       await east.allocate(id, { requested_ips: [`fd50::${id.length}${id.charCodeAt(1)}`] });
@@ -83,7 +83,7 @@ describe('a workload of OVN-Kubernetes', () => {
     }
   });
 
-  it('an OVN workload gets exactly what it requests, or nothing', async () => {
+  it('an OVN workload that requests specific IPs gets exactly those, or none if one of them is unavailable', async () => {
     const { east, ips } = await startBlue();
     assert.deepEqual((await east.allocate('a', { requested_ips: ['10.50.0.5/29'] })).body.ips, ['10.50.0.5/29']);
     assert.deepEqual((await east.allocate('a')).body.ips, ['10.50.0.5/29']);
@@ -119,7 +119,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.deepEqual(await ips('?vrf=ovn-blue'), []);
   });
 
-  it('each OVN workload is on exactly one page of the list', async () => {
+  it("paging through the OVN API's workloads returns each one once, even if one is released between pages", async () => {
     const { east } = await startBlue();
     for (const id of ['c', 'a', 'b']) await east.allocate(id);
     const first = await east.list('?limit=2');
@@ -152,7 +152,7 @@ describe('a workload of OVN-Kubernetes', () => {
     for (const node of [a, b]) assert.deepEqual([(await node.east.list()).references, countOf(node.pool)], [[], 0]);
   });
 
-  it('OVN workload operations agree with a naive model', async () => {
+  it('random allocations and releases of OVN workloads give the same results as a reference model', async () => {
     const step = fc.record({
       isRelease: fc.boolean(),
       cluster: fc.constantFrom('east' as const, 'west' as const),
