@@ -21,7 +21,7 @@ async function start(t: TestContext) {
 }
 
 describe('an agent', () => {
-  it("without the service, an agent starts known VMs from its cache and repairs dnsmasq's files, and it reports to the service later", async (t) => {
+  it("while the service is down, an agent starts VMs from its cache and repairs dnsmasq's files, and sends its changes once the service is back", async (t) => {
     const { admin, hv } = await start(t);
     await hv.boot(2);
     await hv.stop();
@@ -62,7 +62,7 @@ describe('an agent', () => {
     await assert.rejects(hv.boot(2), { code: 'store_unavailable' });
   });
 
-  it('an agent follows a rename, a moved floating address, and changed network settings', async (t) => {
+  it("an agent updates dnsmasq's files when a VM is renamed, a floating address moves to another VM, or a network gets a DNS domain", async (t) => {
     const { admin, hv, hostOf } = await start(t);
     const other = await hostOf('hv2');
     await other.boot(2);
@@ -100,7 +100,7 @@ describe('an agent', () => {
     await holds(0);
   });
 
-  it('an agent adds and removes a NIC', async (t) => {
+  it('an agent serves a new address when a NIC is added to a VM, and releases the address of a NIC that is removed', async (t) => {
     const { admin, hv } = await start(t);
     await hv.agent.starts.addNic(hv.vm(1, 2));
     assert.deepEqual(hv.lines('dhcp'), [line(1, '10.9.0.2'), line(2, '10.9.0.3')]);
@@ -112,7 +112,7 @@ describe('an agent', () => {
     );
   });
 
-  it('an agent does not allocate a reserved address again after a user has deleted the VM that had it', async (t) => {
+  it("an agent does not register a VM again after a user has deleted it, even if the VM's address is reserved for it", async (t) => {
     const { admin, hv, serves } = await start(t);
     await hv.agent.vms.stopped('vm1');
     await admin.networks.reserve('lan', { range: '10.9.0.2', reason: 'web', vm_id: 'vm1', nic: 'eth0' });
@@ -142,7 +142,7 @@ describe('an agent', () => {
     await eventually(() => assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' }));
   });
 
-  it('an agent keeps serving a running guest whose address the pool has given away, and reports it', async (t) => {
+  it("an agent keeps serving a running guest's address that the service has given to another VM, and reports the conflict", async (t) => {
     const { admin, hv, hostOf } = await start(t);
     await hv.stop();
     await admin.hosts.declareDead('hv1', { force: true });
@@ -167,7 +167,7 @@ describe('an agent', () => {
     assert.deepEqual(hv.lines('dhcp'), [line(1, '10.9.0.2')]);
   });
 
-  it('an agent waits for a service that is starting', async (t) => {
+  it('while the service is still loading, an agent delays the start of a new VM, and starts a cached VM at once', async (t) => {
     const { app, hv } = await start(t);
     app.health.phase = 'loading';
     const booted = hv.boot(2);
@@ -184,7 +184,7 @@ describe('an agent', () => {
     assert.deepEqual([new Set(ips).size, hv.lines('dhcp').length, hv.lines('hosts').length], [100, 101, 101]);
   });
 
-  it('an agent refuses a start in a full network, and a second agent on its folders', async (t) => {
+  it('an agent refuses to start a VM in a full network, and a second agent cannot start on the same folders', async (t) => {
     const { hv } = await start(t);
     await Promise.all([2, 3, 4, 5].map((vm) => hv.boot(vm)));
     await assert.rejects(hv.boot(6), { code: 'pool_exhausted' });

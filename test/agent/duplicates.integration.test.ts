@@ -153,7 +153,7 @@ describe('a known VM', () => {
     assert.equal((await admin.hosts.get('hv1')).held_addresses, 1);
   });
 
-  it("a known VM starts after its host's token has been revoked", async (t) => {
+  it('an agent whose token has been revoked still starts a VM from its cache, but no new VM', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.tokens.revoke('hv1');
     assert.equal((await hv1.agent.starts.start(hv1.vm(1))).isCached, true);

@@ -68,87 +68,97 @@ async function watchStarts(t: TestContext, url: string, onStart: (status?: numbe
 }
 
 describe('agents with several nodes', () => {
-  it('agents spread over three nodes, and keep starting VMs if one fails', { skip: missingEtcd() }, async (t) => {
-    const { etcd, links, urls, nodes, hosts, admin, startNode } = await startSite(t);
-    const addresses: (string | undefined)[] = [];
-    const inUse = () => hosts.map(({ agent }) => urls.indexOf(agent.status().server));
-    const bootOn = async (some: Hypervisor[]) => {
-      addresses.push(...(await Promise.all(some.map((host, index) => host.boot(addresses.length + index + 1)))));
-      assert.equal(new Set(addresses).size, addresses.length);
-    };
-    const expectNames = () =>
-      eventually(() => {
-        for (const host of hosts)
-          assert.deepEqual(
-            host
-              .lines('hosts')
-              .map((line) => line.split(/\s/)[0])
-              .sort(),
-            addresses.toSorted(),
-          );
-      });
-    const expectSpread = () =>
-      eventually(async () => {
-        for (const host of hosts) host.elapsedMs += RETURN_MS;
-        // Any request prompts the return. Starting a VM again saves waiting for a report.
-        await Promise.all(hosts.map((host, index) => host.boot(index + 1)));
-        assert.deepEqual(inUse(), [0, 0, 1, 1, 2, 2]);
-      });
+  it(
+    'agents spread evenly over three cluster nodes, and keep starting VMs if one node fails',
+    { skip: missingEtcd() },
+    async (t) => {
+      const { etcd, links, urls, nodes, hosts, admin, startNode } = await startSite(t);
+      const addresses: (string | undefined)[] = [];
+      const inUse = () => hosts.map(({ agent }) => urls.indexOf(agent.status().server));
+      const bootOn = async (some: Hypervisor[]) => {
+        addresses.push(...(await Promise.all(some.map((host, index) => host.boot(addresses.length + index + 1)))));
+        assert.equal(new Set(addresses).size, addresses.length);
+      };
+      const expectNames = () =>
+        eventually(() => {
+          for (const host of hosts)
+            assert.deepEqual(
+              host
+                .lines('hosts')
+                .map((line) => line.split(/\s/)[0])
+                .sort(),
+              addresses.toSorted(),
+            );
+        });
+      const expectSpread = () =>
+        eventually(async () => {
+          for (const host of hosts) host.elapsedMs += RETURN_MS;
+          // Any request prompts the return. Starting a VM again saves waiting for a report.
+          await Promise.all(hosts.map((host, index) => host.boot(index + 1)));
+          assert.deepEqual(inUse(), [0, 0, 1, 1, 2, 2]);
+        });
 
-    await t.test('agents start VMs while all nodes work', async () => {
-      await bootOn(hosts);
-      await expectNames();
-      await expectSpread();
-    });
-
-    await t.test('VMs start while a node is killed together with the etcd leader, and then returns', async () => {
-      const statuses = await Promise.all(etcd.endpoints.map((url) => new EtcdGateway(url).status()));
-      const index = Math.max(
-        0,
-        statuses.findIndex(({ memberId, leader }) => memberId === leader),
+      await t.test(
+        'while all cluster nodes work, VMs that start on several hosts get distinct addresses, and every host learns their names',
+        async () => {
+          await bootOn(hosts);
+          await expectNames();
+          await expectSpread();
+        },
       );
-      await Promise.all([
-        bootOn([...hosts, ...hosts]),
-        nodes[index].kill('SIGKILL'),
-        etcd.members[index].kill('SIGKILL'),
-      ]);
-      await bootOn(hosts);
-      await expectNames();
-      assert.ok(!inUse().includes(index));
-      await etcd.members[index].start();
-      await startNode(index);
-      await expectSpread();
-    });
 
-    await t.test('VMs start while a node hangs, and later receives requests that were repeated elsewhere', async () => {
-      nodes[1].child.kill('SIGSTOP');
-      await bootOn(hosts);
-      await expectNames();
-      assert.ok(!inUse().includes(1));
-      nodes[1].child.kill('SIGCONT');
-      await expectSpread();
-    });
-
-    await t.test(
-      'VMs still start when the cluster node that their agents are connected to loses contact with etcd',
-      async () => {
-        links[2].cut();
-        await bootOn(hosts.slice(0, -1));
+      await t.test('VMs start while a node is killed together with the etcd leader, and then returns', async () => {
+        const statuses = await Promise.all(etcd.endpoints.map((url) => new EtcdGateway(url).status()));
+        const index = Math.max(
+          0,
+          statuses.findIndex(({ memberId, leader }) => memberId === leader),
+        );
+        await Promise.all([
+          bootOn([...hosts, ...hosts]),
+          nodes[index].kill('SIGKILL'),
+          etcd.members[index].kill('SIGKILL'),
+        ]);
+        await bootOn(hosts);
         await expectNames();
-        assert.ok(!inUse().includes(2));
-      },
-    );
+        assert.ok(!inUse().includes(index));
+        await etcd.members[index].start();
+        await startNode(index);
+        await expectSpread();
+      });
 
-    for (const [index, ip] of addresses.entries()) {
-      const { nics } = await admin.vms.get(`vm${index + 1}`);
-      assert.deepEqual(
-        nics.flatMap((nic) => nic.addresses.map((address) => address.ip)),
-        [ip],
+      await t.test(
+        'VMs still get distinct addresses while a cluster node hangs, and agents return to that node when it continues',
+        async () => {
+          nodes[1].child.kill('SIGSTOP');
+          await bootOn(hosts);
+          await expectNames();
+          assert.ok(!inUse().includes(1));
+          nodes[1].child.kill('SIGCONT');
+          await expectSpread();
+        },
       );
-    }
-  });
 
-  it('a VM start allocates only once if its node fails after the commit', async (t) => {
+      await t.test(
+        'VMs still start when the cluster node that their agents are connected to loses contact with etcd',
+        async () => {
+          links[2].cut();
+          await bootOn(hosts.slice(0, -1));
+          await expectNames();
+          assert.ok(!inUse().includes(2));
+        },
+      );
+
+      for (const [index, ip] of addresses.entries()) {
+        const { nics } = await admin.vms.get(`vm${index + 1}`);
+        assert.deepEqual(
+          nics.flatMap((nic) => nic.addresses.map((address) => address.ip)),
+          [ip],
+        );
+      }
+    },
+  );
+
+  it("a starting VM gets only one address if a cluster node's response is lost and the agent retries on another node", async (t) => {
     const { url, tokenOf } = await startLan(t);
     const lost: unknown[] = [];
     const failing = await watchStarts(t, url, (status) => {
@@ -163,31 +173,35 @@ describe('agents with several nodes', () => {
 });
 
 describe('an agent with one node', () => {
-  it('an agent with one node starts a new VM although etcd pauses briefly', { skip: missingEtcd() }, async (t) => {
-    const etcd = await startEtcd({ flags: ['--unsafe-no-fsync'] }); // so that a busy disk causes no other pause
-    t.after(() => etcd.stop());
-    const node = await startServer({ args: ['--etcd', etcd.endpoints[0]], env: REAL_LIMITS_ENV });
-    t.after(() => node.kill('SIGKILL'));
-    const admin = new Client({ server: node.url });
-    await admin.networks.add({
-      name: 'lan',
-      cidr: '10.9.0.0/24',
-      gateway: '10.9.0.1',
-      strategy: 'lowest',
-      unique_mac: true,
-    });
-    const statuses: unknown[] = [];
-    // etcd continues when the node has refused the start.
-    const proxy = await watchStarts(t, node.url, (status) => {
-      statuses.push(status);
-      void etcd.members[0].kill('SIGCONT');
-      return 'pass';
-    });
-    const host = await new LibvirtHost(t, 'hv1', proxy).startAgent();
-    t.mock.timers.enable({ apis: ['Date'], now: Date.now() }); // a busy machine must not use up the agent's time
-    await etcd.members[0].kill('SIGSTOP');
-    assert.deepEqual([await host.start(1), await host.start(2), statuses[0]], ['10.9.0.2', '10.9.0.3', 503]);
-  });
+  it(
+    'an agent that knows only one cluster node retries the start of a new VM, and succeeds, if etcd pauses briefly',
+    { skip: missingEtcd() },
+    async (t) => {
+      const etcd = await startEtcd({ flags: ['--unsafe-no-fsync'] }); // so that a busy disk causes no other pause
+      t.after(() => etcd.stop());
+      const node = await startServer({ args: ['--etcd', etcd.endpoints[0]], env: REAL_LIMITS_ENV });
+      t.after(() => node.kill('SIGKILL'));
+      const admin = new Client({ server: node.url });
+      await admin.networks.add({
+        name: 'lan',
+        cidr: '10.9.0.0/24',
+        gateway: '10.9.0.1',
+        strategy: 'lowest',
+        unique_mac: true,
+      });
+      const statuses: unknown[] = [];
+      // etcd continues when the node has refused the start.
+      const proxy = await watchStarts(t, node.url, (status) => {
+        statuses.push(status);
+        void etcd.members[0].kill('SIGCONT');
+        return 'pass';
+      });
+      const host = await new LibvirtHost(t, 'hv1', proxy).startAgent();
+      t.mock.timers.enable({ apis: ['Date'], now: Date.now() }); // a busy machine must not use up the agent's time
+      await etcd.members[0].kill('SIGSTOP');
+      assert.deepEqual([await host.start(1), await host.start(2), statuses[0]], ['10.9.0.2', '10.9.0.3', 503]);
+    },
+  );
 
   it('during a database outage, an agent retries a VM start only briefly, and only if the hook would otherwise refuse the start', async (t) => {
     const { app, url, tokenOf } = await startLan(t);

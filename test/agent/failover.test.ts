@@ -103,19 +103,19 @@ describe('an agent with several nodes', () => {
     stale_request: 409,
     internal: 500,
   }))
-    it(`an agent accepts the error ${code} without trying another node`, async (t) => {
+    it(`an agent returns a cluster node's error ${code} to the caller without trying another node`, async (t) => {
       const { asked, request } = clusterOf(t, { [FIRST]: answers(status, code) });
       assert.deepEqual([JSON.parse(await (await request()).text()), asked], [{ code }, [FIRST]]);
     });
 
-  it("an agent names every node if none responds, but reports a node's refusal if there is one", async (t) => {
+  it("if no cluster node responds, the agent's error names them all, but if one node refuses the request, the agent reports that refusal", async (t) => {
     const { nodes, request } = clusterOf(t, { [FIRST]: isDown, [SECOND]: isDown, [THIRD]: isDown });
     await assert.rejects(request(), ({ message }: Error) => SERVERS.every((server) => message.includes(server)));
     nodes[SECOND] = answers(503, 'store_unavailable');
     assert.equal((await request()).status, 503);
   });
 
-  it('an agent waits for a leader election in the cluster', async (t) => {
+  it('an agent retries a request while the cluster elects a leader, and succeeds after the election', async (t) => {
     const elects = () => (Date.now() < 3000 ? answers(503, 'store_unavailable') : answers(200))();
     const { request } = clusterOf(t, { [FIRST]: isDown, [SECOND]: elects, [THIRD]: elects });
     assert.equal((await request()).status, 200);
@@ -140,7 +140,7 @@ describe('an agent with several nodes', () => {
     assert.deepEqual(asked, [FIRST, SECOND, SECOND]);
   });
 
-  it('an agent does not switch back to a node because of a late response', async (t) => {
+  it('an agent that has failed over to another cluster node stays there when a late response from the former node arrives', async (t) => {
     const late = new PassThrough();
     const { failover, nodes, send } = clusterOf(t, { [FIRST]: () => Promise.resolve(responseOf(200, late)) });
     const response = send();
@@ -168,7 +168,7 @@ describe('an agent with several nodes', () => {
     assert.equal(feed.state, 'ended');
   });
 
-  it('an agent stays on its node when the node list changes, and leaves if that node is removed', async (t) => {
+  it('an agent stays connected to its cluster node when the list of nodes changes, and switches only if that node is removed from the list', async (t) => {
     const { failover, asked, request, follow } = clusterOf(t, { [FIRST]: staysOpen });
     failover.setServers([FIRST]);
     const feed = await follow();
@@ -179,7 +179,7 @@ describe('an agent with several nodes', () => {
     assert.deepEqual([asked, feed.state], [[FIRST, THIRD], 'ended']);
   });
 
-  it('an agent returns to its preferred ready node after a pause', async (t) => {
+  it('a few minutes after a failover, an agent returns to the cluster node that it prefers most among those that are ready again', async (t) => {
     const { failover, nodes, request } = clusterOf(t, { [FIRST]: answers(503, 'loading'), [SECOND]: isDown });
     const serverAfter = async (minutes: number) => {
       t.mock.timers.tick(minutes * MINUTE_MS);

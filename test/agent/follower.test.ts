@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { reconnectPauseMs } from '../../src/agent/follower.ts';
 
-it('agents spread their reconnections evenly over the second half of the backoff', () => {
+it('agents that have lost their connection wait for different times before they reconnect, spread evenly between 1.5 and 3 seconds', () => {
   const pauses = Array.from({ length: 1000 }, (_, n) => reconnectPauseMs(`hv${n}`, 9));
   assert.ok(Math.min(...pauses) >= 1500 && Math.max(...pauses) <= 3000);
   for (let from = 1500; from < 3000; from += 150)

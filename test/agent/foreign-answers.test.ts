@@ -25,7 +25,7 @@ async function start(t: TestContext) {
 }
 
 describe('a known VM', () => {
-  it('a known VM starts if something else answers for the service, or on an unrelated error', async (t) => {
+  it("an agent starts a VM from its cache if it gets a proxy's error page, a malformed response, or an API error that is not about the VM", async (t) => {
     const { hv, answer } = await start(t);
     const answers = [
       ...[400, 403, 404, 405, 407, 421].map((status) => [status, '<html>nginx</html>'] as const),
@@ -44,7 +44,7 @@ describe('a known VM', () => {
     }
   });
 
-  it('a known VM starts if the service does not recognize the host name in its URL', async (t) => {
+  it("an agent starts a cached VM, but no new VM, if the service rejects the host name in the agent's server URL", async (t) => {
     const { app, hv } = await start(t);
     const { handler } = app;
     app.handler = (request, response) => {

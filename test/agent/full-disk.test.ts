@@ -45,7 +45,7 @@ async function start(t: TestContext) {
 }
 
 describe('a host with a full disk', () => {
-  it('a host with a full disk starts known VMs, with or without the service, but no new VMs', async (t) => {
+  it('an agent whose disk is full starts the VMs in its cache, with or without the service, but refuses new VMs', async (t) => {
     const { admin, hv } = await start(t);
     const repair = fillDisk(t, hv);
     assert.equal(await hv.boot(1), IP);
@@ -99,7 +99,7 @@ describe('a host with a full disk', () => {
     assert.deepEqual(hv.agent.status().problems, []);
   });
 
-  it('a host with a full disk serves a new address, or releases a deleted VM, only after saving', async (t) => {
+  it('an agent whose disk is full neither serves a new address nor releases a deleted VM until it can save its state again', async (t) => {
     const { admin, hv } = await start(t);
     await hv.boot(2);
     const repair = fillDisk(t, hv);
@@ -152,7 +152,7 @@ describe('a host with a full disk', () => {
     }
   });
 
-  it('a host with a full disk registers its VMs after a restore', async (t) => {
+  it('an agent whose disk is full still registers its VMs again after the service is restored from a backup', async (t) => {
     const { app, admin, hv } = await start(t);
     await hv.stop();
     await admin.hosts.declareDead('hv1', { force: true });

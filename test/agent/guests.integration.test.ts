@@ -89,7 +89,7 @@ describe('the address of a guest that is not running', () => {
     });
   }
 
-  it('a guest is not resumed from an unknown save file', async (t) => {
+  it('an agent refuses to resume a guest from a save file if it has no record of the VM, and allocates nothing', async (t) => {
     const { admin, hv } = await start(t);
     await assert.rejects(hv.agent.starts.start(hv.vm(2), { resumes: true }), { code: 'address_mismatch' });
     await assert.rejects(admin.vms.get('vm2'), { code: 'allocation_not_found' });
@@ -186,7 +186,7 @@ describe('an agent that has not asked its hypervisor', () => {
 });
 
 describe('a VM whose guest may have migrated away', () => {
-  it('without the service, a stopped VM starts only once the agent knows that it did not migrate away', async (t) => {
+  it('while the service is down, an agent starts a stopped VM only once it knows that the VM did not migrate away', async (t) => {
     const { hv } = await start(t);
     await hv.cutOff();
     await hv.agent.vms.stopped('vm1', { mayHaveLeft: true });
@@ -238,7 +238,7 @@ describe('a snapshot with an address in a network that its host no longer serves
 });
 
 describe('an agent whose report is too large for an older service', () => {
-  it('an agent omits the details if its report is too large for an older service', async (t) => {
+  it('an agent resends its status report without details if an older service rejects the report as too large', async (t) => {
     const { app, hv } = await start(t);
     const { handler } = app;
     const statuses: number[] = [];

@@ -97,7 +97,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     assert.match((await messages())[0], /at its next start/);
   });
 
-  it('a VM starts although the list of lost addresses is damaged, and the log promises no repair', async (t) => {
+  it("if the agent's list of lost addresses is damaged, a VM still starts, and the log advises deleting the file", async (t) => {
     const { hv1, messages } = await start(t);
     await hv1.stop();
     writeFileSync(join(hv1.settings.state_dir, 'lost.json'), '{');

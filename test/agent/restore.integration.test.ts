@@ -256,7 +256,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
     assert.deepEqual(hv.lines('dhcp'), SERVED);
   });
 
-  it("a host advises how to continue if a restored backup gives a NIC's MAC to a VM elsewhere", async (t) => {
+  it("if a restored backup gives a local VM's MAC to another VM, the agent reports the conflict and says which address to release", async (t) => {
     const { admin, hv, restore, recovered } = await remembering(t, '10.9.0.5', macOf(2));
     const { id } = await admin.allocations.create({ network: 'lan', vm_id: 'outdated', mac: macOf(2) });
     await restore();

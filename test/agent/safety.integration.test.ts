@@ -46,7 +46,7 @@ const line = (vm: number, ip: string) => `${macOf(vm)},id:*,${ip}`;
 
 for (const [name, skip, nodes, makeStore] of STORES) {
   describe(`agents of a service on ${name}`, { skip }, () => {
-    it('agents keep the safety rules through outages, a migration, and a restore', async (t) => {
+    it('agents never let two VMs have one address through service outages, a VM migration, and a restore from a backup', async (t) => {
       const dir = mkdtempSync(join(tmpdir(), 'ippool-agents-'));
       const ports = await freePorts(nodes);
       let servers: Server[] = [];
@@ -86,13 +86,16 @@ for (const [name, skip, nodes, makeStore] of STORES) {
       const [hv1, hv2] = [await hypervisor('hv1', first), await hypervisor('hv2', last)];
       const held = async (host: string) => (await admin.hosts.get(host)).held_addresses;
 
-      await t.test('DHCP covers the local VMs, and DNS the whole network (rule 6)', async () => {
-        assert.deepEqual([await hv1.boot(1), await hv2.boot(2)], ['10.9.0.2', '10.9.0.3']);
-        assert.deepEqual([hv1.lines('dhcp'), hv2.lines('dhcp')], [[line(1, '10.9.0.2')], [line(2, '10.9.0.3')]]);
-        const names = ['10.9.0.2 web1.vm.test', '10.9.0.3 web2.vm.test'];
-        await eventually(() => assert.deepEqual([hv1.lines('hosts'), hv2.lines('hosts')], [names, names]));
-        assert.ok(hv2.lines('options').includes('tag:ippool-10.9.0.0_24,option:router,10.9.0.1'));
-      });
+      await t.test(
+        'each agent gives dnsmasq DHCP entries only for the VMs of its own host, but DNS names for the whole network (rule 6)',
+        async () => {
+          assert.deepEqual([await hv1.boot(1), await hv2.boot(2)], ['10.9.0.2', '10.9.0.3']);
+          assert.deepEqual([hv1.lines('dhcp'), hv2.lines('dhcp')], [[line(1, '10.9.0.2')], [line(2, '10.9.0.3')]]);
+          const names = ['10.9.0.2 web1.vm.test', '10.9.0.3 web2.vm.test'];
+          await eventually(() => assert.deepEqual([hv1.lines('hosts'), hv2.lines('hosts')], [names, names]));
+          assert.ok(hv2.lines('options').includes('tag:ippool-10.9.0.0_24,option:router,10.9.0.1'));
+        },
+      );
 
       await t.test(
         'the target host of a migration needs only its own token to begin and complete the migration (rule 9)',

@@ -52,7 +52,7 @@ async function keepersOfRetired(hv: Hypervisor): Promise<string[]> {
 
 for (const { version, vms } of FIXTURES) {
   describe(`a state folder of version ${version}, while the service is down`, () => {
-    it('an agent opens a state folder of each version with all its VMs, networks, and names', async (t) => {
+    it('an agent loads all VMs, networks, and DNS names from a state folder of an earlier format version', async (t) => {
       const hv = await open(t, version);
       assert.deepEqual(
         hv.agent.vms.list().map(({ id, state }) => [id, state]),
@@ -128,7 +128,7 @@ describe('a saved guest in a state folder', () => {
   });
 });
 
-it('a state folder of version 3 serves its container while the service is down', async (t) => {
+it('while the service is down, an agent serves the address of a Proxmox container from a state folder of format version 3', async (t) => {
   const hv = await open(t, 3);
   assert.match(hv.lines('dhcp').join(), /bc:24:11:02:00:00,.*10\.1\.0\.100/);
 });

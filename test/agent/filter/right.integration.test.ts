@@ -51,7 +51,7 @@ function runHook({ host, wire }: Lab, words: string, xml = ''): Promise<string> 
 const untilListed = ({ wire }: Lab, text: string) => wire.machine.until(`nft list ruleset | grep -F '${text}'`);
 
 describe('the port filter and a guest that is right', { skip: missingLab(), concurrency: 3 }, () => {
-  it('the port filter passes ordinary traffic, and routed traffic of other subnets, without a finding', async (t) => {
+  it("the port filter passes a guest's ordinary traffic, and traffic from other subnets, without reporting a violation", async (t) => {
     const { wire, findings } = await startLab(t);
     const own = [arp('10.9.0.3'), ipv4('10.9.0.3'), ipv6('fd00:9::3'), advertisement('fd00:9::3')];
     const dhcp = [
@@ -149,7 +149,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await eventuallyInLab(() => target.drops(2, ...frames));
   });
 
-  it("the port filter passes a VM's extra addresses, ranges, exclusions, and reservations", async (t) => {
+  it("the port filter lets a guest send from its VM's additional, range, and reserved addresses, and from addresses that ippool does not manage", async (t) => {
     const lab = await startLab(t);
     const { wire, admin } = lab;
     const vm_id = uuidOf(2);
@@ -170,7 +170,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.drops(2, FREE);
   });
 
-  it("the port filter lets a VM's two NICs share addresses and MACs, and follows a renumbering", async (t) => {
+  it('the port filter lets a guest use its addresses and MACs on either of its NICs, and both the old and the new address during a renumbering', async (t) => {
     const lab = await startLab(t);
     const { host, wire, admin, boot, addNetwork } = lab;
     await host.destroy(2);
@@ -283,7 +283,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     for (const number of [1, 2]) await wire.passes(number, FREE);
   });
 
-  it('guests start and all traffic passes if nft refuses the filter rules, and the agent says so', async (t) => {
+  it("if nft refuses the port filter's rules, guests still start, all traffic passes, and the agent's status shows the problem", async (t) => {
     const { host, wire, boot } = await startLab(t);
     await wire.run(
       `sed -i '1a case "$*" in *own4*) echo Error: No buffer space available >\\&2; exit 1 ;; esac' outside/nft`,

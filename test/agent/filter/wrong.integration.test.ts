@@ -127,7 +127,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     assert.deepEqual(await check('off'), []);
   });
 
-  it('the port filter repairs its flushed or replaced table, and removes only that table when off', async (t) => {
+  it('the port filter restores its nftables table after a flush or replacement, and removes only that table when the filter is turned off', async (t) => {
     const { host, wire, boot } = await startLab(t);
     await wire.run('nft list ruleset > saved');
     await boot(3);

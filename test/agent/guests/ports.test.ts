@@ -30,7 +30,7 @@ describe('the port of a running guest', () => {
     assert.match(faultOf([{ isUp: false }]), /ip link set vnet0 up$/);
   });
 
-  it("the port check raises no alarm for macvtap, Open vSwitch, or other programs' taps", () => {
+  it("the agent does not report a guest's port as faulty if it uses macvtap or Open vSwitch, or is another program's tap device", () => {
     for (const ports of [
       [],
       [{}],
@@ -41,7 +41,7 @@ describe('the port of a running guest', () => {
       assert.equal(faultOf(ports), '');
   });
 
-  it("a guest's port may be on no bridge if a user has disconnected the guest in Proxmox", async (t) => {
+  it("the agent reports a Proxmox guest's port that is on no bridge, unless a user has disconnected the NIC in Proxmox", async (t) => {
     const { url, tokenOf } = await startLan(t);
     const options = { token: await tokenOf('pve1'), hasHypervisor: true, dnsmasqOf: withoutProcess };
     const host = new Hypervisor(t, 'pve1', url, options);

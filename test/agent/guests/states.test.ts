@@ -16,14 +16,14 @@ function watch() {
 }
 
 describe('the state of a guest', () => {
-  it('a guest without a DHCP lease counts as booting at first, and a leased guest stays leased if one reading misses its lease', () => {
+  it('the agent reports a just started guest without a DHCP lease as booting, and a lease as gone only after two readings have missed it', () => {
     const { states, read } = watch();
     states.started(record, false, 0);
     assert.deepEqual([read(undefined, 1), read()], ['booting', 'never']);
     assert.deepEqual([read('100'), read('200'), read(), read()], ['current', 'current', 'current', 'none']);
   });
 
-  it("a new guest is not credited with the previous guest's lease", () => {
+  it("the agent does not count a DHCP lease from before a guest's start as that guest's current lease", () => {
     const { states, read } = watch();
     read('100');
     states.started(record, false, 0);
@@ -57,7 +57,7 @@ describe('the state of a guest', () => {
     );
   });
 
-  it('no lease renewal is expected from a guest that resumes', () => {
+  it('the agent still counts the earlier DHCP lease of a guest that resumes from saved state as current', () => {
     const { states, read } = watch();
     read('100');
     states.started(record, true, 0);

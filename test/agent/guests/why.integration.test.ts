@@ -130,7 +130,7 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('fd88::15', 'Lease', /new DUID/);
   });
 
-  it('ippool why names a missing MAC', async () => {
+  it("ippool why reports that a VM's NIC has no MAC, and suggests the command that sets one", async () => {
     await declare(OTHER, { nics: [{ name: 'eth0', networks: ['lan'], ips: ['10.88.0.17'] }] });
     await assertWhy('web17', 'MAC', /allocation edit 10.88.0.17 --mac/);
   });
@@ -146,7 +146,7 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('typo', 'Host', /vm move typo --to hv1/);
   });
 
-  it('ippool why names a host that does not serve the network', async () => {
+  it("ippool why reports that no agent on the VM's host serves the VM's network", async () => {
     await api('PUT', 'vms/apart', { host: 'hv1', nics: [{ name: 'eth0', networks: ['dmz'], mac: 'auto' }] });
     await assertWhy('apart', 'Host', /No agent on hv1 serves 10.89.0.0\/24/);
   });
@@ -167,7 +167,7 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await until(idOf(22), '"broken":null.*web22.vm.test, www.vm.test, web23.vm.test');
   });
 
-  it('ippool why names a dnsmasq that is down', async () => {
+  it("ippool why reports that dnsmasq is not running on the VM's host, and says how to start it", async () => {
     await stopDnsmasq();
     await until('linked', '"broken":"dnsmasq"');
     await assertWhy('linked', 'dnsmasq', /not running.*\n.*Start it with/);
@@ -191,14 +191,14 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await until('linked', '"broken":null');
   });
 
-  it('ippool why names an offline agent, and shows the start that the service has refused', async () => {
+  it("ippool why reports that the agent of a VM's host is offline, and that the VM's start on another host was refused", async () => {
     assert.match(await hook('prepare', ORPHAN), /belong to host hv2/);
     await host.machine.until(`grep 'refused the start of a VM' ippool.log`);
     await until(idOf(ORPHAN), 'is offline.*belong to host hv2');
     await assertWhy('web16', 'Agent', /ippool doctor on hv2.*refused on hv1/s);
   });
 
-  it('ippool why names a dead host', async () => {
+  it("ippool why reports that the VM's host was declared dead", async () => {
     await host.run(`curl -sf -X POST ${API}/hosts/hv2/declare-dead`);
     await assertWhy('web16', 'Host', /hv2 was declared dead/);
   });

@@ -38,7 +38,7 @@ describe('an installed hook.conf', () => {
 // Each hook is installed as a single file, so they cannot share these functions.
 describe('the hooks of libvirt and Proxmox', () => {
   for (const name of ['decode_settings', 'load_settings', 'end_permits', 'note', 'withdraw_temporary', 'permit'])
-    it(`the hooks of libvirt and Proxmox have the same ${name}`, () => {
+    it(`the hook scripts for libvirt and Proxmox have identical copies of the shell function ${name}`, () => {
       const [libvirt, proxmox] = ['libvirt/hook.sh', 'proxmox/hookscript.sh'].map((file) => {
         const script = readFileSync(new URL(`../../../config/${file}`, import.meta.url), 'utf8');
         return new RegExp(String.raw`^${name}\(\) \{$.*?^\}`, 'ms').exec(script)?.[0];

@@ -36,7 +36,7 @@ describe('any refusal', () => {
     ),
   ];
 
-  it('every refused start ends with one sentence about the risk, and the command to force it', () => {
+  it('the error for every refused VM start ends with the risk of starting anyway, and the command that forces the start', () => {
     for (const error of errors)
       assert.match(
         refusalOf(error, { vm: '100', remove: 'destroy' }).message,

@@ -47,13 +47,13 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
     `ippool: The agent is not running: nothing answers at ${socket}. Start it with: systemctl start ippool-agent\n`,
   ];
 
-  it('a hook.conf with CRLF still keeps a managed domain from starting without the agent', async () => {
+  it('with CRLF line endings in hook.conf, the libvirt hook still keeps a managed VM from starting while the agent is down', async () => {
     assert.deepEqual(await prepare(fixture('13-hook-crlf.conf'), 'br0'), notRunning('./none.sock'));
   });
 
   const source = { socket: './none.sock', bindings: ['brücke', 'br1'].map((bridge) => ({ bridge, dnsmasq: '/a' })) };
   for (const [how, save] of Object.entries(SAVED)) {
-    it(`a hook.conf in ${how} means the same to both hooks and to doctor`, async () => {
+    it(`the libvirt hook, the Proxmox hookscript, and doctor all read the same settings from a hook.conf saved as ${how}`, async () => {
       const settings = save(`${hookSettings(source)}IPPOOL_HOOK_WAIT=0\n`);
       assert.deepEqual(await prepare(settings, 'brücke'), notRunning(source.socket));
       assert.deepEqual(await prepare(settings, 'br2'), [0, '']);
@@ -62,7 +62,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
     });
   }
 
-  it('a hook.conf that cannot be decoded stops a VM start', async () => {
+  it('the libvirt hook refuses a VM start, and advises UTF-8, if hook.conf cannot be decoded', async () => {
     const utf32 = Buffer.from([...'IPPOOL_HOOK_BRIDGES=br0\r\n'].map((each) => `\0\0\0${each}`).join(''));
     for (const settings of [Buffer.from('\uFEFFab', 'utf16le').subarray(0, 5), utf32]) {
       const [code, stderr] = await prepare(settings, 'br0');
@@ -93,7 +93,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
 
   const programs = ['curl', 'grep', 'iconv', 'od', 'sed', 'tr'];
   for (const missing of programs) {
-    it(`the hook keeps a managed domain from starting without ${missing}`, async () => {
+    it(`if hook.conf is in UTF-16 and the program ${missing} is missing, the libvirt hook still keeps a managed VM from starting without the agent`, async () => {
       const settings = Buffer.from(`\uFEFF${plain.replaceAll('\n', '\r\n')}`, 'utf16le');
       const [code, stderr] = await prepare(settings, 'br0', pathWith(programs.filter((name) => name !== missing)));
       assert.equal(code, 1);
@@ -105,7 +105,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
 describe('agent.json', () => {
   const binding = { bridge: 'brücke', networks: ['lan'], dnsmasq: '/var/lib/a' };
 
-  it('agent.json may use any encoding, comments, and null', () => {
+  it('the agent reads its settings file in any common text encoding, and ignores comment keys and null values', () => {
     const text = JSON.stringify(
       { '// why': 'x', host: null, bindings: [{ ...binding, '//': 'y', vrf: null }] },
       null,
@@ -135,7 +135,7 @@ describe('agent.json', () => {
   });
 });
 
-it('cluster.json and the secrets of providers may have any encoding', async () => {
+it("ippool reads cluster.json and the files with cloud providers' secrets correctly in any common text encoding", async () => {
   const cluster = { node_id: 1, cluster_id: 1, raft_addr: 'a:5001', data_dir: 'Küche', enable_single_node: true };
   for (const save of Object.values(SAVED)) {
     assert.equal(readClusterFile(write(save(JSON.stringify(cluster, null, 2)))).data_dir, 'Küche');

@@ -89,7 +89,7 @@ describe('a forced start without the service', () => {
     await assert.rejects(hv2.start(1), /ippool force/);
   });
 
-  it('a forced start gets no address that the host has given up, and the command warns', async (t) => {
+  it('a deleted VM that is force-started while the service is down does not get its former address, and ippool force warns of that', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.vms.delete(uuidOf(1));
     await hv1.hv.caughtUp();
@@ -120,7 +120,7 @@ describe('a forced start without the service', () => {
 });
 
 describe('a forced start', () => {
-  it('a forced start keeps its addresses if the state folder is not writable, and is reported later', async (t) => {
+  it('a force-started VM keeps its addresses if the agent cannot write its state folder, and the forced start reaches the audit log later', async (t) => {
     const { admin, hv1, audited } = await start(t);
     const floating = { floating: true, ip: '10.9.0.3', nic: 'vip', mac: macOf(2) };
     await admin.allocations.create({ network: 'lan', vm_id: uuidOf(1), host: 'hv1', ...floating });
@@ -138,7 +138,7 @@ describe('a forced start', () => {
     await audited('Forced the start of vm1 on host hv1');
   });
 
-  it('a forced start succeeds in a full network', async (t) => {
+  it("ippool force starts a VM without an address if the VM's network is full", async (t) => {
     const { hv2 } = await start(t);
     for (const number of [2, 3, 4, 5]) await hv2.start(number);
     await assert.rejects(hv2.start(6), /is full.*may get no address by DHCP.*ippool force/);
@@ -336,7 +336,7 @@ describe('after a restore, a guest that has started without the service', { conc
 });
 
 describe('the report of a forced start', () => {
-  it('a forced start of a resuming guest reaches the audit log once', async (t) => {
+  it('the audit log gets one entry when ippool force is used to resume a saved guest', async (t) => {
     const { hv1, audited } = await start(t);
     await hv1.start(1);
     await hv1.managedSave(1);
@@ -388,7 +388,7 @@ describe('the report of a forced start', () => {
 });
 
 describe('a host whose only network card was replaced', () => {
-  it('a host with a new network card starts a known VM right after host replace, even during a restore', async (t) => {
+  it('a host with a new network card starts a cached VM right after ippool host replace, even while the restored service waits for its hosts', async (t) => {
     const { app, url, admin, tokenOf } = await startLan(t);
     const token = await tokenOf('hv1');
     const before = await new Hypervisor(t, 'hv1', url, { token, machine: ['mac:aaaaaaaa'] }).start();
@@ -403,7 +403,7 @@ describe('a host whose only network card was replaced', () => {
     assert.equal(isCached, true);
   });
 
-  it('a host with a new network card starts its VMs once it is accepted, but its clone does not', async (t) => {
+  it('a host with a new network card starts cached VMs offline once an operator accepts the new hardware, but a clone of that host does not', async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const token = await tokenOf('hv1');
     const withCard = (card: string, disk?: Hypervisor) => {

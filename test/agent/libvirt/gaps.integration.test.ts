@@ -192,7 +192,7 @@ describe('an Undefined event that arrives several passes after its domain has go
     return hv1;
   }
 
-  it('an Undefined event releases the VM even if it arrives long after the domain has gone', async (t) => {
+  it("the agent releases a VM on libvirt's Undefined event, even if the event arrives long after the libvirt domain has vanished", async (t) => {
     const hv1 = await vanish(t);
     hv1.event(1, 'Undefined');
     await hv1.reconciled();

@@ -146,7 +146,7 @@ describe('a domain that libvirt lacks', () => {
     assert.deepEqual(await ipsOf(1), [IP]);
   });
 
-  it('a domain is released at once after an `Undefined` event, or when a transient domain stops', async (t) => {
+  it("the agent releases a VM's address at once when libvirt undefines the VM, or when a transient libvirt domain stops", async (t) => {
     const { hv1, ipsOf, keptBy } = await start(t);
     await hv1.start(2);
     await hv1.destroy(1);

@@ -52,7 +52,7 @@ describe('a new transient domain whose start gets no answer', () => {
     assert.equal(await hv1.start(2, xmlOf(2, [1])), IP);
   });
 
-  it('a new transient domain leaves no record once the service has refused its start', async (t) => {
+  it('the agent keeps no record of a new transient libvirt domain whose start the service has refused', async (t) => {
     const { hv1 } = await start(t);
     await hv1.start(1);
     await hv1.reconciled(); // the pass after a start rewrites the record through a temporary file

@@ -55,7 +55,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
   });
   after(() => site.stop());
 
-  it('libvirt NICs are served before the start, keep addresses over stops, and lose them at undefine', async () => {
+  it("a libvirt VM's NICs get their addresses before the VM starts, keep them while it is stopped, and lose them when it is undefined", async () => {
     const ips = await boot(1, inNetwork('other', 101) + onBridge(1) + inNetwork('small', 102));
     assert.deepEqual(ips, ['10.88.0.2', '10.89.0.2']);
     assert.equal(await hv1.lease('br0', macOf(1)), '10.88.0.2');
@@ -86,7 +86,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv1, 39);
   });
 
-  it("the agent follows a libvirt rename, and keeps an undefined domain's address until it stops", async () => {
+  it('a libvirt VM keeps its address when it is renamed, and if it is undefined while running, until it stops', async () => {
     const ips = await boot(3);
     await hv1.run("virsh 'destroy vm3; domrename vm3 renamed'");
     await site.until(3, '"hostname":"renamed"');
@@ -97,7 +97,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await site.until(3, GONE);
   });
 
-  it('the agent follows libvirt NICs that are plugged and unplugged', async () => {
+  it('the agent allocates an address for a hot-plugged libvirt NIC, and releases it once neither the definition nor a saved guest has the NIC', async () => {
     const [first] = await boot(4);
     hv1.write('network.xml', inSlot(8, inNetwork('small', 104)));
     hv1.write('bridge.xml', inSlot(9, onBridge(105)));
@@ -120,7 +120,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await hv1.run('virsh undefine vm4');
   });
 
-  it('libvirt domains with any name start until the network is full, and again after an undefine', async () => {
+  it('libvirt VMs with unusual names get addresses until the network is full, and a refused VM starts once another VM is undefined', async () => {
     const names = ['ignore', '4711', '12h', `a,b 'c' $(d): é`, 'IGNORE'];
     for (const [index, name] of names.entries()) {
       const [ip] = await boot(10 + index, inNetwork('small', 10 + index), name);
@@ -137,7 +137,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     for (const index of names.keys()) await remove(hv1, 11 + index);
   });
 
-  it('the libvirt hook refuses a start without dnsmasq, and keeps the allocation', async () => {
+  it('the libvirt hook refuses a VM start while dnsmasq is not running, but the VM keeps the allocated address for the next attempt', async () => {
     await crash(hv2, '/var/lib/br0/pid');
     await define(hv2, 16);
     assert.match(await refused(hv2, 'virsh start vm16'), /ippool: dnsmasq is not running/);
@@ -233,7 +233,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv2, 23);
   });
 
-  it('only unmanaged domains start while the agent is down, and the agent catches up afterwards', async () => {
+  it("while the agent is down, libvirt starts only VMs outside ippool's networks, and the restarted agent drops no VM's address by mistake", async () => {
     const ips = await boot(30);
     const missed = await boot(31);
     await crash(hv1, 'agent.pid');
@@ -264,7 +264,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv1, 30);
   });
 
-  it('known domains start while the service is unreachable, also by autostart after a reboot', async () => {
+  it("libvirt VMs in the agent's cache start while the service is unreachable, even by autostart after a reboot, but a new VM does not", async () => {
     const ips = await boot(40, onBridge(40) + inNetwork('small', 140));
     await boot(41);
     await crash(hv1, 'service.pid');

@@ -107,7 +107,7 @@ describe('reconciling with libvirt', () => {
     for (const id of ids) await client.vms.delete(id);
   });
 
-  it('libvirt reconciliation releases nothing after a failed query, and catches up later', async () => {
+  it('when the agent compares its VMs with libvirt and a query fails, it releases no VM until a later comparison succeeds', async () => {
     await hooks.prepare(domainOf(1));
     for (const query of ['list', 'definitions', 'endings', 'snapshots', 'arrived', 'transient'])
       await assert.rejects(pass({ ...libvirtWith(), [query]: () => Promise.reject(new Error('down')) }), /down/);
@@ -117,13 +117,13 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await macsOf(1), []);
   });
 
-  it('libvirt reconciliation keeps a missing domain that was not seen to stop or be undefined', async () => {
+  it('the agent keeps the address of a VM that libvirt no longer lists, if it saw the VM neither stop nor be undefined', async () => {
     await hooks.prepare(domainOf(11));
     await pass(libvirtWith(), []);
     assert.deepEqual(await macsOf(11), [macOf(11)]);
   });
 
-  it('libvirt reconciliation keeps an unplugged NIC while a snapshot with memory has it', async () => {
+  it('the agent keeps the address of a NIC that was unplugged from a libvirt VM until no memory snapshot has that NIC', async () => {
     const snapshots = async () => new Map([[uuidOf(12), [{ name: 'before', created: '1' }]]]);
     await hooks.prepare(domainOf(12, [12, 112]));
     await pass({ ...libvirtWith(domainOf(12)), snapshots });
@@ -132,19 +132,19 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await macsOf(12), [macOf(12)]);
   });
 
-  it('libvirt reconciliation does not release a domain that starts after the list was made', async () => {
+  it("the agent does not release a VM that is missing from libvirt's list because it started just after the list was read", async () => {
     const list = async () => (await hooks.prepare(domainOf(2)), new Map());
     assert.equal((await pass({ ...libvirtWith(), list })).skipped.length, 1);
     assert.deepEqual(await macsOf(2), [macOf(2)]);
   });
 
-  it('libvirt reconciliation does not release a domain whose start began before the run', async () => {
+  it('the agent does not release a VM that libvirt does not list yet because its start is still in progress', async () => {
     await hooks.prepare(domainOf(3));
     await Promise.all([hooks.prepare(domainOf(3)), pass(libvirtWith())]);
     assert.deepEqual(await macsOf(3), [macOf(3)]);
   });
 
-  it('reconciliation does not release an undefined domain that restarts during the lookup', async () => {
+  it('the agent does not release an undefined libvirt VM that starts again while the agent checks whether the VM is gone', async () => {
     const restart = () => hooks.prepare(domainOf(9)).then(() => hooks.release(domainOf(9)));
     await restart();
     const restarted = Promise.resolve().then(restart);
@@ -157,7 +157,7 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await macsOf(9), [macOf(9)]);
   });
 
-  it('libvirt reconciliation does not release a NIC that is still being plugged in', async () => {
+  it('the agent does not release a NIC that libvirt does not list yet because it is still being plugged in', async () => {
     await hooks.prepare(domainOf(4));
     await hooks.portCreated(parsePort(portXml(uuidOf(4), 'vm4', macOf(104), 'lan', 'virbr1')));
     await pass(libvirtWith(domainOf(4)));
@@ -167,21 +167,21 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await macsOf(4), [macOf(4)]);
   });
 
-  it('libvirt reconciliation ignores a VM that libvirt has never had', async () => {
+  it('when the agent compares its VMs with libvirt, it does not release a VM that was created through the API and never existed in libvirt', async () => {
     await client.vms.set(uuidOf(5), { host: 'hv1', nics: [{ name: 'eth0', networks: ['default'], mac: macOf(5) }] });
     await until(() => agent.vms.get(uuidOf(5)));
     await pass(libvirtWith());
     assert.deepEqual(await macsOf(5), [macOf(5)]);
   });
 
-  it('libvirt reconciliation does not give a new port the address of another NIC', async () => {
+  it("when libvirt creates a port with a new MAC for a VM, the agent adds a NIC instead of reusing the address of the VM's other NIC", async () => {
     await hooks.prepare(domainOf(10));
     await hooks.release(domainOf(10));
     await hooks.portCreated(parsePort(portXml(uuidOf(10), 'vm10', macOf(110), 'lan', 'virbr1')));
     assert.deepEqual(await macsOf(10), [macOf(10), macOf(110)]);
   });
 
-  it('libvirt reconciliation serves a domain that has started without the hook', async () => {
+  it('when the agent compares its VMs with libvirt, it allocates addresses for a VM that was started without the hook', async () => {
     await pass(libvirtWith(domainOf(6, [6, 106])));
     assert.deepEqual(await macsOf(6), [macOf(6), macOf(106)]);
   });
@@ -199,7 +199,7 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await placement(), ['hv1', null]);
   });
 
-  it('the agent does not mistake a start for the migration that has just failed', async () => {
+  it('after a failed incoming migration, the agent refuses an ordinary start of that VM instead of treating it as the migration', async () => {
     await client.vms.set(uuidOf(13), { host: 'hv2', nics: [{ name: 'eth0', networks: ['default'], mac: macOf(13) }] });
     const first = await hooks.migrate(domainOf(13));
     await assert.rejects(hooks.prepare(domainOf(13), { ticket: undefined }), /host hv2.*force/);
@@ -209,7 +209,7 @@ describe('reconciling with libvirt', () => {
     assert.equal(agent.vms.get(uuidOf(13))?.state, 'incoming');
   });
 
-  it('forcing a libvirt domain permits only one start', async () => {
+  it('ippool force lets a libvirt VM that belongs to another host start once, but not a second time', async () => {
     const elsewhere = { host: 'hv2', force: true, nics: [{ name: 'eth0', networks: ['default'], mac: macOf(8) }] };
     await client.vms.set(uuidOf(8), elsewhere);
     hooks.force(uuidOf(8));

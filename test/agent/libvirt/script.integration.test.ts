@@ -77,7 +77,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     rmSync(folder, { recursive: true });
   });
 
-  it('the libvirt hook passes a large domain to the agent unchanged, and prints the answer', async () => {
+  it("the libvirt hook passes a large domain XML with shell metacharacters to the agent unchanged, and prints the agent's answer", async () => {
     await serve(() => "VM_NIC0_MTU='200'\n");
     const xml = on("network='lan'", `$(touch x) \`y\` \\\nEND\n é${' '.repeat(200_000)}`);
     assert.deepEqual(await call('prepare', xml), { code: 0, stdout: "VM_NIC0_MTU='200'\n", stderr: '' });
@@ -122,7 +122,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.match((await call('prepare', BOUND, folder)).stderr, /may not run curl.*AppArmor/);
   });
 
-  it('the libvirt hook prints nothing of its own where libvirt expects domain XML', async () => {
+  it('the libvirt hook prints nothing for migrate and restore if the agent returns nothing, because libvirt reads the output as domain XML', async () => {
     await serve(() => '');
     for (const operation of ['migrate', 'restore']) assert.deepEqual(await call(operation, BOUND), SILENT);
     assert.deepEqual(received, [BOUND, BOUND]);
@@ -170,7 +170,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     }
   });
 
-  it('the libvirt hook lets all calls but managed starts pass while the agent is down', async () => {
+  it('while the agent is down, the libvirt hook succeeds silently for unmanaged VMs, and for events such as stopped, release, and reconnect', async () => {
     for (const [operation, xml] of [
       ['prepare', UNBOUND],
       ['prepare', on("bridge='br01'", 'lan')],
@@ -285,13 +285,13 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.equal((await call('prepare', BOUND)).stdout, 'false');
     });
 
-    it('force overrides the refusal of an older agent', async () => {
+    it('after ippool force, the libvirt hook allows a VM start even if an agent of an older release refuses it', async () => {
       await serve((body) => (body === BOUND ? Promise.reject(new Error('No service')) : 'ok'), ['force', 'prepare']);
       assert.equal((await force()).stdout, 'ok');
       assert.equal(await codeOf('prepare'), 0);
     });
 
-    it("force overrides a syntax error in the hook's settings", async () => {
+    it('after ippool force, the libvirt hook allows one VM start even if hook.conf has a syntax error', async () => {
       await force();
       appendFileSync(join(folder, 'hook.conf'), "IPPOOL_HOOK_WAIT='1\n");
       assert.equal(await codeOf('prepare'), 0);
@@ -305,7 +305,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       await call('started', BOUND);
     });
 
-    it('the libvirt hook refuses a start again five minutes after force', async () => {
+    it('the libvirt hook refuses a VM start if the permission from ippool force is more than five minutes old', async () => {
       await force();
       const past = new Date(Date.now() - 301_000);
       utimesSync(join(folder, 'hook.conf.force', uuidOf(1)), past, past);
@@ -313,7 +313,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     });
   });
 
-  it('the libvirt hook does nothing without settings', async () => {
+  it('the libvirt hook lets a VM start, and prints nothing, if hook.conf does not exist', async () => {
     rmSync(join(folder, 'hook.conf'));
     assert.deepEqual(await call('prepare', BOUND), SILENT);
   });
@@ -326,7 +326,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     for (const args of [[], ['show'], ['forget'], ['start', 'web']]) assert.equal((await run(args)).code, 2);
   });
 
-  it("other users cannot open the libvirt hook's socket, and a second agent leaves it alone", async () => {
+  it("only its owner can open the agent's socket for the libvirt hook, and a second agent cannot take the socket over", async () => {
     await serve(() => '');
     assert.equal(statSync(socket).mode & 0o777, 0o600);
     await assert.rejects(serveSocket(socket, {}), { code: 'data_locked' });

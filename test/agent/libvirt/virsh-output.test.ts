@@ -16,7 +16,7 @@ describe('the output of virsh', () => {
     );
   });
 
-  it('virsh output is never read as an empty list unless it is empty', () => {
+  it('the virsh parser fails on an unexpected line instead of returning an empty list of VMs', () => {
     assert.equal(parseDomainList('\n').size, 0);
     assert.throws(() => parseDomainList(`${uuidOf(1)}\n`), /unexpected line/);
   });

@@ -19,7 +19,7 @@ function start(t: TestContext, isActive: Promise<boolean>) {
 }
 
 describe('a starting agent', () => {
-  it('a starting agent waits until it is connected to a running libvirt and has compared the domains', async (t) => {
+  it("an agent finishes its startup only after it has connected to a running libvirt and compared its VMs with libvirt's", async (t) => {
     const { libvirt, watcher, started } = start(t, Promise.resolve(true));
     for (const step of ['connected', 'listed']) {
       assert.equal(await isPending(started), true, step);
@@ -43,7 +43,7 @@ describe('a starting agent', () => {
     libvirt: Promise.resolve(true),
     systemctl: new Promise(() => undefined),
   }))
-    it(`a starting agent waits only five seconds if ${name} hangs`, async (t) => {
+    it(`an agent finishes its startup after five seconds if ${name} hangs`, async (t) => {
       const { started } = start(t, isActive);
       assert.equal(await isPending(started), true);
       t.mock.timers.tick(5000);

@@ -80,7 +80,7 @@ describe('the VLANs of a Proxmox node', () => {
 });
 
 describe('the files of a Proxmox node', () => {
-  it("a Proxmox node's files are not trusted if a listed VM cannot be read", async (t) => {
+  it("the agent fails to read a Proxmox cluster's VMs, and names the file, if the configuration of a listed VM is missing", async (t) => {
     const root = new Root(t);
     root.define(100, 'name: web\n', 'pve2');
     root.remove('etc/pve/nodes/pve2/qemu-server/100.conf');

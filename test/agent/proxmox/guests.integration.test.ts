@@ -125,7 +125,7 @@ describe('with the hookscript alone', () => {
     assert.match(inventory.problems.join(), /from VMID \d+ on are not protected/);
   });
 
-  it('static addresses of Proxmox guests count as used, once each', async (t) => {
+  it("a network's usage statistics count each static address of a Proxmox guest once, even if several nodes report it", async (t) => {
     const { url, admin, pve1, pve2, roots } = await start(t, { all_guests: false });
     await admin.networks.update('lan', { pools: [{ name: 'web', range: '10.9.0.5-10.9.0.6' }] });
     await admin.allocations.create({ network: 'lan', vm_id: '203', ip: '10.9.0.3' });
@@ -191,7 +191,7 @@ describe('with the hookscript alone', () => {
     assert.equal((await admin.allocations.create({ network: 'lan', vm_id: 'other' })).ip, '10.9.0.3');
   });
 
-  it('a Proxmox VM gets its static address, and a refused VM allocates nothing', async (t) => {
+  it('a Proxmox VM is allocated the static address in its ipconfig0, and cannot start if that address is taken, excluded, or in another subnet', async (t) => {
     const { admin, pve1, ips, count } = await start(t, { all_guests: false });
     await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.3'], excluded: ['10.9.0.6'] });
     pve1.root.define(100, vm(1, `${HOOK}ipconfig0: ip=10.9.0.5/29\n`));
@@ -294,7 +294,7 @@ describe('a guest without the hookscript', () => {
     assert.deepEqual([await ips(101), await ips(102), await problems()], [...swapped, '']);
   });
 
-  it('a Proxmox guest is released when it becomes a template, even if all guests do so at once', async (t) => {
+  it('the agent releases the address of a Proxmox guest that becomes a template, even if all guests do so at once', async (t) => {
     const { pve1, count } = await start(t);
     for (const [more, expected] of [
       ['', 3],
@@ -320,7 +320,7 @@ describe('a guest without the hookscript', () => {
     assert.equal(await count(), 0);
   });
 
-  it('Proxmox guests keep their addresses if all files are removed by hand or by a pmxcfs restart', async (t) => {
+  it('Proxmox guests keep their addresses if all their configuration files vanish at once, by hand or in a restart of pmxcfs', async (t) => {
     const { pve1, count } = await start(t);
     for (const isRestart of [false, true]) {
       for (const number of [1, 2, 3]) pve1.root.define(100 + number, vm(number));
@@ -335,7 +335,7 @@ describe('a guest without the hookscript', () => {
     }
   });
 
-  it('a guest without the hookscript causes no refused start when it moves to another node', async (t) => {
+  it('a Proxmox guest without the hookscript is reassigned to the node that it moves to, and no refused start is recorded', async (t) => {
     const { admin, pve1, pve2, roots, get } = await start(t);
     pve1.root.define(100, vm(1));
     await pve1.pass();
@@ -367,7 +367,7 @@ describe('a guest without the hookscript', () => {
     assert.equal(await holds('pve1'), '10.9.0.2 unchecked');
   });
 
-  it('another Proxmox node takes over a guest without the hookscript while the service is down', async (t) => {
+  it('while the service is down, a Proxmox container without the hookscript that moves from a failed node gets its address on the new node', async (t) => {
     const { pve1, pve2, get } = await start(t);
     pve1.root.defineContainer(200, veth(1));
     await pve1.pass();
@@ -447,7 +447,7 @@ describe('a container', () => {
     assert.deepEqual([await ips(100), await ips(200)], ['10.9.0.3', '10.9.0.2']);
   });
 
-  it('a container gets an address in each family that Proxmox configures', async (t) => {
+  it("a Proxmox container gets an IPv4 or IPv6 address only if its NIC is set to DHCP or to a static address in ippool's network for that family", async (t) => {
     const { pve1, ips, count } = await start(t, { networks: ['lan', 'six'] });
     pve1.root.defineContainer(201, veth(2, 'ip=manual,ip6=auto'));
     pve1.root.defineContainer(202, veth(3, 'ip=192.0.2.1/24'));

@@ -264,7 +264,7 @@ describe('a changed NIC of a Proxmox VM', () => {
     assert.deepEqual(await addresses(), [`${macOf(2)} ${IP}`]);
   });
 
-  it('two stopped Proxmox VMs can swap their MACs', async (t) => {
+  it('when two stopped Proxmox VMs swap their MACs, the agent reports no conflict, and a VM keeps its address with the new MAC', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(101, configOf({ uuid: 2, mac: 2 }));
     await pve1.ipconfig('101');
@@ -286,7 +286,7 @@ describe('a changed NIC of a Proxmox VM', () => {
     assert.deepEqual(await addresses(), [`${macOf(2)} 10.9.0.3`]);
   });
 
-  it("a running Proxmox guest's static address passes to its new MAC", async (t) => {
+  it("when the NIC of a running Proxmox guest gets a new MAC, the guest's static address is reassigned to that MAC", async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.run(100, `uuid=${uuidOf(1)}`);
     pve1.root.define(100, configOf({ mac: 2, more: `ipconfig0: ip=${IP}/29\n` }));
@@ -294,7 +294,7 @@ describe('a changed NIC of a Proxmox VM', () => {
     assert.deepEqual(await addresses(), [`${macOf(2)} ${IP}`]);
   });
 
-  it('a running Proxmox guest gives up its address in a VLAN that it has left', async (t) => {
+  it('when the NIC of a running Proxmox guest moves to another VLAN, the agent replaces its address with one from that VLAN', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.run(100, `uuid=${uuidOf(1)}`);
     pve1.root.define(100, configOf({ link: 'br0,tag=20' }));
@@ -313,7 +313,7 @@ describe('a changed NIC of a Proxmox VM', () => {
 });
 
 describe('a Proxmox VM that has moved to another node', () => {
-  it('a moved Proxmox VM starts although its new node has a stopped copy', async (t) => {
+  it('a Proxmox VM that has moved to another node gets its address there, although that node has a stopped copy with the same UUID', async (t) => {
     const { root, ipconfig } = await (await start(t)).nodeOf('pve2');
     for (const vmid of [100, 110]) root.define(vmid, configOf());
     assert.match(await ipconfig('100'), /ip=10\.9\.0\.2\//);

@@ -94,7 +94,7 @@ async function startCluster(t: TestContext) {
 }
 
 describe('a Proxmox node without the service', () => {
-  it("without the service, a Proxmox node starts a failed node's VM with its address, and reports later", async (t) => {
+  it("while the service is down, a Proxmox node starts a failed node's VM with the same address, and tells the service when it is back", async (t) => {
     const { pve1, pve2, admin, fail } = await startCluster(t);
     await fail();
     assert.deepEqual(await pve2.start(), [IP]);
@@ -124,7 +124,7 @@ describe('a Proxmox node without the service', () => {
     assert.deepEqual([pve2.served, await pve2.has('claim')], [[], false]);
   });
 
-  it('a Proxmox node needs quorum to take over a VM without the service', async (t) => {
+  it("while the service is down, a Proxmox node without quorum refuses to start a failed node's VM", async (t) => {
     const { pve2, fail } = await startCluster(t);
     await fail();
     pve2.root.setQuorum(false);

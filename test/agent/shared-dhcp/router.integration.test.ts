@@ -58,7 +58,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.equal(await site.send(ROUTER, 'vm1', ...dropped, ...passed), '000000111111');
   });
 
-  it('the agent lets the offer of a proxy DHCP server pass', async () => {
+  it("an agent that blocks the router's DHCP offers to a guest still lets the offer of a PXE proxy DHCP server through", async () => {
     await site.lan.plugIn('pxe', '02:00:00:00:00:05');
     await site.lan.run(
       'pxe',
@@ -84,7 +84,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     await untilOffers('are dropped', 2);
   });
 
-  it("a running guest may renew the router's address until its next start", async () => {
+  it("a guest that already runs with an address from the router's DHCP may renew it, and gets ippool's address at its next start", async () => {
     await site.lan.plugIn(`vm${SKIPPED}`, macOf(SKIPPED));
     await site.startClient(SKIPPED);
     await site.hook(SKIPPED, 'prepare', 'start');
@@ -160,7 +160,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.match(await site.lan.run('router', 'ip neighbor show 10.1.0.100'), new RegExp(macOf(1)));
   });
 
-  it("the agent's dnsmasq answers a resolver that forwards the domain, as the guide describes", async () => {
+  it("a router that forwards the VMs' DNS domain to the agent's dnsmasq, as in the shared LAN guide, resolves the VMs' names", async () => {
     const guide = pageText('docs/guides/shared-lan.md').replaceAll('vm.example.com', 'vm.test');
     const forwarding = /title="dnsmasq.conf"\n([^`]*)/.exec(guide)![1]!;
     site.host.write('resolver.conf', forwarding.replace(/.*10\.1\.0\.12\n/, ''));
@@ -175,7 +175,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.match(await lookUp('typo'), /NXDOMAIN/);
   });
 
-  it('the rules for shared DHCP load from a saved ruleset, and return after a flush', async () => {
+  it("the agent's nftables rules that block the router's DHCP offers work when loaded from a saved ruleset, and are restored after a flush", async () => {
     await untilOffers('are dropped', 1);
     await site.host.run('(echo flush ruleset; nft list ruleset) > saved.nft; nft -f saved.nft');
     assert.equal(await site.send(ROUTER, 'vm1', offerTo(1), offerTo(99)), '01');

@@ -38,7 +38,7 @@ const shows = (ip: string, text: string, network = 'lan') =>
   `${GET}/api/v1/networks/${network}/addresses/${ip} | grep '"last_seen":{[^}]*${text}'`;
 
 describe('an agent that observes', { skip: missingMachine() }, () => {
-  it('an agent reports an active device, a sweep finds a quiet one, and allocation skips both', async (t) => {
+  it('allocation skips the addresses of a device whose traffic the agent has seen, and of a silent device that ippool sweep has found', async (t) => {
     const lan = await startLan(t);
     await lan.plug('camera', CAMERA, '10.9.0.3/28');
     await lan.run(talk('printer', '10.9.0.1'));

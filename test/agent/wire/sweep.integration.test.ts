@@ -24,7 +24,7 @@ describe('a sweep', { skip: missingMachine(), concurrency: true }, () => {
     assert.ok(peak > 260 && peak < 512, `${peak} entries`);
   });
 
-  it("a sweep does not trust the kernel's cached neighbor entries", async (t) => {
+  it("a network sweep reports only devices that answer, and ignores stale entries in the kernel's neighbor table", async (t) => {
     const lan = await Lan.make(t, '10.9.0.1/28');
     await lan.plug('printer', '02:00:00:00:00:0a', '10.9.0.2/28');
     await lan.run('for n in 2 3; do ip neighbor add 10.9.0.$n lladdr 02:00:00:00:01:0$n dev br0 nud stale; done');
