@@ -156,7 +156,7 @@ export function conformance({ name, place, forgets }: Subject): void {
     });
 
     if (forgets !== undefined) {
-      it(`a reopened store delivers no events, a known gap: ${forgets}`, async (t) => {
+      it(`a store that does not persist its events delivers none after it is reopened: ${forgets}`, async (t) => {
         const start = await place(t);
         const { store } = await opened(start);
         await store.commit([allocated(1)]);

@@ -179,7 +179,7 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(await except([]), [9, 8, 7, 6, 5, 4, 3, 2, 1]);
     });
 
-    it('the history recognizes text that cannot be one of its event IDs', async (t) => {
+    it("a store's history rejects malformed text as an event ID", async (t) => {
       const { history } = await written(t);
       for (const text of ['', 'x', '#', '0', '-1', '1e3', ' 1', '1.2.3', '10.0.0.1', '%00', '9'.repeat(600)])
         assert.equal(history.isId(text), false, text);
@@ -261,7 +261,7 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(sizes, [2, 1, 2, 1, 1, 1, 1]);
     });
 
-    it('the history resumes after any record, even within a commit, with the IDs that a search finds', async (t) => {
+    it("a reader can resume a store's history after any event ID, even in the middle of a commit, and gets exactly the later events", async (t) => {
       const store = await place(t);
       const delivered: Delivered[] = [];
       await store.open((each) => delivered.push(each));
@@ -293,7 +293,7 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it('reading the history of some networks omits none of their events, and keeps the IDs', async (t) => {
+    it("a store's history that is read for certain networks only returns all of their events, and keeps the events' IDs", async (t) => {
       const store = await place(t);
       const delivered: Delivered[] = [];
       await store.open((each) => delivered.push(each));
@@ -313,7 +313,7 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it('the history refuses a position that is too old', async (t) => {
+    it('a store refuses with position_gone to read its history from a position that it does not have', async (t) => {
       const { history } = await written(t);
       for (const position of ['', 'x', '1'])
         await assert.rejects(
@@ -324,7 +324,7 @@ export function conformance({ name, place }: Subject): void {
         );
     });
 
-    it('the history shows only events that have been delivered', async (t) => {
+    it('while commits are in progress, a history search returns only events that the store has already passed to its listener', async (t) => {
       const store = await place(t);
       let delivered = 0;
       await store.open(({ events }) => (delivered += events.length));

@@ -34,7 +34,7 @@ describe('History: memory', () => {
 });
 
 describe('History: includesAddress', () => {
-  it('includesAddress is true for an address in a range, including both ends', () => {
+  it('an event about a range of addresses matches every address in the range, including the first and the last', () => {
     const range = event({ ip: '172.16.0.9', end_ip: '172.16.0.12' });
     const addresses = ['172.16.0.8', '172.16.0.9', '172.16.0.12', '172.16.0.13', '::ac10:9', 'x'];
     assert.deepEqual(
@@ -43,7 +43,7 @@ describe('History: includesAddress', () => {
     );
   });
 
-  it('includesAddress is false for an event about a single address', () => {
+  it("the history's check for addresses inside a range does not match an event about a single address", () => {
     assert.equal(includesAddress(event({ ip: '172.16.0.9' }), '172.16.0.9'), false);
   });
 });

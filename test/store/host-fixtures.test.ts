@@ -171,18 +171,30 @@ function assertFormat10({ pool, reducers }: State): void {
 }
 
 describe('stored hosts and their held addresses', () => {
-  it('reads hosts from a v5 journal', async (t) => assertFormat5(await fromJournal(t, 'fixture-v5-hosts')));
-  it('reads hosts from a v5 backup', async () => assertFormat5(await fromBackup('fixture-v1-hosts.gz')));
-  it('reads hosts from a v6 journal', async (t) => assertFormat6(await fromJournal(t, 'fixture-v6')));
-  it('reads hosts from a v6 backup', async () => assertFormat6(await fromBackup('fixture-v6.gz')));
-  it('reads hosts from a v7 journal', async (t) => assertFormat7(await fromJournal(t, 'fixture-v7')));
-  it('reads hosts from a v7 backup', async () => assertFormat7(await fromBackup('fixture-v7.gz')));
-  it('reads hosts from a v8 journal', async (t) => assertFormat8(await fromJournal(t, 'fixture-v8')));
-  it('reads hosts from a v8 backup', async () => assertFormat8(await fromBackup('fixture-v8.gz')));
-  it('reads hosts from a v9 journal', async (t) => assertFormat9(await fromJournal(t, 'fixture-v9')));
-  it('reads hosts from a v9 backup', async () => assertFormat9(await fromBackup('fixture-v9.gz')));
-  it('reads hosts from a v10 journal', async (t) => assertFormat10(await fromJournal(t, 'fixture-v10')));
-  it('reads hosts from a v10 backup', async () => assertFormat10(await fromBackup('fixture-v10.gz')));
+  it('hypervisor host records are read correctly from a journal of format 5', async (t) =>
+    assertFormat5(await fromJournal(t, 'fixture-v5-hosts')));
+  it('hypervisor host records are read correctly from a backup of format 5', async () =>
+    assertFormat5(await fromBackup('fixture-v1-hosts.gz')));
+  it('hypervisor host records are read correctly from a journal of format 6', async (t) =>
+    assertFormat6(await fromJournal(t, 'fixture-v6')));
+  it('hypervisor host records are read correctly from a backup of format 6', async () =>
+    assertFormat6(await fromBackup('fixture-v6.gz')));
+  it('hypervisor host records are read correctly from a journal of format 7', async (t) =>
+    assertFormat7(await fromJournal(t, 'fixture-v7')));
+  it('hypervisor host records are read correctly from a backup of format 7', async () =>
+    assertFormat7(await fromBackup('fixture-v7.gz')));
+  it('hypervisor host records are read correctly from a journal of format 8', async (t) =>
+    assertFormat8(await fromJournal(t, 'fixture-v8')));
+  it('hypervisor host records are read correctly from a backup of format 8', async () =>
+    assertFormat8(await fromBackup('fixture-v8.gz')));
+  it('hypervisor host records are read correctly from a journal of format 9', async (t) =>
+    assertFormat9(await fromJournal(t, 'fixture-v9')));
+  it('hypervisor host records are read correctly from a backup of format 9', async () =>
+    assertFormat9(await fromBackup('fixture-v9.gz')));
+  it('hypervisor host records are read correctly from a journal of format 10', async (t) =>
+    assertFormat10(await fromJournal(t, 'fixture-v10')));
+  it('hypervisor host records are read correctly from a backup of format 10', async () =>
+    assertFormat10(await fromBackup('fixture-v10.gz')));
   it("a stored host report is read back with the Proxmox node's list of guests", async (t) => {
     const { reducers } = await fromJournal(t, 'fixture-v9-inventory');
     const [guest] = [...reducers.snapshot().events].find(({ type }) => type === 'host_reported').inventory;

@@ -7,7 +7,7 @@ import { added, allocated } from './journal/history.ts';
 import { NoteReducer, noted } from './note-reducer.ts';
 
 describe('Families', () => {
-  it('refuses two event families with the same event type', () => {
+  it('the store refuses two subsystems that declare the same event type', () => {
     const thief = new NoteReducer('thief', ['note_added', 'ip_allocated']);
     assert.throws(
       () => new Reducers([new PoolReducer(), thief]),
@@ -15,11 +15,11 @@ describe('Families', () => {
     );
   });
 
-  it('refuses two event families with the same name', () => {
+  it('the store refuses two subsystems with the same name', () => {
     assert.throws(() => new Reducers([new PoolReducer(), new NoteReducer('pool')]), /name pool/);
   });
 
-  it('passes an event to the reducer of the family that owns its type', () => {
+  it("the store applies each event to the state of the subsystem that owns the event's type", () => {
     const pool = new PoolReducer();
     const notes = new NoteReducer();
     const reducers = new Reducers([pool, notes]);
@@ -31,7 +31,7 @@ describe('Families', () => {
     assert.match(reducers.violation(allocated(2)) ?? '', /10\.0\.0\.2/);
   });
 
-  it('the reducers apply an event only if it breaks no rule', () => {
+  it('the store does not apply an event that conflicts with the current state, and returns the reason', () => {
     const notes = new NoteReducer();
     const reducers = new Reducers([notes]);
     assert.equal(reducers.admit(noted('a', 'first')), undefined);
@@ -40,7 +40,7 @@ describe('Families', () => {
   });
 
   for (const call of ['violation', 'apply', 'admit', 'overrule', 'kindOf', 'afterReplay', 'afterMove'] as const) {
-    it(`refuses an event of an unknown type: ${call}`, () => {
+    it(`the store's reducers refuse an event of an unknown type with data_mismatch in ${call}()`, () => {
       const reducers = new Reducers([new PoolReducer()]);
       for (const type of ['note_added', 'constructor', '']) {
         assert.throws(() => reducers[call]({ type }), { code: 'data_mismatch' }, type);
@@ -48,7 +48,7 @@ describe('Families', () => {
     });
   }
 
-  it('refuses the name of an unknown event family', () => {
+  it('the store refuses the name of a subsystem that it does not know', () => {
     const reducers = new Reducers([new PoolReducer()]);
     reducers.requireKnown(['pool']);
     assert.throws(() => reducers.requireKnown(['pool', 'notes']), { code: 'data_mismatch' });
@@ -68,7 +68,7 @@ describe('Families', () => {
     assert.deepEqual(types, ['network_added', 'ip_allocated', 'cursor_moved', 'time_told', 'note_added']);
   });
 
-  it('the reducers restore the same state from a snapshot', () => {
+  it('replaying the events of a snapshot into an empty store gives the same state for every subsystem', () => {
     const reducers = new Reducers([new PoolReducer(), new NoteReducer()]);
     for (const event of [added, allocated(2), noted('a', 'first'), allocated(3)]) reducers.apply(event);
     const again = reducers.empty();
@@ -95,7 +95,7 @@ describe('Families', () => {
 });
 
 describe('isPoolEvent', () => {
-  it("isPoolEvent recognizes the pool's events by their type", () => {
+  it('isPoolEvent() is true for network and allocation events, and false for other event types, even "__proto__"', () => {
     for (const event of [added, allocated(2)]) assert.ok(isPoolEvent(event));
     for (const type of ['note_added', 'toString', '__proto__']) assert.ok(!isPoolEvent({ type }));
   });

@@ -14,7 +14,7 @@ describe('an etcd that does not respond', { skip: missingEtcd() }, () => {
   });
   after(() => site.stop());
 
-  it('an unresponsive etcd makes the history unavailable', async (t) => {
+  it('a history search fails with store_unavailable if etcd does not respond', async (t) => {
     const proxy = await Proxy.start(t, site.etcd.endpoints[0]!);
     const store = site.store(t, { endpoints: [proxy.url] });
     await store.open(() => undefined);

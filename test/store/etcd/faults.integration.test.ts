@@ -106,7 +106,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     ['has stopped', 'SIGSTOP', 'SIGCONT'],
     ['is gone', undefined, undefined],
   ] as const) {
-    it(`the store reports that etcd ${what}, and continues when etcd is back`, async (t) => {
+    it(`the etcd store refuses commits and reports itself unwritable while etcd ${what}, and accepts commits again when etcd is back`, async (t) => {
       const { store, settled } = await behindProxy(t);
       const [member] = site.etcd.members;
       await store.commit([VM1]);

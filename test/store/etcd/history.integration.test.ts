@@ -13,7 +13,7 @@ describe('a history on etcd', { skip: missingEtcd() }, () => {
   });
   after(() => site.stop());
 
-  it('the history on etcd is paged over HTTP, from current allocations to ended ones', async (t) => {
+  it('with etcd, GET /allocations?all=true lists current allocations and then released ones, in the same order for any page size', async (t) => {
     const store = site.store(t, { node: 'node-1.example' });
     const app = await startHistorySite({ store });
     for (let n = 2; n < 8; n++) {

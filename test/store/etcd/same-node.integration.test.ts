@@ -51,7 +51,7 @@ describe('two processes of one node id', { skip: missingEtcd(), concurrency: tru
     assert.doesNotMatch([...killed.logged, ...stopped.logged].join(), /waiting/);
   });
 
-  it('an idle process notices that another process has taken its node ID', async (t) => {
+  it('an idle etcd store reports data_locked and becomes unwritable when another process takes its node ID', async (t) => {
     const { first, lost, open } = await registered(t, OF_ENDED);
     await open();
     await until('it finds out', () => lost.length > 0);

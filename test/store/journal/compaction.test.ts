@@ -28,7 +28,7 @@ async function stream(session: Session, rounds: number): Promise<number> {
 }
 
 describe('journal: compaction', () => {
-  it('compaction runs while commits continue, and changes nothing visible', async (t) => {
+  it('commits that arrive during a journal compaction are all kept, and the state is the same after a restart', async (t) => {
     const place = await Place.make(t);
     const session = await place.open(SMALL);
     await session.commit(added);

@@ -64,7 +64,7 @@ describe('journal: out of file descriptors', { skip: missingTools({ prlimit: 'ut
   }
 
   for (const free of [0, 1]) {
-    it(`a compaction that cannot start is postponed: ${free} file descriptors left`, async (t) => {
+    it(`the journal postpones a compaction and keeps accepting commits if too few file descriptors are free to start it: ${free} left`, async (t) => {
       const { place, hog } = await start(t);
       const session = await place.open(OFTEN);
       t.mock.timers.enable({ apis: ['setTimeout'] });
@@ -76,7 +76,7 @@ describe('journal: out of file descriptors', { skip: missingTools({ prlimit: 'ut
   }
 
   for (const free of [0, 1]) {
-    it(`a compaction that cannot write its snapshot is postponed: ${free} file descriptors left`, async (t) => {
+    it(`the journal postpones a compaction if too few file descriptors are free to write the snapshot: ${free} left`, async (t) => {
       const { place, hog } = await start(t);
       const session: Session = await place.open(OFTEN, (pool) => {
         if (!session.logs.includes(POSTPONED)) hog.leave(free);

@@ -45,7 +45,7 @@ describe('an open journal', () => {
     });
   }
 
-  it('an idle journal notices that its folder was moved, and that it is back', async (t) => {
+  it('an idle journal reports itself unwritable when its folder is moved away, and writable again when the folder is back', async (t) => {
     t.mock.timers.enable({ apis: ['setInterval'] });
     const place = await Place.make(t);
     const session = await place.open();
@@ -60,7 +60,7 @@ describe('an open journal', () => {
     assert.deepEqual((await place.open()).state(), session.state());
   });
 
-  it('the process survives the deletion of its data folder just before a compaction', async (t) => {
+  it('if the data folder is deleted just before a compaction, the journal refuses further commits, but the process keeps running', async (t) => {
     const place = await Place.make(t);
     const onBatch = () => rmSync(place.dir, { recursive: true });
     const session = await place.open({ compactBytes: 1, compactRatio: 0, onBatch });

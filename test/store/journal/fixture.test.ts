@@ -74,7 +74,7 @@ describe('journal: a folder of format version 1', () => {
     );
   });
 
-  it('a version 1 data folder loads into a pool', async (t) => {
+  it('a data folder of format version 1 opens with the addresses of all its VMs', async (t) => {
     const session = await (await fixture(t)).open();
     const state = session.state().join('\n');
     for (const [ip, vm] of HELD) assert.match(state, new RegExp(`"${ip.replaceAll('.', '\\.')}".*"${vm}"`));

@@ -121,7 +121,7 @@ describe('journal: a byte that changed', () => {
     }
   });
 
-  it('a changed byte does not hide the other records of its batch from a repair', async (t) => {
+  it('a scan of a journal with one changed byte reports the damage, and still reads the undamaged records of the same write', async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
     await session.commit(added);

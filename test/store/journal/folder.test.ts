@@ -20,7 +20,7 @@ describe('errors of the operating system for a data folder', () => {
 });
 
 describe('missingRecords', () => {
-  it('the message about missing records uses the singular or the plural', () => {
+  it('the error about missing journal records says "record 2 is" for one record, and "records 2 to 3 are" for several', () => {
     assert.equal(missingRecords(2, 2), 'record 2 is missing');
     assert.equal(missingRecords(2, 3, ' of the history'), 'records 2 to 3 of the history are missing');
   });

@@ -78,7 +78,7 @@ describe('journal: generations', () => {
     });
   }
 
-  it('a data folder that a server has used is corrupt if all its generations are missing', async (t) => {
+  it('a data folder is refused as corrupt if only its lock file is left, without any journal or snapshot', async (t) => {
     const { place, files } = await written(t);
     await refused(place, new Map([['LOCK', files.get('LOCK')!]]), 'data_corrupt');
   });
@@ -105,7 +105,7 @@ describe('journal: generations', () => {
     await refused(place, chain, 'data_corrupt', 'journal-11.jsonl');
   });
 
-  it('a data folder is refused if one of its files comes from another history', async (t) => {
+  it('a data folder is refused as corrupt if one of its journals or snapshots was copied from another data folder', async (t) => {
     const { place, files } = await written(t);
     const other = (await written(t, 30)).files;
     for (const name of ['journal-21.jsonl', 'snapshot-21.json']) {
@@ -146,7 +146,7 @@ describe('journal: files of a later release', () => {
     await refused(place, newer('snapshot-21.json'), 'data_mismatch', 'snapshot-21.json');
   });
 
-  it('a file is refused as too new even if only an event type is from a later release', async (t) => {
+  it('a data folder is refused as too new if its journal or snapshot has an event type from a later release', async (t) => {
     const place = await Place.make(t);
     const events = [added, { ...allocated(2), type: 'ip_cooled' } as unknown as PoolEvent];
     await refused(place, new Map([['LOCK', Buffer.alloc(0)], journal(events)]), 'data_mismatch');

@@ -65,7 +65,7 @@ describe('journal.blocksOf', () => {
     ['a line that ends at the end of a read', `${'y'.repeat(64 * 1024 - 1)}\nz\n`],
   ];
   for (const [what, text] of contents) {
-    it(`blocksOf yields every byte and every line of a file once: ${what}`, async (t) => {
+    it(`reading a file in blocks of lines yields every byte and every line once: ${what}`, async (t) => {
       const dir = mkdtempSync(join(tmpdir(), 'ippool-lines-'));
       t.after(() => rmSync(dir, { recursive: true, force: true }));
       const path = join(dir, 'file');

@@ -11,7 +11,7 @@ import { acceptingReducers } from '../../support/reducers.ts';
 const modeOf = async (path: string) => ((await stat(path)).mode & 0o777).toString(8);
 
 describe('journal.open', () => {
-  it('creates the data folder, its parents, and all files with access for their owner only', async (t) => {
+  it('the journal creates the data folder, its parents, and all files with access for their owner only', async (t) => {
     const place = await Place.make(t);
     const dir = join(place.dir, 'deep', 'down');
     const before = process.umask(0);
@@ -61,7 +61,7 @@ describe('journal.open', () => {
     assert.equal(await readFile(other, 'utf8'), 'of somebody else');
   });
 
-  it('refuses a data folder that is in use, and does not disturb the process that uses it', async (t) => {
+  it('the journal refuses to open a data folder that is in use, and does not disturb the process that uses it', async (t) => {
     const place = await Place.make(t);
     const first = await place.open();
     await first.commit(added);
@@ -74,7 +74,7 @@ describe('journal.open', () => {
     assert.deepEqual((await place.open()).state(), first.state());
   });
 
-  it('unlocks a data folder after refusing to open it', async (t) => {
+  it('the journal unlocks a data folder after refusing to open it', async (t) => {
     const place = await Place.make(t);
     await place.compact(added);
     const refusal = new PoolError('data_mismatch', 'another network');
@@ -87,7 +87,7 @@ describe('journal.open', () => {
     await place.open();
   });
 
-  it('journal.open calls accept after the replay, before it changes anything, even a torn tail', async (t) => {
+  it('if the caller rejects the replayed data while the journal opens, no file is changed, not even a partly written last record', async (t) => {
     const place = await Place.make(t);
     await place.compact(added, allocated(2));
     const files = await place.files();

@@ -85,7 +85,7 @@ async function goesOn(place: Place, state: readonly string[]): Promise<void> {
 
 describe('journal: a folder of an earlier format version', () => {
   for (const v of [1, 2] as const) {
-    it(`a data folder of format version ${v} continues in a new journal, and the old one is unchanged`, async (t) => {
+    it(`a data folder of format version ${v} gets a new journal file for further commits, and its old journal file stays unchanged`, async (t) => {
       const { place, files, state } = await older(t, 'records', v);
       await goesOn(place, state);
       const after = await place.files();
@@ -115,7 +115,7 @@ describe('journal: a folder of an earlier format version', () => {
     assert.equal(String(after.get('snapshot-7.json')).split('\n').length - 3, state.length);
   });
 
-  it('a format upgrade replaces the newest journal if it is empty, because both have the same name', async (t) => {
+  it('a format upgrade rewrites an empty newest journal in the new format, and leaves its snapshot unchanged', async (t) => {
     const { place, files, state } = await older(t, 'none');
     assert.equal(versionOf(files.get('journal-5.jsonl')), 1);
     await goesOn(place, state);
@@ -124,7 +124,7 @@ describe('journal: a folder of an earlier format version', () => {
     assert.deepEqual(after.get('snapshot-5.json'), files.get('snapshot-5.json'));
   });
 
-  it('a format upgrade also replaces the first journal if it is empty', async (t) => {
+  it('a data folder of an old format that has only an empty journal is upgraded, and keeps the commits that follow', async (t) => {
     const place = await Place.make(t);
     await (await place.open()).close();
     await place.restore(asVersion(2, await place.files()));
@@ -135,7 +135,7 @@ describe('journal: a folder of an earlier format version', () => {
     assert.deepEqual((await place.open()).state(), session.state());
   });
 
-  it('a format upgrade leads to the same state after a crash at any step', async (t) => {
+  it('a data folder opens with the same state after a crash at any step of its format upgrade', async (t) => {
     const { place, files, state } = await older(t, 'records');
     await (await place.open()).close();
     const after = await place.files();

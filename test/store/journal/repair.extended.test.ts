@@ -43,7 +43,7 @@ describe('journal: a damaged header', () => {
     }
   });
 
-  it('repairing a damaged header loses nothing in the middle of a chain of journals either', async (t) => {
+  it('repair loses no data if the damaged header belongs to one of several journals that follow the last snapshot', async (t) => {
     const { place, files, state } = await written(t);
     const chain = new Map([...files].filter(([name]) => name !== 'snapshot-6.json'));
     for (const name of ['journal-0.jsonl', 'journal-6.jsonl']) {
@@ -54,7 +54,7 @@ describe('journal: a damaged header', () => {
     }
   });
 
-  it('a damaged header counts as data loss if the journal has no readable record', async (t) => {
+  it('repair treats a journal with a damaged header and no readable record as data loss, and changes nothing unless the loss is accepted', async (t) => {
     const { place, files } = await written(t);
     for (const rest of ['', '{"v":1,"journal":"ippool","ba', '\0'.repeat(512), '\0'.repeat(300) + '"}\n']) {
       await place.restore(new Map([...files, ['journal-6.jsonl', Buffer.from(rest)]]));

@@ -75,7 +75,7 @@ describe('journal: a last batch that is cut off', () => {
     }
   });
 
-  it('a journal leads to the same state wherever its last batch is cut off', async (t) => {
+  it('a journal file that is cut off at any byte opens with exactly the commits that were complete before the cut', async (t) => {
     const { place, text } = await written(t);
     const last = text.records.at(-5)!.offset;
     for (let cut = text.bytes.length; cut >= text.headerEnd; cut -= cut > last ? 1 : sized(5, 1)) {

@@ -67,12 +67,12 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
     await assert.rejects(change, { failure: 'unknown', message: /repli[ck]ation/i });
   });
 
-  it('recognizes that PostgreSQL has refused a change, whatever the language of its messages', async (t) => {
+  it("the store recognizes that PostgreSQL has refused a change, whatever the language of the database's messages", async (t) => {
     const engine = await engineWith(t, 'strict', []);
     await assert.rejects(engine.change({}), { failure: 'refused' });
   });
 
-  it('PostgreSQL keeps its registered nodes when its clock jumps ahead', async (t) => {
+  it("a node's connection to PostgreSQL keeps working when the database's clock jumps a day ahead", async (t) => {
     const schema = site.schema();
     const [one, other] = [site.engine(schema), site.engine(schema)];
     t.after(() => [one, other].forEach((engine) => engine.close()));

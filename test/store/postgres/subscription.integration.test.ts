@@ -81,7 +81,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     }
   });
 
-  it('a node that stops writing to PostgreSQL catches up, and listens for notifications again', async (t) => {
+  it("a node that has stopped writing to PostgreSQL reads the other nodes' new records after a pause, and is notified of later ones", async (t) => {
     const { b, news } = await overtaken(t);
     await append(b, 'b1');
     t.mock.timers.tick(PAUSE_MS);
@@ -119,7 +119,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['b', 'a2']);
   });
 
-  it('a PostgreSQL node does not skip a record that was purged', async (t) => {
+  it('a node is told that the log was compacted if PostgreSQL has purged a record that the node has not read yet', async (t) => {
     const { schema, a, b, news } = await overtaken(t);
     await append(b, 'b1');
     await append(b, 'b2');

@@ -162,7 +162,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assertOptionalFields((await open()).reducers);
   });
 
-  it('the PostgreSQL tables show containers and their contents', async (t) => {
+  it('the PostgreSQL tables show each container prefix with its status and metadata, and can be joined to the networks inside it', async (t) => {
     const { store, sql } = await started(t);
     const site = { network: 'c', name: 'site', cidr: '10.0.0.0/8', meta: { role: 'site' }, ...ORIGIN };
     await store.commit([{ ...site, type: 'container_added' }]);

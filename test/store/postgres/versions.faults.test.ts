@@ -17,10 +17,14 @@ const VERSIONS = sized([POSTGRES_VERSIONS[0]!, POSTGRES_VERSIONS.at(-1)!], POSTG
 
 describe('the PostgreSQL store', () => {
   for (const major of VERSIONS) {
-    it(`the store works on PostgreSQL ${major}`, { skip: missingProgram(() => cached(`postgresql-${major}`)) }, () => {
-      const env = { ...process.env, POSTGRES_VERSION: major };
-      const { status, stdout, stderr } = spawnSync(process.execPath, [RUNNER, ...FILES], { env, encoding: 'utf8' });
-      assert.equal(status, 0, stdout + stderr);
-    });
+    it(
+      `the store's PostgreSQL tests pass on version ${major} of PostgreSQL`,
+      { skip: missingProgram(() => cached(`postgresql-${major}`)) },
+      () => {
+        const env = { ...process.env, POSTGRES_VERSION: major };
+        const { status, stdout, stderr } = spawnSync(process.execPath, [RUNNER, ...FILES], { env, encoding: 'utf8' });
+        assert.equal(status, 0, stdout + stderr);
+      },
+    );
   }
 });

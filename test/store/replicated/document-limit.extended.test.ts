@@ -68,7 +68,7 @@ async function archive(t: TestContext, commits: readonly DomainEvent[][], option
 }
 
 describe('an archive in a database that limits the size of a document', () => {
-  it('a log archive holds commits that do not fit into one chunk', async (t) => {
+  it("a cluster's log archive holds commits that are too large to share one chunk, and a history search finds them", async (t) => {
     const events = times(2, (n) => ({ ...added(`n${n}`, `10.${n}.0.0/16`), description: noise(n, 2400) }));
     const { search, parts } = await archive(t, inCommitsOf(1, events));
     assert.deepEqual(parts, ['use', 'places', 'bloom']);
@@ -100,7 +100,7 @@ describe('an archive in a database that limits the size of a document', () => {
       assert.deepEqual(await search(query), [events[7]]);
   });
 
-  it('a log archive accepts the history of a single server, whose commits may have any size', async () => {
+  it("a single server's history is written to a cluster's log archive completely, even if one commit has thousands of events", async () => {
     const shelf = new Shelf();
     const cluster = new ClusterState(new LimitedEngine(shelf, 100_000), 'memory', 'word');
     const events = times(6000, (n) => allocated(noise(n, 16), `10.0.${n >> 8}.${n & 255}`));

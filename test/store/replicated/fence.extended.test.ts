@@ -51,7 +51,7 @@ describe('Fence', () => {
     await assert.rejects(second.confirm(), { code: 'node_removed' });
   });
 
-  it('a node recognizes its own earlier fencing tokens', async () => {
+  it('a cluster node recognizes the fencing tokens that it used earlier as its own, and another token as foreign', async () => {
     const fence = fenceOn(new Shelf());
     await fence.take();
     const before = fence.word;

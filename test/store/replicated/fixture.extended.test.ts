@@ -79,7 +79,7 @@ for (let format = 1; format <= FORMAT; format++) {
     }
 
     if (format === 11) {
-      it('the log fixture has an allocation with a lifetime, and the settings of a host', () => {
+      it("the recorded cluster log that tests compatibility contains an allocation with a lifetime, and a host's settings", () => {
         const events = unitsOf(true).flatMap((unit) => unit.events);
         for (const field of ['lifetime', 'settings'])
           assert.ok(
@@ -90,7 +90,7 @@ for (let format = 1; format <= FORMAT; format++) {
     }
 
     if (format < 6) return;
-    it('the log fixture has every host event, both admitted and refused', () => {
+    it('the recorded cluster log that tests compatibility contains an accepted and a refused example of every host event', () => {
       const types = (isAdmitted: boolean) =>
         [
           ...new Set(unitsOf(isAdmitted).flatMap(({ events }) => events.filter(isHostEvent).map(({ type }) => type))),

@@ -53,7 +53,7 @@ function place(t: TestContext) {
 }
 
 describe('Follower', () => {
-  it('a log follower that is closed during a query fails to catch up, instead of waiting forever', async (t) => {
+  it("a node's wait to catch up with the cluster's log fails, instead of hanging, if its log reader is closed meanwhile", async (t) => {
     const { shelf, engine, follower, put } = place(t);
     follower.open(shelf.position);
     t.mock.method(engine, 'last', () => {
@@ -64,7 +64,7 @@ describe('Follower', () => {
     await assert.rejects(Promise.race([follower.catchUp(), nextTurn()]), { code: 'store_unavailable' });
   });
 
-  it('a log follower reads past a compacted position, and then follows again', async (t) => {
+  it("a node whose position in the cluster's log was compacted away reads the missed records in order, and then receives new ones", async (t) => {
     const { shelf, state, follower, delivered, put } = place(t);
     const first = put('log/0');
     for (const name of ['log/3', 'log/1', 'log/2']) put(name);
@@ -103,7 +103,7 @@ describe('Follower', () => {
     assert.deepEqual([delivered, state.reads], [['log/1'], 0]);
   });
 
-  it('a log follower delivers no record twice, and no document from outside the log', async (t) => {
+  it("a node that follows the cluster's log receives no record twice, and no stored document from outside the log", async (t) => {
     const { follower, delivered, put } = place(t);
     const first = put('log/0');
     const [last] = [put('log/1', 'a'), put('other'), put('log/1', 'b')].slice(-1) as [number];
@@ -126,7 +126,7 @@ describe('Follower', () => {
     );
   });
 
-  it('a log follower continues when an older response arrives after a newer one', async (t) => {
+  it("a node does not conclude that the cluster's store has lost data just because an older response arrives after a newer one", async (t) => {
     const { engine, state, events, follower, deaths, put } = place(t);
     follower.open(put('log/0'));
     await follower.catchUp();

@@ -137,7 +137,7 @@ describe('two nodes with one log', () => {
     ],
   ];
   for (const [what, before, ofA, ofB, ends] of races) {
-    it(`two nodes race with ${what}: ${ends === BOTH ? 'both succeed' : 'one succeeds'}`, async (t) => {
+    it(`when two cluster nodes concurrently commit ${what}, ${ends === BOTH ? 'both succeed' : 'one succeeds'}`, async (t) => {
       const { race } = await nodes(t, before);
       assert.deepEqual(await race([ofA], [ofB]), ends);
     });
@@ -176,13 +176,13 @@ describe('two nodes with one log', () => {
     assert.equal(ends[1].status, 'rejected');
   });
 
-  it('two nodes commit many ranges at the same time', async (t) => {
+  it("a cluster node's 30 concurrent commits of separate address ranges all succeed", async (t) => {
     const { a } = await nodes(t, [NETWORK]);
     const range = (n: number) => allocated(`vm${n}`, `10.0.0.${n * 8}`, { end_ip: `10.0.0.${n * 8 + 7}` });
     await Promise.all(Array.from({ length: 30 }, (_, n) => a.commit([range(n + 1)])));
   });
 
-  it('two nodes apply all events of a commit, or none', async (t) => {
+  it("a cluster applies none of a commit's allocations if one conflicts, but accepts a commit that first releases the conflicting address", async (t) => {
     const { a, b, eventsOf } = await nodes(t, ONE_OWNER);
     const many = [allocated('vm2', '10.0.0.6'), allocated('vm3', '10.0.0.5')];
     await assert.rejects(b.commit(many), { code: 'conflict' });
@@ -192,7 +192,7 @@ describe('two nodes with one log', () => {
     await b.commit([released('vm1', '10.0.0.5'), allocated('vm3', '10.0.0.5')]);
   });
 
-  it('the shared log refuses a change that is larger than a record, and nothing changes', async (t) => {
+  it('a cluster refuses a change that is too large for one log record with commit_too_large, and stores none of it', async (t) => {
     const { a, eventsOf } = await nodes(t, [NETWORK]);
     const many = (count: number) => Array.from({ length: count }, (_, n) => allocated(`vm${n}`, `10.0.0.${n + 1}`));
     await assert.rejects(a.commit([allocated('vm', '10.0.0.9', { description: 'x'.repeat(1_500_000) })]), {
@@ -212,7 +212,7 @@ describe('two nodes with one log', () => {
     await a.commit([allocated('vm2', '10.0.0.7')]);
   });
 
-  it('the shared log leaves nothing of a network that was removed', async (t) => {
+  it("a node that starts after a network was removed loads neither that network nor its allocations from the cluster's log", async (t) => {
     const { a, open } = await nodes(t, ONE_OWNER);
     await a.commit([
       released('vm1', '10.0.0.5', { reason: 'network_removed' }),

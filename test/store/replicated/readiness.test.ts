@@ -17,7 +17,7 @@ async function start(t: TestContext, shelf = new Shelf()) {
 }
 
 describe('a node that has loaded the state', () => {
-  it('a node serves requests after loading, but is ready only when it has registered', async (t) => {
+  it('a cluster node serves requests once it has loaded the data, but reports ready only after it has registered with the cluster', async (t) => {
     const { api, probes, register } = await start(t);
     assert.deepEqual(await probes(), [503, 'loading']);
     assert.equal((await api.get('/readyz')).body.checks.loaded, 'registering with the cluster');
@@ -38,7 +38,7 @@ describe('a node that has loaded the state', () => {
     assert.deepEqual(await probes(), [200, 'healthy']);
   });
 
-  it('a node finishes its start even if its registration hangs', async (t) => {
+  it('a cluster node stops waiting for a registration that hangs, and keeps reporting that it is not ready', async (t) => {
     const { engine, probes, register } = await start(t);
     t.mock.method(engine, 'announce', () => new Promise(() => undefined));
     t.mock.timers.enable({ apis: ['setTimeout'] });

@@ -57,7 +57,7 @@ describe('a renumbering on two nodes', () => {
     assert.deepEqual(networksOfVm(), []);
   });
 
-  it('a renumbering leaves nothing allocated to a VM that another node destroys just afterwards', async (t) => {
+  it("if one cluster node renumbers a VM while another releases the VM's old address, the VM is left with no address in either network", async (t) => {
     const { a, b, networksOfVm } = await start(t);
     a.overtake(() => b.renumberingJob.run());
     await a.allocations.release(SCOPE, { ...OLD, ...VM });
@@ -72,7 +72,7 @@ describe('a renumbering on two nodes', () => {
     assert.deepEqual(networksOfVm(), ['default']);
   });
 
-  it('a renumbering does nothing once another node has paused it', async (t) => {
+  it("a cluster node's renumbering job moves no VM if another node pauses the renumbering at the same time", async (t) => {
     const { a, b, networksOfVm } = await start(t);
     a.overtake(() => b.renumberings.update(SCOPE, OLD, { status: 'paused' }));
     await a.renumberingJob.run();

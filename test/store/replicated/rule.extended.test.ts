@@ -160,7 +160,7 @@ describe('rule', () => {
     assert.equal(at('10.0.0.5').attributes.hostname, 'renewed');
   });
 
-  it('the log applies nothing of a change whose fifth event is refused', () => {
+  it("the cluster's log applies none of a commit's five allocations if the last address was taken meanwhile", () => {
     const events = ['b', 'c', 'd', 'e', 'f'].flatMap((vm, i) => allocate(vm, `10.0.0.${i < 4 ? i + 1 : 6}`).events);
     const plan = log.unit(events as PoolEvent[]);
     assert.ok(log.admit(allocate('vm-x', '10.0.0.6')));
@@ -168,7 +168,7 @@ describe('rule', () => {
     assert.equal(network().count, 3);
   });
 
-  it('the log refuses a reservation over an address that was allocated meanwhile, and admits one beside it', () => {
+  it("the cluster's log refuses a reservation over an address that was allocated meanwhile, and accepts a reservation beside it", () => {
     const reserve = (id: string, range: string) =>
       log.unit(
         decideReserve(
@@ -182,7 +182,7 @@ describe('rule', () => {
     assert.deepEqual(allAdmitted(allocate('vm-b', '10.0.0.12'), over, beside), [true, false, true]);
   });
 
-  it('the log refuses the second of two VMs that take over one address', () => {
+  it("if two VMs concurrently take over the same allocated address by force, the cluster's log accepts the first and refuses the second", () => {
     const adopt = (vm_id: string) =>
       log.unit(
         decideAdopt(network(), at('10.0.0.5'), { owner: { vm_id, nic: '' }, attributes: {}, force: true }, origin),
@@ -201,7 +201,7 @@ describe('rule', () => {
     assert.deepEqual(allAdmitted(selected('n', 'x'), selected('m', 'x'), selected('m', 'y')), [true, false, true]);
   });
 
-  it("the log admits no more addresses than a pool's quota, and any number outside the pool", () => {
+  it("the cluster's log accepts no more addresses in a pool than the pool's quota allows, and any number outside the pool", () => {
     const pools = [{ name: 'vip', range: parseRange('10.0.0.1-10.0.0.3')!, max_addresses: 1 }];
     admit(decideUpdateNetwork(log.reducer.pool, network(), { pools }, origin));
     const units = [

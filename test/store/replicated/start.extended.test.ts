@@ -5,7 +5,7 @@ import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
 
 describe('a node that starts', () => {
-  it('a starting node restarts its read if the store is compacted meanwhile', async (t) => {
+  it('a starting cluster node still loads the complete data if the store is compacted while the node reads it', async (t) => {
     const shelf = new Shelf();
     const first = logStore(t, new MemoryEngine(shelf));
     await first.open(() => undefined);
@@ -25,7 +25,7 @@ describe('a node that starts', () => {
     assert.deepEqual(events, ['network_added']);
   });
 
-  it('a starting node is refused if another process has taken its ID since', async (t) => {
+  it("a cluster node's start is refused with data_locked if another process takes its node ID meanwhile", async (t) => {
     const shelf = new Shelf();
     const fence = 'log/fence/n1';
     const pass = () => {

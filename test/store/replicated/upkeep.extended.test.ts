@@ -95,7 +95,7 @@ describe('upkeep of a shared log', () => {
     assert.equal((await ownersIn(next)).at(-1), LAST.at(-1));
   });
 
-  it('log upkeep uses the slower clock when two nodes cannot tell whose clock is wrong', async (t) => {
+  it("if the clocks of a cluster's two nodes disagree, old history is removed by the slower clock, so that none expires early", async (t) => {
     const { shelf, one } = await aged(t, 30 * DAY);
     one.register(() => ({}));
     await until('it is registered', () => shelf.documents.has(`${NODE}one`));
@@ -114,7 +114,7 @@ describe('upkeep of a shared log', () => {
     for (const { time } of [ahead, ...(await Promise.all(nodes))]) assert.ok(Math.abs(time - NOON) < 60_000, `${time}`);
   });
 
-  it('a node publishes its URL for as long as its store is open', async (t) => {
+  it("a cluster node's URL is registered in the shared store while the node runs, and is removed when it shuts down", async (t) => {
     const shelf = new Shelf();
     const store = await nodeOn(t, shelf, { now: () => NOON });
     store.register(() => ({ url: 'http://10.0.0.1:8080' }));

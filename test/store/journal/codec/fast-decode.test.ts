@@ -70,7 +70,7 @@ const ORIGIN = { at: 1_767_225_600_000, actor: 'token', request_id: 'r-1' };
 const COMMON: IpAllocated = { type: 'ip_allocated', network: 'n', ip: '10.0.0.2', vm_id: 'vm-1', nic: '', ...ORIGIN };
 
 describe('journal.FastDecoder', () => {
-  it('the fast decoder reads journal and snapshot allocations, with or without host name and MAC', () => {
+  it("the journal's fast decoder reads allocation events from journal and snapshot lines, with or without host name and MAC", () => {
     const form = new FastDecoder();
     const { at, actor, request_id, ...place } = COMMON;
     for (const known of [
@@ -94,7 +94,7 @@ describe('journal.FastDecoder', () => {
     }
   });
 
-  it('the fast decoder leaves invalid JSON to JSON.parse, which refuses it', () => {
+  it("the journal's fast decoder returns nothing for a line of invalid JSON, so that JSON.parse gets to refuse it", () => {
     const text =
       '{"type":"ip_allocated","network":"n","ip":"10.0.0.2","vm_id":"vm","nic":"","at":,"at":5,"actor":"a","request_id":"r"}';
     assert.equal(new FastDecoder().event(lineOf(text)), undefined);
@@ -104,7 +104,7 @@ describe('journal.FastDecoder', () => {
     assert.equal(new FastDecoder().event(lineOf(twice)), undefined);
   });
 
-  it("the fast decoder agrees with JSON.parse or declines, after any change to an event's text", () => {
+  it("the journal's fast decoder agrees with JSON.parse or declines, after any change to an event's text", () => {
     const form = new FastDecoder();
     let known = 0;
     fc.assert(

@@ -38,7 +38,7 @@ const alike = fc
   });
 
 describe('the text of an event', () => {
-  it('the fast encoder yields the same content as JSON.stringify, whatever it encoded before', () => {
+  it("the journal's fast encoder produces JSON with the same content as JSON.stringify for random sequences of similar events", () => {
     fc.assert(
       fc.property(alike, (events) => {
         const encoder = new FastEncoder();
@@ -50,7 +50,7 @@ describe('the text of an event', () => {
     );
   });
 
-  it('the fast encoder matches JSON.stringify byte for byte for the requests of a hook', () => {
+  it("the journal's fast encoder produces the same bytes as JSON.stringify for the allocation events that a VM hook causes", () => {
     const requested: PoolEvent = {
       type: 'ip_allocated',
       network: 'default',

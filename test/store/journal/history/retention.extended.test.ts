@@ -37,7 +37,7 @@ function ended(place: Place): Promise<number[]> {
 }
 
 describe('history: a segment', () => {
-  it('a history segment has the same bytes as its journal, under another name', async (t) => {
+  it('when a journal is archived, it becomes a history file with the same bytes under another name', async (t) => {
     const place = await Place.make(t);
     await segments(place, [[allocated(1)], [allocated(2)]]);
     const before = await place.files();
@@ -198,7 +198,7 @@ describe('history: a segment', () => {
     assert.deepEqual(await found(await history(place), {}), [8, 7], 'the two generations never go');
   });
 
-  it('history is retained for 400 days by default, from now or from the newest event if that is old', async (t) => {
+  it('history files are deleted after 400 days by default, but a clock that is far ahead of the newest event deletes none early', async (t) => {
     const place = await written(t);
     const day = 24 * 60 * 60 * 1000;
     const start = async (now: number) => {

@@ -24,7 +24,7 @@ const written = copiesOf(async (place) => {
 });
 
 describe('history: a search', () => {
-  it('a history search reads segments, the previous generation, and the newest journal', async (t) => {
+  it('a history search returns the events of the archived history files, the previous journal, and the current journal, newest first', async (t) => {
     const place = await written(t);
     assert.deepEqual(await found(await history(place), {}), range(1, 40).reverse());
   });
@@ -139,7 +139,7 @@ describe('history: a search', () => {
     for (const query of queries) assert.deepEqual(await found(past, query), [2]);
   });
 
-  it("history searches by network read an earlier process's journal only once", async (t) => {
+  it('after a restart, only the first history search by network has to read the journal file that the previous process wrote', async (t) => {
     const place = await written(t);
     const journal = place.journal({});
     await journal.open(() => undefined);
@@ -169,7 +169,7 @@ describe('history: a search', () => {
     }
   });
 
-  it('a history search never shows records after the last delivered record', async (t) => {
+  it('a history search does not return a record that is already in the journal file until its commit has completed', async (t) => {
     const place = await written(t);
     const journal = place.journal({});
     await journal.open(() => undefined);

@@ -70,7 +70,7 @@ describe('journal verify and repair: the history', () => {
     );
   });
 
-  it('verify does not report history segments that are older than the retention period', async (t) => {
+  it('journal verify reports no problem if the oldest history file is gone, as after the retention period', async (t) => {
     const place = await sound(t);
     await unlink(place.path('history-0.jsonl'));
     assert.deepEqual((await verifyFolder(place.dir, reducersOf())).findings, []);

@@ -5,7 +5,7 @@ import { withoutThreads } from './virtual-time.ts';
 withoutThreads();
 const { Cluster } = await import('./cluster.ts');
 
-it('a node stops when its cluster is deleted and created again', async () => {
+it("a running node stops when the cluster's data is deleted and another node creates a new cluster in its place", async () => {
   const cluster = new Cluster(1);
   const { time, shelf } = cluster;
   await time.run(async () => {

@@ -16,7 +16,7 @@ const next: Partial<LogStoreOptions> = {
 };
 
 describe('formats', () => {
-  it('stops a node that slept through a format upgrade, before it applies or acknowledges anything', async () => {
+  it("an old node that was suspended during the cluster's format upgrade stops on waking, before it applies or acknowledges anything", async () => {
     const cluster = new Cluster(2);
     const { time } = cluster;
     await time.run(async () => {
@@ -39,7 +39,7 @@ describe('formats', () => {
     });
   });
 
-  it('after a total outage, a format upgrade waits for the nodes of an earlier version', async () => {
+  it('after all nodes were down, a newer node that starts first delays the format upgrade, so that an older node can still rejoin', async () => {
     const cluster = new Cluster(3);
     const { time } = cluster;
     await time.run(async () => {
@@ -55,7 +55,7 @@ describe('formats', () => {
     });
   });
 
-  it('nodes of two versions serve together, and use the new format once all of them know it', async () => {
+  it('cluster nodes of two releases serve together, and switch to the newer log format once all nodes support it', async () => {
     const cluster = new Cluster(1);
     const { time, shelf } = cluster;
     const formats = () =>
