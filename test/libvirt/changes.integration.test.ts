@@ -59,7 +59,7 @@ describe('a running guest', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await addressesInGuest(NEW), [NEW]);
   });
 
-  it("a running guest's VM can be moved to another host only when its own host is dead", async () => {
+  it("ippool vm move refuses a VM that may be running, until the VM's host is declared dead", async () => {
     await assert.rejects(site.ippool('vm move vm1 --to hv2'), /may be running on host hv1/);
     await hv1.run('systemctl stop ippool-agent; virsh destroy vm1');
     await site.ippool('host declare-dead hv1 --force');

@@ -33,7 +33,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     assert.match(stdout, /^ok +Ports +checked 1 port/m);
   });
 
-  it('why and doctor name dropped traffic and missing NAT', async () => {
+  it('ippool why reports a firewall that drops bridged traffic, and doctor reports a missing NAT rule', async () => {
     await host.run('iptables -F FORWARD');
     await whySays('broken +Host +Firewall on ippool0: bridged traffic is dropped');
     await host.run('iptables -P FORWARD ACCEPT; iptables -t nat -F');
@@ -52,7 +52,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     await whySays('ok +dnsmasq');
   });
 
-  it('why finds a VM by its DNS name, which a second network in the same domain also resolves', async () => {
+  it('ippool why finds a VM by its DNS name, which also resolves from a second network with the same DNS domain', async () => {
     await host.run('ippool setup libvirt --name second --cidr 10.21.0.0/24');
     await host.machine.until('nslookup -type=A my-vm.vm.internal 10.21.0.1 | grep -w 10.20.0.2');
     assert.match((await host.machine.run('ippool why my-vm.vm.internal')).stdout, /ok +DNS name/);

@@ -40,14 +40,14 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
   const offers = (ip: string) => hv1.machine.until(`grep -rw ${ip} /var/lib/ippool-dnsmasq/*/dhcp`);
   const reservations = `${IPPOOL} reservation list --network lan`;
 
-  it('the everyday tasks guide finds a VM, and repairs a VM that no agent serves', async () => {
+  it('the commands in the everyday tasks guide look up a VM, and get its address served after no agent was serving it', async () => {
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.100');
     await followThrough('vm move db1');
     await offers('10.1.0.101');
     await hv2.machine.until(`${IPPOOL} why db1`);
   });
 
-  it('the everyday tasks guide gives a new libvirt domain the address that was chosen for it', async () => {
+  it('the commands in the everyday tasks guide give a new libvirt VM the address that was chosen for it', async () => {
     await followThrough('vm set mail1');
     await hv2.define({ name: 'mail1', nics: nicXml('bridge', 'br0', '52:54:00:12:34:56') });
     await hv2.run('virsh start mail1');
@@ -55,7 +55,7 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     await hv2.run('virsh destroy mail1');
   });
 
-  it('the everyday tasks guide changes an address, and holds the old one', async () => {
+  it('the commands in the everyday tasks guide give a VM a new address, and keep the old one reserved', async () => {
     await followThrough('--replace');
     await resolves('10.1.0.150');
     // The agent serves a name as soon as it hears of it, and an address only after it has asked for the VM.
@@ -70,7 +70,7 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.150');
   });
 
-  it('the everyday tasks guide grows the subnet', async () => {
+  it('the commands in the everyday tasks guide enlarge a subnet, whose added range is usable once both hosts have the new netmask', async () => {
     await followThrough('network resize');
     for (const [index, host] of [hv1, hv2].entries()) {
       assert.match(await hv2.run(reservations), /10\.1\.1\.0-/);
@@ -83,7 +83,7 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     await hv2.machine.until(`${reservations} > reserved && grep 10.1.0.255 reserved && ! grep 10.1.1.0- reserved`);
   });
 
-  it("the everyday tasks guide starts a dead hypervisor's VM on the other hypervisor", async () => {
+  it("the commands in the everyday tasks guide start a dead hypervisor's VM on the other hypervisor", async () => {
     await hv1.run('ip link set eth0 down; virsh destroy web1');
     // This saves waiting until the host counts as offline.
     script[0].text += ' --force';

@@ -24,13 +24,13 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     );
   }
 
-  it('the first VM answers a ping after the setup', async () => {
+  it('a VM that is created with virt-install right after ippool setup libvirt answers a ping at its address', async () => {
     await host.run(`ippool setup libvirt; truncate --size 1M web1.raw
       virt-install --name web1 --memory 1024 --osinfo linux2020 --import --noautoconsole --disk web1.raw --network network=ippool`);
     await host.ping(IP);
   });
 
-  it('the agent may only signal dnsmasq and filter ports, and the service may do neither', async () => {
+  it('after setup, the agent has only the Linux capabilities to send signals and manage the network, and the service has none', async () => {
     assert.equal(await capabilitiesOf(host, 'ippool-agent'), CAP_KILL | CAP_NET_ADMIN);
     assert.equal(await capabilitiesOf(host, 'ippool'), 0n);
     const [user] = (await processStatus(host, 'ippool', 'Uid')).split('\t');
@@ -53,7 +53,7 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     assert.match(await host.run('systemctl start ippool; ippool list'), /10\.20\.0\.2 /);
   });
 
-  it('the first VM boots with tokens enabled, once setup has run again', async () => {
+  it('after the first API token is created, running setup again gives the agent a limited token, and a VM boots with its address', async () => {
     await host.run('ippool token create admin --role admin --quiet > admin.token');
     assert.match((await host.machine.run('ippool doctor')).stdout, /^problem +Agent to service .* needs a token/m);
     const asAdmin = 'IPPOOL_TOKEN=$(cat admin.token) ippool';
@@ -71,7 +71,7 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     await boot('web1');
   });
 
-  it("an undefined VM's address goes to the next VM at the first try", async () => {
+  it("a VM that was refused in a full network boots with another VM's address once that VM is undefined in libvirt", async () => {
     // The next VM has no other address to choose from.
     await host.run(`IPPOOL_TOKEN=$(cat admin.token) ippool network update ippool --range ${IP}`);
     await host.defineGuest({ name: 'web2', nics: nicXml('network', 'ippool', '52:54:00:00:00:02') });

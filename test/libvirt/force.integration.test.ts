@@ -40,7 +40,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     return text;
   };
 
-  it('force starts all known VMs without the service after the only network card was replaced', async () => {
+  it("after a host's only network card is replaced, ippool force --new-hardware lets its cached VMs start while the service is down", async () => {
     await site.stopService();
     await hv1.run(`echo 00:00:5e:00:53:02 > ${CARD}/address; systemctl restart ippool-agent`);
     assert.match(await refused(1), /ippool force --new-hardware/);
@@ -69,14 +69,14 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     assert.match(await hv1.run('ippool force vm3; virsh start --paused vm3'), /no address on record/);
   });
 
-  it('a forced start is recorded when the service returns', async () => {
+  it('VM starts that were forced while the service was down appear in the audit log once it is back', async () => {
     await site.serve();
     await site.until('hosts/hv1', '.problems | any(test("ippool host replace hv1"))');
     await site.ippool('host replace hv1 --force');
     await site.until('audit?action=start_forced', 'length == 3');
   });
 
-  it('a VM forced on another host gets its lease when the service returns, and the old host is refused', async () => {
+  it('a VM force-started on another host during a service outage gets its lease when the service returns, and cannot start on its old host', async () => {
     const { hv2 } = site;
     await hv2.run(`ippool setup libvirt --bridge br0 --server ${SERVER}`);
     await hv2.define(domainOf(1));
@@ -102,7 +102,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
       [4, '0.2.0', 'new'],
       [5, 'new', '0.2.0'],
     ] as const) {
-      it(`ippool force overrides the refusal with the ${agent} agent and the ${hook} hook`, async () => {
+      it(`ippool force lets a refused VM start once on a host with the ${agent} agent and the ${hook} hook`, async () => {
         await switchTo(hv1, { agent, hook });
         await hv1.define(domainOf(number));
         await refused(number);

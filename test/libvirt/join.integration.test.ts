@@ -43,7 +43,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
   });
   after(() => Promise.all([pve1.stop(), hv2.stop()]));
 
-  it('setup --join changes nothing in a dry run, or for a network that the secret does not cover', async () => {
+  it('setup --join changes no file in a dry run, or if the join secret was issued for a different network', async () => {
     const files = await hv2.run(FILES);
     assert.match(await hv2.run(`${line} --dry-run --no-sweep`), /vm1 .*nothing found/);
     assert.match(
@@ -67,7 +67,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     assert.match(await hv2.run(line), /^Nothing to do/m);
   });
 
-  it('a host joins again after the CA was lost', async () => {
+  it("after the service's CA is lost and recreated, a host's old join command is refused, and a new one works", async () => {
     await pve1.run('kill $(cat pid)');
     await pve1.machine.until('! kill -0 $(cat pid)');
     await pve1.run('rm -r data/tls');
@@ -108,7 +108,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     await hv2.run('virsh destroy vm5');
   });
 
-  it('a Proxmox node joins with a secret from a file, and is set up like the other hosts', async () => {
+  it("a Proxmox node that joins with setup --join-file takes over the port filter and DHCP settings of the network's other hosts", async () => {
     await hv2.run('ippool setup libvirt --bridge br0 --keep-dhcp --filter enforce --force');
     const settings = { filter: 'enforce', keep_dhcp: false, all_guests: true };
     const report = { bindings: [{ networks: ['lan'] }], settings: [{ binding: 0, ...settings }] };
@@ -133,7 +133,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     assert.equal(await hv2.run('ls -A /etc/ippool'), '');
   });
 
-  it('the setup of 0.3.0 can join a network that another host serves', async () => {
+  it('ippool setup of version 0.3.0 can add a hypervisor to a network that another host serves under the current service', async () => {
     await admin('host declare-dead hv2 --force');
     await admin('network update lan --range 10.50.0.12-10.50.0.20,10.50.0.30,10.50.0.100-10.50.0.199');
     await hv2.install(folderOf('0.3.0'));

@@ -49,7 +49,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
     before(() => hv2.defineGuest(domainOf(1)));
     after(() => hv2.run('virsh undefine vm1'));
 
-    it('a failed migration does not let the target start a second guest', async () => {
+    it('after a failed live migration, the target host refuses to start the VM, which still runs on the source', async () => {
       // libvirt notices that the name is taken after it has called the hook `migrate`, and calls no other hook.
       const failure = await refusal(hv1, `virsh migrate --live --dname vm2 vm1 ${TARGET}`);
       assert.match(failure, /already (?:defined|exists)/);
@@ -134,7 +134,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       assert.deepEqual(await site.addressesOf(1), [kept, unplugged]);
     });
 
-    it('a memory snapshot keeps an address that was released', async () => {
+    it('a released address is not given to another VM while a libvirt memory snapshot contains it', async () => {
       await detach();
       await hv1.run('virsh destroy vm1');
       await site.ippool(`release ${unplugged}`);

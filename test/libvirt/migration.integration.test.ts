@@ -64,14 +64,14 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     await hv2.machine.until(`nslookup -type=A web1.vm.test ${HV2} | grep ${IP}`);
   });
 
-  it("doctor follows the agent's settings to the service on another host", async () => {
+  it("on a hypervisor without a local service, doctor checks the remote service that the agent's settings name", async () => {
     assert.deepEqual(await brokenLinks(hv2), []);
     const { stdout } = await hv2.machine.run('ippool doctor');
     assert.match(stdout, /^warning +Served certificate +expires in 0 days/m);
     assert.doesNotMatch(stdout, /Data folder/);
   });
 
-  it("two libvirt hosts leave other clients to the site's DHCP server", async () => {
+  it("two hypervisors that serve a shared bridge leave a device that is not one of their VMs to the site's own DHCP server", async () => {
     await hv2.run(`ip netns add site; ip link add site type veth peer name eth0 netns site; ip link set site master br0 up
       ip -n site address add ${ROUTER}/24 dev eth0; ip -n site link set eth0 up
       ip netns exec site dnsmasq --conf-file=/dev/null --port=0 --no-ping --pid-file=/run/site.pid \\
@@ -121,7 +121,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await brokenLinks(hv2), []);
   });
 
-  it("undoing the setup of one bridge leaves its shared network and the hosts' other networks", async () => {
+  it("setup libvirt --undo for one bridge leaves the shared network in ippool, and the host's other networks keep working", async () => {
     await hv1.run(
       `${IPPOOL} setup libvirt --undo --bridge br0; if systemctl is-active ippool-dnsmasq@br0; then false; fi`,
     );

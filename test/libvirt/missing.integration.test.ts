@@ -66,7 +66,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     await site.released(2);
   });
 
-  it('a domain redefined on another host gets its address back, even outside the range', async () => {
+  it('a VM that is undefined on one libvirt host and defined on another gets its address back, even one outside the allocation range', async () => {
     const adopted = { network: '10.50.0.0/24', ip: '10.50.0.38', vm_id: uuidOf(11), nic: 'eth0', mac: macOf(11) };
     await site.api('POST', 'allocations', { ...adopted, host: 'hv1', outside_ranges: true });
     for (const number of [10, 11]) {
@@ -81,7 +81,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     }
   });
 
-  it('doctor suggests --sticky for a network without it, so that redefined domains keep addresses', async () => {
+  it('doctor suggests --sticky if a network does not keep released addresses for their former VMs, without changing its exit code', async () => {
     const before = await hv1.machine.run('ippool doctor');
     assert.doesNotMatch(before.stdout, /--sticky/);
     await site.ippool('network update 10.50.0.0/24 --sticky 0');
@@ -127,7 +127,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     await site.released(9);
   });
 
-  it('an offline migration hands a domain over, although libvirt reports nothing on the source', async () => {
+  it('after virsh migrate --offline, a VM is assigned to the target host and starts there with the same address', async () => {
     const ips = await start(5);
     await hv1.run('virsh destroy vm5');
     await compared(hv1, 'vm5');

@@ -27,9 +27,10 @@ for (const release of sized<Earlier[]>(['0.4.0'], ['0.4.0', '0.1.0'])) {
       });
       after(() => site.stop());
 
-      it('a mixed-version cluster works with current agents and hooks', () => assertLifeCycle(site, 1));
+      it('on a cluster of old and new nodes, a VM keeps its address through a save and live migrations if agents and hooks are current', () =>
+        assertLifeCycle(site, 1));
 
-      it('a mixed-version cluster works with old agents and hooks', async () => {
+      it('on a cluster of old and new nodes, a VM keeps its address through a save and live migrations if agents and hooks are old', async () => {
         for (const host of site.hosts) await switchTo(host, { agent: release, hook: release });
         await assertLifeCycle(site, 2);
       });

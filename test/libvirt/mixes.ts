@@ -22,7 +22,7 @@ export function describeMixes(release: Earlier): void {
     });
     after(() => site.stop());
 
-    it('the earlier service works with current agents, which filter their ports', async () => {
+    it("a VM keeps its address through a save and live migrations with an earlier release's service and current agents with a port filter", async () => {
       assert.equal(await site.hv1.run('jq -r .bindings[].filter /etc/ippool/agent.json'), 'report\n');
       await assertLifeCycle(site, 1);
     });
@@ -31,16 +31,17 @@ export function describeMixes(release: Earlier): void {
       before(() => switchTo(site.hv2, { agent: release, hook: release }));
 
       if (sized(false, true))
-        it('the earlier service works with an agent of each release', () => assertLifeCycle(site, 2));
+        it("with an earlier release's service, a VM keeps its address through live migrations between an earlier and a current agent", () =>
+          assertLifeCycle(site, 2));
 
-      it('the current service works with an agent of each release, and the current agent with the earlier hook', async () => {
+      it('with the current service, a VM keeps its address through migrations between an earlier agent and a current agent with the earlier hook', async () => {
         await site.stopService();
         await site.serve();
         await installHooks(site.hv1, release);
         await assertLifeCycle(site, 3);
       });
 
-      it('the current service works with earlier agents, and the earlier agent with the current hook', async () => {
+      it('with the current service, a VM keeps its address through migrations between earlier agents, one of which has the current hook', async () => {
         await switchTo(site.hv1, { agent: release, hook: 'new' });
         await assertLifeCycle(site, 4);
       });

@@ -80,7 +80,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     for (const ip of [WEB, DB]) await hv1.ping(ip);
   }
 
-  it('moving a site to ippool finds the address of every VM in a dry run', async () => {
+  it('the dry run in the guide to moving a site to ippool lists the current address of every VM, and allocates nothing', async () => {
     await runBlock(hv1, blocks.shift());
     const [first, second] = await runOnEachHost();
     assert.equal(first.split('\n\n')[0], blocksOf('text')[0]);
@@ -130,7 +130,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     assert.match(await refusal(hv1, 'virsh start vm7'), /exhausted|no free|is full/i);
   });
 
-  it('a moved site can return to its old DHCP server while the guests run', async () => {
+  it('a site that has moved to ippool can switch back to its old DHCP server, and running guests keep their addresses', async () => {
     await runBlock(hv1, blocks.shift());
     await hv1.run(`rm dnsmasq.leases; ${START_OLD_SERVER} --dhcp-hostsfile=$PWD/vms.hosts`);
     await runOnEachHost();

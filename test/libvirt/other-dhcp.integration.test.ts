@@ -37,12 +37,12 @@ describe('a bridge with another DHCP server', { skip: missingHypervisor() }, () 
     assert.doesNotMatch(output, /inside ippool's range/);
   });
 
-  it('doctor passes a bridge with another DHCP server, and names that server', async () => {
+  it('doctor names another DHCP server on the bridge and the two remedies, but does not count it as a failure', async () => {
     assert.match(await diagnoses(), /^unknown: the DHCP server 10\.1\.0\.1 also answers .* → .* --keep-dhcp.* off$/);
     assert.deepEqual(await brokenLinks(host), []);
   });
 
-  it('a bridge with another DHCP server needs no further step after --keep-dhcp', async () => {
+  it('after setup libvirt --keep-dhcp, neither setup nor doctor warns about another DHCP server on the bridge', async () => {
     const output = await ippool('setup libvirt --bridge br0 --keep-dhcp');
     assert.match(output, /The DHCP server 10\.1\.0\.1 keeps serving/);
     assert.doesNotMatch(output, /Warning/);

@@ -64,7 +64,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     await host.run('grep -x dhcp-fqdn /var/lib/libvirt/dnsmasq/lab.conf');
   });
 
-  it('setup libvirt serves IPv4 and IPv6', async () => {
+  it('after setup libvirt with an IPv4 and an IPv6 subnet, a VM gets a DHCP lease and an AAAA record', async () => {
     await host.define({ name: 'web1', nics: nicXml('network', 'lab', mac(1)) });
     await host.run('virsh start web1; virsh autostart web1');
     assert.equal(await host.lease('ippool0', mac(1)), '10.30.0.2');
@@ -129,7 +129,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     await host.machine.until('ippool doctor | grep -E "^ok +Agent +running"');
   });
 
-  it('doctor names a full network on a libvirt host', async () => {
+  it('doctor on a libvirt host reports that a network is full, and that new VMs cannot start', async () => {
     await host.run('ippool network update lab --range 10.30.0.2');
     assert.deepEqual(await brokenLinks(host), ['Addresses: 10.30.0.0/24 is full: new VMs cannot start']);
   });
@@ -177,7 +177,7 @@ describe('ippool setup libvirt with several nodes', { skip }, () => {
 });
 
 describe('ippool setup libvirt without systemd', { skip }, () => {
-  it('without systemd, setup libvirt says what to start, and continues afterwards', async (t) => {
+  it('without systemd, setup libvirt prints each program to start by hand, and completes when it is run again afterwards', async (t) => {
     const host = await Hypervisor.make();
     t.after(() => host.stop());
     await host.run(

@@ -77,7 +77,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     );
   });
 
-  it('new Proxmox guests get their addresses and names with --all-guests', async () => {
+  it('after setup proxmox --all-guests, new VMs and containers get DHCP leases and DNS names', async () => {
     await pve1.run(`${each((guest) => create(guest))}; ${all('start')}`);
     original = await settledOn('pve1');
     await assertLeases(pve1);
@@ -85,7 +85,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
       assert.deepEqual(await pve1.resolve('10.1.0.11', `g${vmid}.vm.test`), [original[index][1]]);
   });
 
-  it('a Proxmox clone is treated as a separate guest, and a template is released', async () => {
+  it('a Proxmox clone gets an address of its own, which is released when the clone becomes a template', async () => {
     await pve1.run(each(({ tool, vmid }) => `${tool} clone ${vmid} ${vmid + 1}`));
     const clones = await settledOn(
       'pve1',
@@ -108,7 +108,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     await pve1.run('pct destroy 302');
   });
 
-  it('ippool follows the live migration of Proxmox VMs, and container restarts on another node', async () => {
+  it('Proxmox VMs keep their addresses through a live migration, and containers through a restart on another node', async () => {
     await pve1.run('qm set 100 --lock migrate; qm set 110 --lock migrate; pct stop 200; pct stop 210');
     await pve2.run('qm start 100 --migratedfrom pve1; qm start 110 --migratedfrom pve1');
     await pve1.run(all('migrate', 'pve2'));

@@ -66,7 +66,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     await unserved(pve2);
   });
 
-  it('Proxmox HA recovers the VM of a failed node', async () => {
+  it('a VM that Proxmox HA moves from a failed node starts on another node with the same address', async () => {
     await pve1.run('systemctl stop ippool-agent; qm migrate 100 pve2');
     await pve2.run('qm start 100');
     await pve1.run('systemctl start ippool-agent');
@@ -85,7 +85,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     await settled('pve2');
   });
 
-  it('Proxmox takes a VM from a host outside the cluster only by force', async () => {
+  it('a Proxmox node starts a VM that is assigned to a host outside its cluster only after ippool force', async () => {
     await pve2.run(`qm stop 100; mv /etc/pve/nodes/pve2/qemu-server/100.conf /etc/pve/nodes/pve1/qemu-server; qm list`);
     await pve1.run(`echo '${members('pve1', ['pve1'])}' > /etc/pve/.members`);
     await assertFails(pve1, 'qm start 100', /belong to host pve2.*ippool force 100/);

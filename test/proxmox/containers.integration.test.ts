@@ -48,7 +48,7 @@ describe(
       assert.equal(await node.run('ip link delete veth200i0; cat ip6'), 'fd00::100\n');
     });
 
-    it('a Proxmox container is released even if most guests are destroyed between two polls', async () => {
+    it('the agent releases the addresses of destroyed Proxmox containers even if most guests vanish between two polls', async () => {
       await node.run([201, 202, 203].map(create).join('\n'));
       await vmsBecome(4);
       await reconciled(node);

@@ -75,7 +75,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await runNextBlock();
   });
 
-  it('a Proxmox node serves a NIC by its VLAN tag, and leaves other tags alone', async () => {
+  it("a Proxmox NIC with a VLAN tag gets an address from that VLAN's network, and a NIC in a VLAN that ippool does not serve gets none", async () => {
     await runNextBlock();
     await node.run(`${create(120, 'bridge=vmbr0,tag=20')} --net1 e1000=${macOf(120, 1)},bridge=vmbr0,tag=30`);
     assert.equal(await node.run('qm start 120'), 'ippool: VM 120 has 10.20.0.100\n');
@@ -83,7 +83,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await node.run('qm stop 120');
   });
 
-  it("ippool sets a Proxmox VM's ipconfig0, and refuses a clone that has inherited it", async () => {
+  it("the Proxmox hookscript writes a VM's address into ipconfig0, and refuses to start a clone that has inherited that address", async () => {
     await runNextBlock();
     assert.match(await node.run('qm config 101'), /^nameserver: 10\.1\.0\.11$/m);
     assert.match(await node.run(`${HOOK} 101 show`), /^VM_NIC0_IP='?10\.1\.0\.101/m);
@@ -99,7 +99,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.doesNotMatch(await node.run('sh older-hook 120 ipconfig 2>&1; qm set 120 --delete ipconfig0'), /warning/);
   });
 
-  it('the hookscript ignores templates and containers without an address, and explains invalid calls', async () => {
+  it('the Proxmox hookscript allocates no address for templates or for containers without IP settings, and explains invalid calls', async () => {
     // The agent reports what it has seen every 30 seconds.
     const allocations = async () =>
       JSON.parse(await node.run('ippool list --json')).map(({ last_seen: _, ...allocation }) => allocation);

@@ -13,7 +13,7 @@ server.listen('/run/ippool-agent/agent.sock');
 `;
 
 it(
-  'an upgrade leaves the guests of a Proxmox vnet alone until setup adopts them',
+  'after an upgrade of ippool, guests in a Proxmox SDN vnet get no addresses until setup adopts them',
   { skip: missingHypervisor() },
   async (t) => {
     const node = await makeNode('pve1');

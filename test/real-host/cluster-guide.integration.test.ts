@@ -257,7 +257,8 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     for (const host of [hv1, hv2]) await knows(host, 'hv1 hv2 hv4');
   });
 
-  it('a node of a three-hypervisor cluster can be upgraded', () => followGuide('Upgrade', 'What differs'));
+  it('the upgrade steps in the cluster guide succeed on a node of a three-hypervisor cluster', () =>
+    followGuide('Upgrade', 'What differs'));
 
   it('the first cluster node can be removed, although the other hosts were given its URL', async () => {
     await followGuide('Remove a node', 'Replace a dead node');
@@ -268,7 +269,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     assert.equal(await complaints(hv2), '');
   });
 
-  it('a cluster returns to a single server with all addresses', async () => {
+  it('setup server --undo on the nodes turns a cluster back into a single server that has all the addresses', async () => {
     for (const host of [hosts.hv4, hv2]) await host.run('ippool setup server --undo');
     for (const host of [hv1, hv2]) await startNewVm(host);
     const listed = await hv1.run(`ippool list --network 10.1.0.0/24 --json | jq -r '.[] | select(.vm_id) | .ip'`);

@@ -59,7 +59,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     assert.equal(await hv1.run(FILES), files);
   });
 
-  it('a server stays a single server if its cluster node does not start', async () => {
+  it('if setup server --cluster fails because etcd cannot run, the server keeps allocating as a single server', async () => {
     await hv1.run(HIDE_ETCD);
     assert.match(flat(await failure(hv1, 'ippool setup server --cluster')), /etcd cannot be run.*repeat the command/);
     await hv1.run(`${ALLOCATE} meanwhile; ${SHOW_ETCD}`);
@@ -91,7 +91,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     );
   });
 
-  it('a node admits only members to etcd, and adds a new address to its certificate without a restart', async () => {
+  it("a cluster node's etcd rejects clients without a member certificate, and its certificate covers a new IP address without a restart", async () => {
     const members = 'curl --http1.1 --fail --cacert /etc/ippool/server-ca.pem';
     await failure(hv1, `${members} https://10.1.0.11:7380/members`);
     await failure(hv1, `${members} https://127.0.0.1:8380/version`);
@@ -104,7 +104,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     await hv1.run(`systemctl restart ippool; ${READY}`);
   });
 
-  it("a failed join keeps no copy of the CA's key, and can be repeated", async () => {
+  it("a failed attempt to join a cluster keeps no copy of the CA's key on the machine, and the same command succeeds later", async () => {
     const join = `ippool setup server --join ${await hv1.run('ippool cluster invite hv2 --quiet')}`.trim();
     await hv2.run(`cp /srv/etcd/usr/bin/etcd /usr/bin; ${HIDE_ETCD}`);
     assert.match(flat(await failure(hv2, join)), /etcd cannot be run.*same nodes as before/);
@@ -118,7 +118,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     assert.match(flat(await failure(hv2, 'dpkg --remove ippool')), /is a node.*setup server --undo/);
   });
 
-  it("a node's machine boots without a quorum or its address, and the node rejoins by itself", async () => {
+  it('a cluster node that reboots without its IP address starts its services, and rejoins the cluster by itself once the network is up', async () => {
     await hv1.reboot();
     await hv1.run('systemctl is-active ippool | grep -x active; systemctl is-active ippool-agent | grep -x active');
     assert.match(await failure(hv1, READY), /503/);

@@ -85,7 +85,7 @@ describe('the hypervisor that survives the host of the service', { skip: missing
     assert.match(await failure(hv1, 'virsh start --paused web1'), /belong to host hv2/);
   });
 
-  it('a cluster without a quorum is recovered on its surviving node', async () => {
+  it("the manual's recovery steps turn the surviving node of a cluster that has lost its quorum into a single server that starts new VMs", async () => {
     await hv2.run('ippool setup server --cluster');
     await hv1.run(await hv2.run('ippool cluster invite hv1'));
     const recovery = scriptBelow('A cluster without a quorum');

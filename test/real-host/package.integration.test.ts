@@ -85,7 +85,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     await host.run('virsh destroy web1');
   });
 
-  it('the port filter turns off cleanly, and is enforced again only if no guest would be cut off', async () => {
+  it("setup --filter off removes the port filter's rules, and setup --filter enforce is refused if it would block a running guest", async () => {
     const SETUP = 'ippool setup libvirt --filter';
     await host.run(`${SETUP} off`);
     assert.doesNotMatch(
@@ -118,7 +118,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.equal(await lease(host, 1, 'virbr0'), ip);
   });
 
-  it('the installed package serves guests on a bridge', async () => {
+  it('with the Debian package installed, setup libvirt --bridge gives a guest on that bridge a DHCP lease from the chosen range', async () => {
     await host.run(LATE_BRIDGE);
     await host.until('ip route | grep "default via 10.1.0.1"');
     assert.match(await host.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199'), /firewall.* 67/);
@@ -212,7 +212,7 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     await host.run('cmp /etc/libvirt/hooks/qemu.d/ippool /usr/lib/ippool/config/libvirt/hook.sh');
   });
 
-  it('after an upgrade, doctor names the network that needs a restart for IPv6', async () => {
+  it('after an upgrade, doctor reports the outdated IPv6 and host name settings of libvirt and dnsmasq, and setup libvirt corrects them', async () => {
     assert.match(
       await complaints(host),
       /^libvirt: .* ask DHCP for their IPv6 addresses → run: ippool setup libvirt\ndnsmasq: .* host names → run: ippool setup libvirt$/,
@@ -237,14 +237,14 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     await host.run('umount /var/backups');
   });
 
-  it('a second package upgrade needs no token, and starts nothing that was stopped', async () => {
+  it('a later upgrade of the Debian package restarts the service without a token, and does not start an agent that was stopped', async () => {
     const invocation = await host.run('systemctl stop ippool-agent; systemctl show -P InvocationID ippool');
     await host.run('dpkg --install /srv/ippool.deb; systemctl is-active ippool');
     assert.notEqual(await host.run('systemctl show -P InvocationID ippool'), invocation);
     await failure(host, 'systemctl is-active ippool-agent');
   });
 
-  it('removing the package stops the configured service', async () => {
+  it('removing the Debian package stops all ippool units, and leaves the data in place', async () => {
     await host.run(`virsh destroy vm1; virsh destroy vm2; ippool setup libvirt --undo; systemctl is-active ippool`);
     assert.match(await failure(host, 'apt remove --yes ippool'), /hooks need the package[^]*hooks\/lxc/);
     await host.run('rm /etc/libvirt/hooks/lxc; apt remove --yes ippool; ls /var/lib/ippool/journal-*');

@@ -85,7 +85,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     await assertUndisturbed();
   });
 
-  it('two hypervisors serve their VMs under --filter enforce, including a guest that boots', async () => {
+  it('with the port filter set to enforce, the VMs of two hypervisors still get their leases, and a newly booted guest answers a ping', async () => {
     for (const host of [hv1, hv2]) await host.run('ippool setup libvirt --filter enforce');
     await assertServed();
     await startGuest(hv2, 'web1', mac(30));
@@ -127,7 +127,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     assert.equal(await hv1.run(invocations), former);
   });
 
-  it('a package upgrade copies old data once if the service starts between unpacking and configuring', async () => {
+  it('a package upgrade backs up the data in its old format once, even if the service starts between unpacking and configuring', async () => {
     const old = '/usr/lib/ippool/node /srv/old/bin/ippool';
     await hv2.run(`${old} network add 10.9.0.0/24 --db /var/lib/ippool; dpkg --no-triggers --unpack /srv/ippool.deb`);
     // As before each of the restarts of a service that keeps failing.
@@ -159,7 +159,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     await hv1.run('systemctl is-enabled ippool; systemctl is-enabled ippool-backup.timer');
   });
 
-  it('the certificate is renewed and new VMs start with the clock two years ahead', async () => {
+  it('when the clock moves two years ahead, the service renews its TLS certificate, and agents still start new VMs', async () => {
     for (const host of [hv1, hv2]) await host.run(FAKE_CLOCK);
     const expiry = Number(await hv2.run(EXPIRY));
     for (const host of [hv1, hv2]) await host.run('echo +731d > /etc/faketimerc');
@@ -173,7 +173,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     }
   });
 
-  it('setup uses a certificate that was configured by hand beforehand', async () => {
+  it('setup uses a TLS certificate that an operator has already configured in /etc/default/ippool', async () => {
     await hv2.run(String.raw`virsh destroy vm2; ippool setup libvirt --undo; echo +0 > /etc/faketimerc; cd /etc/ippool
       openssl req -x509 -newkey ed25519 -nodes -subj /CN=hv2 -addext subjectAltName=DNS:hv2 -keyout own.key -out own.pem
       chmod a+r own.key; printf 'IPPOOL_HOST=127.0.1.1\nIPPOOL_TLS_CERT=%s\nIPPOOL_TLS_KEY=%s\n' $PWD/own.{pem,key} > /etc/default/ippool
