@@ -84,7 +84,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
   });
   after(() => host.machine.stop());
 
-  it('the agent reports a dynamic DHCP range that overlaps a network', async () => {
+  it('the agent reports a problem if dnsmasq has a dynamic DHCP range of its own inside an ippool network', async () => {
     await dnsmasq('hv1', '--dhcp-range=10.88.0.100,10.88.0.200');
     await host.machine.until(`${api('GET', 'hosts/hv1')} | grep 'dynamic range in 10.88.0.0/24'`);
     await kill('/var/lib/hv1/pid', 'TERM');
@@ -121,7 +121,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     await offers('10.88.0.1 10.88.0.2');
   });
 
-  it('an alias resolves on both hosts, unless a VM has it as its host name', async () => {
+  it("a VM's DNS alias resolves on both hypervisors, unless another VM has that name as its host name", async () => {
     const everywhere = async (name: string, ip: string) => {
       for (const server of ['10.88.0.1', '10.88.0.2'])
         await host.machine.until(

@@ -15,7 +15,7 @@ import { parseLeases } from '../../src/dnsmasq/leases.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 
 describe('the configuration of a dnsmasq', () => {
-  it('dnsmasq counts as serving a subnet only if it has a static range of that size', () => {
+  it("ippool considers a subnet served by dnsmasq only if dnsmasq has a static DHCP range with that subnet's prefix", () => {
     for (const [cidr, range, expected] of [
       ['10.0.0.0/23', '10.0.1.1,static', true],
       ['10.0.0.0/23', 'set:a,10.0.0.0,static,255.255.254.0,1h', true],
@@ -38,7 +38,7 @@ describe('the configuration of a dnsmasq', () => {
     assert.deepEqual(parseConfiguration(['--dhcp-range=a', '-F', 'b', `-C${main}`]).ranges, ['a', 'b', 'c', 'd']);
   });
 
-  it('dnsmasq counts as dynamic in a subnet only if a range of addresses overlaps the subnet', () => {
+  it('ippool detects a dynamic dnsmasq address range that overlaps a subnet, and ignores static, proxy, and non-overlapping ranges', () => {
     const cidr = parseCidr('10.0.1.0/24') ?? assert.fail();
     const dynamic = ['10.0.1.2,10.0.1.9', 'tag:a,set:b,10.0.0.9,10.0.1.0,255.255.0.0,1h'];
     const others = ['10.0.1.0,static,255.255.255.0', '10.0.1.0,proxy,255.255.255.0', '10.0.2.0,10.0.2.9', '::1,::9'];
@@ -48,7 +48,7 @@ describe('the configuration of a dnsmasq', () => {
     );
   });
 
-  it('keeps a local domain from being forwarded, and on request exactly the reverse zones of the subnets', () => {
+  it("the generated dnsmasq configuration keeps queries for a local DNS domain, and on request for the subnets' reverse zones, from going upstream", () => {
     const subnets = ['10.1.2.0/23', '10.2.0.4/31', 'fd00:1::/64'].map((text) => ({ cidr: parseCidr(text)! }));
     const rules = (own: object) => configText('/a', subnets, own).match(/(?<=^(?:local|server)=\/).*(?=\/$)/gm);
     assert.deepEqual([rules({}), rules({ localDomain: 'vm.test' })], [null, ['vm.test']]);
@@ -58,7 +58,7 @@ describe('the configuration of a dnsmasq', () => {
     ]);
   });
 
-  it("libvirt's dnsmasq leaves the pid file and the leases to libvirt, which stores leases as JSON", () => {
+  it("for a dnsmasq that libvirt runs, ippool configures no pid or lease file, and reads the leases from libvirt's JSON", () => {
     assert.doesNotMatch(configText('/a', [], { pidFile: '/b', leasesFile: '/c' }), /pid-file|leasefile/);
     const ipv6 = { 'ip-address': 'fd00::2', iaid: '7', 'client-id': '00:03', 'server-duid': '00:01' };
     const json = JSON.stringify([{ 'ip-address': '10.0.0.2', 'mac-address': '52:54:00:00:00:01' }, ipv6], null, 2);

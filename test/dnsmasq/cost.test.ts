@@ -14,6 +14,6 @@ describe('isReloadCheaper', () => {
     ['a hundred addresses among 20,000 DHCP lines', { names: 20_000, leases: 0, dhcpLines: 20_000, files: 110 }, false],
   ] as const;
   for (const [name, load, expected] of cases)
-    it(`reloading dnsmasq is cheaper than letting it read each changed file: ${String(expected)} for ${name}`, () =>
+    it(`ippool estimates whether one dnsmasq reload is cheaper than reading each changed file: ${String(expected)} for ${name}`, () =>
       assert.equal(isReloadCheaper(load), expected));
 });

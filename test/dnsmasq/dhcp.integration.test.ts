@@ -123,7 +123,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await discover(14, 1), {});
   });
 
-  it('dnsmasq serves a VM that is declared with PUT', async () => {
+  it('dnsmasq leases an address to a VM that is created with PUT /vms, and no longer resolves its name after DELETE', async () => {
     const nics = [{ name: 'eth0', networks: ['default'], mac: macOf(15) }];
     const { ip, warning } = await send('PUT', 'vms/declared', { hostname: 'declared', nics });
     assert.equal(warning, '');
@@ -142,7 +142,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('A', 'twin.vm.test'), ips.slice(4).sort());
   });
 
-  it('dnsmasq serves a large batch of allocations', async () => {
+  it('after a bulk request for 100 allocations, dnsmasq leases the last address and resolves its name', async () => {
     const requests = Array.from({ length: 100 }, (_, index) => {
       const mac = index === 99 ? macOf(29) : 'auto';
       return {
@@ -158,7 +158,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('A', 'batch-99.vm.test'), ['10.88.0.200']);
   });
 
-  it('dnsmasq follows a moved floating address, which has the shortest lease time', async () => {
+  it('dnsmasq leases a floating address for two minutes, and offers it to another VM once the address is moved there', async () => {
     const ip = await allocate('left', 30, { nic: 'vip', floating: true, ip: '10.88.0.100' });
     assert.equal((await discover(30)).lease, '120');
     await allocate('right', 31, { nic: 'vip', floating: true, ip });
@@ -180,7 +180,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual([next.new_ip6_address, next.new_dhcp6_name_servers], [ip, 'fd88::54']);
   });
 
-  it('a new network asks for a dnsmasq restart, and announces no router if it has no gateway', async () => {
+  it('creating a network warns that dnsmasq must be restarted, and guests get no router by DHCP if the network has no gateway', async () => {
     const { warning } = await send('POST', 'networks', {
       name: 'bare',
       cidr: '10.89.0.0/24',
@@ -209,13 +209,13 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     await allocate('far', 55, { network: 'far' });
   });
 
-  it('ippool removes a name that dnsmasq has copied into a lease', async () => {
+  it("a VM's former host name stops resolving even if dnsmasq has copied the name into the VM's lease", async () => {
     assert.match(await host.run(`cat ${DIR}/leases`), / bare /);
     await allocate('bare', 50, { network: 'bare', hostname: 'not valid' }, OF_NAME);
     assert.deepEqual(await host.resolve('A', 'bare'), []);
   });
 
-  it('ippool releases a lease that has outlived a restart of dnsmasq', async () => {
+  it('if an address changes owner while dnsmasq is down, ippool removes the old lease afterwards, so that the new VM gets the address', async () => {
     const ip = await allocate('before', 60);
     assert.equal((await discover(60)).ip, ip);
     await stopDnsmasq();
@@ -237,7 +237,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.equal((await discover(1)).ip, '10.88.0.2');
   });
 
-  it('the service responds with a warning while dnsmasq hangs, and catches up afterwards', async () => {
+  it('an allocation succeeds with a warning while dnsmasq hangs, and the address is served once dnsmasq continues', async () => {
     await host.run(`kill -STOP $(cat ${DIR}/pid)`);
     const output = await host.run(`ippool allocate --vm patient --mac ${macOf(70)} --quiet 2>&1`);
     await host.run(`kill -CONT $(cat ${DIR}/pid)`);

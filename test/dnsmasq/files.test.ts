@@ -84,7 +84,7 @@ describe('several changed files of names', () => {
     ['reach a dnsmasq with few names together', { others: [], count: 90, answers: true }, []],
   ] as const;
   for (const [title, { others, count, answers, ...first }, expected] of cases)
-    it(`changed files with DNS names ${title}`, async (t) => {
+    it(`when ippool writes several files of DNS names for dnsmasq, the writes ${title}`, async (t) => {
       const { dir, open, write } = setUp(t);
       const countFiles = () => readdirSync(join(dir, 'hosts')).length;
       const filesAtEachWait: number[] = [];
@@ -129,13 +129,13 @@ describe('a name that two tenants ask for', () => {
 describe('an alias', () => {
   const ALIAS_OF_A: DnsmasqEntry = { ip: '10.1.0.99', subnet: A, name: 'db', aliases: ['web'] };
 
-  it('an alias is written once after the host name, and only if it is valid', async (t) => {
+  it("dnsmasq's hosts file lists a VM's DNS alias once, after the host name, and omits invalid aliases", async (t) => {
     const { open, write } = setUp(t);
     const aliases = ['WWW', 'www.', 'web', 'deb.debian.org', 'localhost', 'a\n10.0.0.9 b'];
     assert.equal(await write(open([{ ...WEB_OF_A, aliases }])), '10.1.0.2 web www\n');
   });
 
-  it('an alias yields to a host name of the same tenant, and returns afterwards', async (t) => {
+  it("dnsmasq's files drop a VM's DNS alias while another VM of the same tenant has it as its host name, and restore it afterwards", async (t) => {
     const { open, write } = setUp(t);
     const files = open([ALIAS_OF_A]);
     assert.equal(await write(files), '10.1.0.99 db web\n');

@@ -52,12 +52,12 @@ describe('the files of dnsmasq', () => {
     assert.doesNotMatch(optionLines({ ...SUBNET, boot_file: 'bios.0' }), /HTTPClient/);
   });
 
-  it("dnsmasq's files add no second default route", () => {
+  it("dnsmasq's options do not add the gateway as a second default route if the network's routes already include one", () => {
     const lines = optionLines({ ...SUBNET, gateway: '10.0.0.1', routes: [{ to: '0.0.0.0/0', via: '10.0.0.9' }] });
     assert.match(lines, /classless-static-route,0\.0\.0\.0\/0,10\.0\.0\.9\n/);
   });
 
-  it("dnsmasq's files have only static ranges, and none that would keep dnsmasq from starting", () => {
+  it('the generated dnsmasq configuration has only static DHCP ranges, and omits an IPv6 /48, which would keep dnsmasq from starting', () => {
     const text = configText('/a "b"', ['10.0.0.0/23', 'fd00::/64', 'fd01::/48'].map(subnetOf));
     assert.deepEqual(text.match(/^(?:dhcp-range|dhcp-ignore|pid-file)=.*/gm), [
       'pid-file="/a \\"b\\"/pid"',

@@ -17,7 +17,7 @@ function faultsOf(...given: object[]) {
 }
 
 describe('the fault of a name', () => {
-  it('a DNS name that two tenants want is withheld only from the second tenant', () => {
+  it("if VMs of two tenants have the same DNS name, only the second tenant's name is reported as withheld", () => {
     assert.deepEqual(faultsOf({ name: 'web' }, { name: 'web', subnet: BLUE }), [undefined, 'withheld']);
   });
 
@@ -25,7 +25,7 @@ describe('the fault of a name', () => {
     assert.deepEqual(faultsOf({ name: 'db.lab' }), ['withheld']);
   });
 
-  it('a shared host name is reported as a fault, but a shared alias is not', () => {
+  it('two VMs with the same host name are both reported as having a DNS problem, but two VMs with the same alias are not', () => {
     assert.deepEqual(faultsOf({ name: 'web' }, { name: 'WEB' }), ['shared', 'shared']);
     assert.deepEqual(faultsOf({ aliases: ['www'] }, { aliases: ['www'] }), [undefined, undefined]);
   });

@@ -82,7 +82,7 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     assert.equal(await leasedName(11), '');
   });
 
-  it('a host name that equals the domain also resolves with the domain appended', async () => {
+  it("dnsmasq resolves a VM whose host name equals the network's DNS domain, both with and without the domain appended", async () => {
     await declare(16, { hostname: 'vm.test' });
     for (const name of ['vm.test', 'vm.test.vm.test']) assert.deepEqual(await host.resolve('A', name), ['10.88.0.16']);
   });
@@ -97,7 +97,7 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     }
   });
 
-  it("dnsmasq answers the domain's names itself, and still forwards all other names upstream", async () => {
+  it("dnsmasq answers queries for the VMs' DNS names itself, and still forwards all other names upstream", async () => {
     await host.machine.until(`! ${IS_FORWARDED}`);
     const { stdout } = await host.machine.run('busybox nslookup -type=AAAA web1.vm.test 10.88.0.1');
     assert.doesNotMatch(stdout, /NXDOMAIN|REFUSED|SERVFAIL|timed out/);
@@ -109,12 +109,12 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     await host.machine.until(`! ${IS_FORWARDED}`);
   });
 
-  it("the domain's names are forwarded if dnsmasq has its own rule for the domain", async () => {
+  it("dnsmasq forwards queries for the VMs' DNS domain if the operator has given it a --server rule for that domain", async () => {
     await restartDnsmasq('--server=/vm.test/127.0.0.1#5353');
     await host.machine.until(IS_FORWARDED);
   });
 
-  it("a network's domain needs no restart of a dnsmasq with an earlier release's configuration", async () => {
+  it("ippool asks for no dnsmasq restart when a network has a DNS domain and dnsmasq runs with an earlier release's configuration", async () => {
     await host.crash();
     await host.run(`sed -i '/tags.conf/d; /local-names/d' ${DIR}/ippool.conf; rm ${DIR}/tags.conf ${DIR}/local-names`);
     await restartDnsmasq();

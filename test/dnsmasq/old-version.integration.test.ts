@@ -6,7 +6,7 @@ import { Host, missingHost, withLibrariesOf } from './host.ts';
 describe('dnsmasq 2.85', { skip: missingHost() }, () => {
   if (!isCached('dnsmasq-2.85')) return;
 
-  it('dnsmasq 2.85 forgets a name that is replaced or released', async (t) => {
+  it("dnsmasq 2.85 stops resolving a VM's host name when the name is changed or the address is released", async (t) => {
     const host = await Host.make();
     t.after(() => host.machine.stop());
     host.install('dnsmasq', `${withLibrariesOf(cached('dnsmasq'))} ${cached('dnsmasq-2.85')}/usr/sbin/dnsmasq`);

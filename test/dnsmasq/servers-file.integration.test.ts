@@ -27,12 +27,13 @@ describe('a dnsmasq with a servers-file of its own', { skip: missingHost() }, ()
   });
   after(() => host.machine.stop());
 
-  it('dnsmasq starts if it was given its own servers-file while it was running', () =>
+  it('dnsmasq can still be restarted after an operator has added a servers-file option of their own while it was running', () =>
     assertStartsAfter('echo servers-file=/dev/null >> own.conf'));
 
-  it('dnsmasq with its own servers-file starts after ippool writes a file', () => assertStartsAfter(`rm ${CONFIG}`));
+  it("dnsmasq with an operator's own servers-file option still starts after ippool has recreated its configuration file", () =>
+    assertStartsAfter(`rm ${CONFIG}`));
 
-  it('dnsmasq with its own servers-file starts after an old configuration gains a network while stopped', async () => {
+  it("dnsmasq with an operator's own servers-file option still starts after ippool adds a network to an old configuration while it is stopped", async () => {
     await host.machine.until(`! kill $(cat ${DIR}/pid)`);
     await assertStartsAfter(`sed -i '/tags.conf/d; /servers-file/d; /dhcp-range/d' ${CONFIG}`);
     await host.run(DNSMASQ);

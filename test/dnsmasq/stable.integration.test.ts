@@ -120,7 +120,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       assert.equal(await lease6(1), ipv6);
     });
 
-    it('a guest keeps its address when a second is added, another VM is deleted, and everything restarts', async () => {
+    it('dnsmasq keeps leasing the same address to a guest after its NIC gets a second one, another VM is deleted, and ippool and dnsmasq restart', async () => {
       await declare(5, ['b', 'b6']);
       await hasLines(5, 2);
       addresses.set(5, await lease(5));
@@ -149,7 +149,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       assert.match(await lease(5), /^10\.91\./);
     });
 
-    it('a MAC on two bridges gets both addresses, which is reported for IPv4', async () => {
+    it('if one dnsmasq serves the same MAC on two bridges, each guest gets its own address, and ippool reports a conflict only for IPv4', async () => {
       await declare(7, ['default', 'a6']);
       await declare(17, ['c', 'c6'], macOf(7));
       await reported(`${macOf(7)} is on several bridges of one dnsmasq: 10.91.* on br0, 10.93.* on br1`);
@@ -187,7 +187,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       if (isAgent) await startWriter();
     });
 
-    it('a guest keeps an address that the host takes later, which is reported', async () => {
+    it("if the hypervisor configures a VM's address on one of its own interfaces, the VM keeps the address, and ippool reports the conflict", async () => {
       const ip = /"ip":"(.*?)"/.exec(await declare(9, ['default']))?.[1];
       await host.run(`ip address add ${ip}/32 dev idle`);
       await reported(`This host and a VM have the same address: ${ip} .vm9`);

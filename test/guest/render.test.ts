@@ -43,7 +43,7 @@ describe('a guest configuration', () => {
     });
   });
 
-  it('a networkd configuration describes one chosen NIC of the VM', () => {
+  it('generating a networkd configuration for a VM with several NICs requires choosing one NIC, and describes only that NIC', () => {
     refuses('nic', FULL_VM, 'networkd');
     refuses('nic', FULL_VM, 'networkd', { nic: 'eth7' });
     const expected = `[Match]\nMACAddress=${MACS[1]}\nType=ether\n\n[Network]\nAddress=10.2.0.2/25\n\n[Route]\nDestination=10.8.0.0/16\nGateway=10.2.0.1\n`;
@@ -59,7 +59,7 @@ describe('a guest configuration', () => {
     });
   });
 
-  it('a Proxmox guest configuration numbers NICs by position, or by device name', () => {
+  it('a generated Proxmox configuration numbers its ipconfig lines by NIC position, or by a NIC name such as net3', () => {
     const lines = ['ipconfig0: ip=10.1.0.2/24,gw=10.1.0.1,ip6=fd00:1::2/64,gw6=fd00:1::1', 'ipconfig1: ip=10.2.0.2/25'];
     assert.equal(
       textOf(FULL_VM, 'proxmox'),
@@ -68,7 +68,7 @@ describe('a guest configuration', () => {
     assert.match(textOf(simpleVm(null, 'net3'), 'proxmox'), /^ipconfig3: /);
   });
 
-  it('a Proxmox guest configuration has several search domains only if the name has a dot', () => {
+  it("a generated Proxmox configuration lists extra search domains only if the VM's host name has a dot, and otherwise warns", () => {
     const vm = withAddresses({ ...address('10.1.0.2', 24), domain: 'a.test', search_domains: ['b.test'] });
     const short = renderConfig({ ...vm, hostname: 'db1' }, 'proxmox');
     assert.match(short.text, /^searchdomain: a\.test$/m);
@@ -85,7 +85,7 @@ describe('a guest configuration', () => {
     });
   });
 
-  it('a guest configuration omits addresses that may go to another VM, and warns about a lease', () => {
+  it('a generated guest configuration omits replaced, floating, and range addresses, and warns of an address that expires', () => {
     const moving = [
       address('10.1.0.2', 24, { replaced_by: '10.2.0.2', gateway: '10.1.0.1' }),
       address('10.1.0.9', 24, { floating: true }),
@@ -98,7 +98,7 @@ describe('a guest configuration', () => {
     assert.match(warnings.join(), /10\.2\.0\.2 expires at 2030/);
   });
 
-  it("a guest configuration uses a network's default route as the gateway", () => {
+  it("a generated cloud-init configuration takes its gateway from the network's default route rather than from the network's gateway", () => {
     const vm = withAddresses(
       address('fd00:1::2', 64, { gateway: 'fd00:1::1', routes: [{ to: '::/0', via: 'fe80::1' }] }),
     );
@@ -116,7 +116,7 @@ describe('a guest configuration', () => {
       assert.match(renderConfig(vm, format).warnings.join(), /on the link/);
   });
 
-  it('a guest configuration includes the NTP servers, or warns that it does not', () => {
+  it("a generated guest configuration in any format either includes the network's NTP servers or comes with a warning that they are missing", () => {
     const vm = withAddresses(address('10.1.0.2', 24, { ntp_servers: ['10.9.0.123'] }));
     for (const format of ['cloud-init', 'netplan', 'networkd', 'kernel-ip', 'proxmox', 'firecracker', 'env'] as const) {
       const { text, warnings } = renderConfig(vm, format);
@@ -184,7 +184,7 @@ describe('a guest configuration', () => {
     assert.match(renderConfig(withAddresses(four, address('fd01::2', 64)), 'netplan').warnings.join(), /^The MTU 1200/);
   });
 
-  it('a guest configuration refuses NICs that a guest cannot tell apart', () => {
+  it('generating a guest configuration is refused if two NICs have the same MAC or name, or are in different VRFs', () => {
     const [nic] = simpleVm(null).nics;
     refuses('nic', { ...FULL_VM, nics: [nic!, { ...nic!, name: '' }] }, 'netplan');
     refuses('nic', { ...FULL_VM, nics: [nic!, { ...nic!, mac: MACS[1] }] }, 'netplan');

@@ -60,7 +60,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
     for (const [vm, each] of CASES.entries()) {
       // DHCPv6 has no gateways or prefixes, and static files do not depend on the writer.
       for (const consumer of [...(familyOf(each) === 4 ? DHCP : []), ...(isAgent ? [] : STATIC)]) {
-        it(`a guest gets ${each.title} with ${consumer}`, async () => {
+        it(`a guest that is configured by ${consumer} ends up with the expected addresses and routes for ${each.title}`, async () => {
           const { outcome, warnings } = await site.boot(consumer, `vm${vm}`, nicsOf(each, vm));
           const [, differences, warning] = each.except?.find(([consumers]) => consumers.includes(consumer)) ?? [];
           assert.deepEqual(outcome, { ...USUAL, ...each.expected, ...differences });
@@ -79,7 +79,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       });
     }
 
-    it('a guest has two default routes until a NIC is primary, and follows each change of that choice', async () => {
+    it('DHCP gives a default route to both NICs of a guest, or only to the NIC that is currently marked as primary', async () => {
       const routers = async () => [(await site.lease(macOf(20))).router, (await site.lease(macOf(20, 1))).router];
       const choose = (first?: boolean, second?: boolean) =>
         declare(20, [
@@ -100,7 +100,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       assert.deepEqual(await routers(), ['10.5.0.1', '10.6.0.1']);
     });
 
-    it('a guest gets a routed address on which another guest has left a lease', async () => {
+    it("a guest gets a routed address by DHCP even if a deleted VM's lease on that address has not expired", async () => {
       for (const vm of [21, 22]) {
         assert.equal(await declare(vm, [{ networks: ['rented'], ips: ['203.0.113.11'] }]), '');
         await served(`grep -r ${macOf(vm)} dhcp`);
@@ -154,7 +154,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
     });
 
     if (isAgent) {
-      it('a guest gets its own host and another host as DNS resolvers', async () => {
+      it('DHCP gives a guest its own hypervisor and another hypervisor as DNS resolvers, for IPv4 and IPv6', async () => {
         await site.api('PUT', 'hosts/hv2', {
           bindings: [{ networks: ['default', 'v6'] }],
           addresses: ['10.88.0.250', 'fd88::250'],

@@ -99,7 +99,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(await commit(added('micro', '10.200.0.0/24', { subnet_length: 30 }), allocated), []);
   });
 
-  it('the dnsmasq sync touches no file until the pool is loaded', async (t) => {
+  it("the server writes none of dnsmasq's files until it has loaded its data", async (t) => {
     const { dir, sync } = await open(t);
     await sync.served(REQUEST);
     assert.deepEqual(readdirSync(dir), []);
@@ -238,7 +238,7 @@ describe('DnsmasqSync', () => {
     assert.ok(count > 0 && count < 5, `${count} calls`);
   });
 
-  it('the dnsmasq sync returns a problem to every caller, and logs it once', async (t) => {
+  it('if dnsmasq is not running, every waiting request gets a warning, but the server logs it only once', async (t) => {
     const { sync, warnings } = await open(t);
     await sync.start();
     for (const warning of await Promise.all([sync.served(REQUEST), sync.served(REQUEST)]))

@@ -10,7 +10,7 @@ const [FORWARD, REVERSE, REVERSE6] = ['vm.test', '10.in-addr.arpa', '8.8.d.f.ip6
 const DOMAIN = { domain: FORWARD };
 
 describe('updates of BIND', { skip: missingSite() }, () => {
-  it('DNS updates to BIND work as written in the guide', async (t) => {
+  it("the commands in the site DNS guide make ippool publish a VM's records to BIND", async (t) => {
     const site = await Site.make(t);
     const { host } = site;
     await host.run(`mkdir /run/upper /run/work
@@ -33,7 +33,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     assert.equal(await host.run('dig +short @127.0.0.1 web1.vm.test TXT'), '"ippool-owner=site1" "10.88.0.2"\n');
   });
 
-  it('DNS updates to BIND follow every kind of change in the pool', async (t) => {
+  it('ippool keeps the A, AAAA, and PTR records in BIND up to date as allocations and networks change', async (t) => {
     const zones = [FORWARD, 'other.test', REVERSE, REVERSE6];
     const site = await Site.running(t, Object.fromEntries(zones.map((zone) => [zone, OPEN])), 'hmac-sha512');
     await site.serve(zones.join());
@@ -90,7 +90,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     assert.doesNotMatch(site.read('8080.log'), /"level":"?(?:40|warn).*DNS/);
   });
 
-  it("a VM that is named like its domain gets the zone's own name in BIND", async (t) => {
+  it('ippool publishes a VM whose host name equals the DNS domain at the apex of the BIND zone, and removes the record with the VM', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD);
     await site.call('PATCH /networks/default', DOMAIN);
@@ -101,7 +101,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.host.machine.until(`test -z "$(dig +short @127.0.0.1 ${FORWARD} A ${FORWARD} TXT)"`);
   });
 
-  it('DNS updates publish aliases inside the domain, and a PTR record outside it', async (t) => {
+  it("ippool publishes a VM's aliases to BIND inside the network's DNS domain, but a custom PTR name may point outside that domain", async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN, [REVERSE]: OPEN, 'other.test': OPEN });
     const zones = `${FORWARD},${REVERSE},other.test`;
     await site.serve(zones);
@@ -129,7 +129,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     for (const zone of [FORWARD, REVERSE]) await site.expect(zone);
   });
 
-  it('DNS updates warn of a PTR name only if no zone covers its address', async (t) => {
+  it('an allocation with a PTR name gets a warning only if none of the --dns-zones covers its address', async (t) => {
     const site = await Site.running(t, { [REVERSE]: OPEN });
     await site.serve(REVERSE);
     await site.call('POST /networks', { name: 'far', cidr: '192.0.2.0/24' });
@@ -286,7 +286,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     );
   });
 
-  it('DNS updates handle a zone transfer of many messages, and change nothing at a restart', async (t) => {
+  it('after a restart, ippool reads a BIND zone of many transfer messages, and sends no update because the records are unchanged', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD, { network: '10.88.0.0/20' });
     await site.call('PATCH /networks/default', DOMAIN);

@@ -46,7 +46,7 @@ async function start(t: TestContext) {
 }
 
 describe('updates of PowerDNS', { skip: missingSite() || missingProgram(() => cached('powerdns')) }, () => {
-  it('updates to PowerDNS move a name between an alias and a host name', async (t) => {
+  it("in PowerDNS, a name that was one VM's alias points to another VM once that VM takes it as its host name", async (t) => {
     const { site } = await start(t);
     await site.serve(ZONE);
     await site.call('PATCH /networks/default', { domain: ZONE });

@@ -86,7 +86,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.changes, ['+10.200.0.6']);
   });
 
-  it('the DNS updater yields during a zone comparison, and removes nothing that it has not reached', async () => {
+  it('the DNS updater does not block the event loop while it compares a large zone, and sends no change if the zone is already correct', async () => {
     const { dns, state, apply } = setUp();
     const indexes = Array.from({ length: 400 }, (_, index) => index + 1);
     apply(...indexes.map(allocated));
@@ -123,7 +123,7 @@ describe('SiteDns', () => {
     assert.deepEqual([state.sent, state.transfers], [['+vm1.vm.test'], 2]);
   });
 
-  it('the DNS updater sends a change without a transfer, and restores a deleted record in five minutes', async () => {
+  it('the DNS updater sends a new record without a zone transfer, and restores a record that is missing from the zone after five minutes', async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();
     apply(allocated(1));
@@ -134,7 +134,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.sent, ['+vm1.vm.test', '+vm1.vm.test']);
   });
 
-  it('the DNS updater counts the lag from the first change that it could not send', async () => {
+  it("while the DNS server is down, the DNS updater's status shows the time since the first change that it could not send", async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();
     [state.now, state.isDown] = [1000, true];
@@ -211,7 +211,7 @@ describe('SiteDns', () => {
     ['7.0.10.in-addr.arpa', ['-old.vm.test']],
     ['1.10.in-addr.arpa', []],
   ] as const) {
-    it(`the DNS updater removes the last PTR record only in a zone that overlaps a network: ${zone}`, async () => {
+    it(`the DNS updater removes the last leftover PTR record of a reverse zone only if the zone overlaps an ippool network: ${zone}`, async () => {
       const { dns, state } = setUp({ zone });
       const name = `${'1.'.repeat(6 - zone.split('.').length)}${zone}`;
       state.zone = [
@@ -258,7 +258,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.sent, ['+vm1.vm.test']);
   });
 
-  it('the DNS updater lets a host name displace an alias of its own tenant only', async () => {
+  it('the DNS updater gives a name that is in use as an alias to a VM with that host name only if both VMs belong to the same tenant', async () => {
     const { dns, state, apply, tenants } = setUp();
     apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm.test' }));
     tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [], networks: [['lab', 0]], ...COMMON });

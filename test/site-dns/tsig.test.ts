@@ -51,7 +51,7 @@ describe('the signature of a DNS response', () => {
     assert.match(String(verify(TRANSFER, { id: 2 })), /invalid signature/);
   });
 
-  it('a TSIG signature is required on the last message', () => {
+  it('a DNS zone transfer is rejected if its last message has no TSIG signature', () => {
     assert.match(String(verify([...TRANSFER.slice(0, 2), Buffer.alloc(12)])), /without a signature/);
   });
 
@@ -62,7 +62,7 @@ describe('the signature of a DNS response', () => {
     assert.match(withUnsigned(100), /without a signature/);
   });
 
-  it('TSIG verification reports clocks that differ', () => {
+  it('TSIG verification of a DNS response reports BADTIME if the clocks of ippool and the DNS server are more than five minutes apart', () => {
     assert.match(String(verify([BAD_TIME], { signedAt: EARLIER, receivedAt: EARLIER })), /BADTIME/);
     assert.match(String(verify(TRANSFER, { receivedAt: NOW + 301_000 })), /BADTIME/);
   });
@@ -73,7 +73,7 @@ describe('the signature of a DNS response', () => {
     ['half a message', Buffer.from([0, 12, 0]), /closed the connection/],
   ];
   for (const [name, bytes, message] of RESPONSES) {
-    it(`a TSIG signature cannot be replaced by ${name}`, async (t) => {
+    it(`a DNS update fails if the server answers with ${name} instead of a response with a valid TSIG signature`, async (t) => {
       const listener = createServer((socket) => socket.once('data', () => socket.end(bytes))).listen(0, '127.0.0.1');
       t.after(() => listener.close());
       await once(listener, 'listening');
