@@ -61,7 +61,7 @@ describe("an etcd member with certificates from the service's CA", { skip: missi
     assert.equal(statSync(join(data_dir, 'member.pem')).mode & 0o777, 0o600);
   });
 
-  it("an etcd member accepts its node, but not a client with no certificate or the API's certificate", async (t) => {
+  it("a cluster node's etcd accepts that node's client certificate, but not a client with no certificate or with the API's certificate", async (t) => {
     const { ports, authorityDir } = await startMember(t, Date.now);
     const canRead = async (tls: Tls) => {
       const client = new EtcdClient({ endpoints: [`https://127.0.0.1:${ports[1]}`], tls, now: Date.now });

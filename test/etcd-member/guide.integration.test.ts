@@ -14,7 +14,7 @@ describe('the guide to a cluster', { skip: missingEtcd() || missingMachine() }, 
     return lines;
   };
 
-  it('the cluster guide starts one node', async (t) => {
+  it("the cluster guide's commands for one node start a cluster that becomes ready and allocates an address", async (t) => {
     const machine = await made(t);
     await follow(machine, steps('One node'));
     await machine.until(ready(8080));
@@ -22,7 +22,7 @@ describe('the guide to a cluster', { skip: missingEtcd() || missingMachine() }, 
     await allocate(machine, 8080);
   });
 
-  it('the cluster guide starts three nodes, adds a fourth, and removes it', async (t) => {
+  it("the cluster guide's commands start three nodes, add a fourth, and remove it again", async (t) => {
     const machine = await made(t);
     await follow(machine, steps('Three nodes'));
     for (const port of [8081, 8082, 8083]) await machine.until(ready(port));

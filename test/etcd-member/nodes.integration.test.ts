@@ -144,7 +144,7 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
     assert.equal((await nodes.status(1)).nodes.length, 3);
   });
 
-  it('cluster nodes restart with their data', async () => {
+  it('a cluster node that is started again serves the existing allocations', async () => {
     await nodes.start(3);
     const allocation = await nodes.call(3, 'GET', '/ip/vm-a');
     assert.equal(allocation.status, 200);

@@ -78,7 +78,7 @@ describe('a cluster that setup has made', { skip }, () => {
     discard(home);
   });
 
-  it('a lost quorum is explained in the same words everywhere', async (t) => {
+  it("status, why, cluster status, doctor, and a refused VM start all explain a cluster's lost quorum in the same sentence", async (t) => {
     const host = new Hypervisor(t, 'hv2', nodes.node(2).url, { token, dnsmasqOf: withoutProcess });
     Object.assign(host.settings, { ca_file: caFile });
     mkdirSync(host.settings.state_dir);
@@ -118,27 +118,36 @@ describe('a cluster that setup has made', { skip }, () => {
       }
     };
 
-    await t.test('a node that has lost its peers explains the lost quorum', async () => {
-      await nodes.kill(1, 3);
-      const { term } = await clientOf(2).cluster.status();
-      await expectSentence(0);
-      assert.equal((await clientOf(2).cluster.status()).term, term, 'a higher term would force an election later');
-    });
+    await t.test(
+      'on a node whose two peers are down, status, why, and doctor explain that the cluster has lost its quorum',
+      async () => {
+        await nodes.kill(1, 3);
+        const { term } = await clientOf(2).cluster.status();
+        await expectSentence(0);
+        assert.equal((await clientOf(2).cluster.status()).term, term, 'a higher term would force an election later');
+      },
+    );
 
-    await t.test('a node that has booted alone explains the lost quorum', async () => {
-      await nodes.kill(2);
-      await nodes.boot(2);
-      await expectSentence(75);
-      // Without an answer from the service, doctor connects to the member, which never completes the handshake.
-      const server = `unix:${join(home, 'missing.sock')}`;
-      assert.equal((await ippool('doctor', '--cluster', '--config', configOf(2), '--server', server)).code, 1);
-    });
+    await t.test(
+      'on a cluster node that has booted without its peers, status, why, and doctor explain that the cluster has lost its quorum',
+      async () => {
+        await nodes.kill(2);
+        await nodes.boot(2);
+        await expectSentence(75);
+        // Without an answer from the service, doctor connects to the member, which never completes the handshake.
+        const server = `unix:${join(home, 'missing.sock')}`;
+        assert.equal((await ippool('doctor', '--cluster', '--config', configOf(2), '--server', server)).code, 1);
+      },
+    );
 
-    await t.test('the cluster serves again once the other nodes are back', async () => {
-      await Promise.all([nodes.boot(1), nodes.boot(3)]);
-      await isComplete();
-      assert.notEqual(await host.boot(2), address);
-    });
+    await t.test(
+      'a cluster that had lost its quorum gives a new VM an address once the other nodes are back',
+      async () => {
+        await Promise.all([nodes.boot(1), nodes.boot(3)]);
+        await isComplete();
+        assert.notEqual(await host.boot(2), address);
+      },
+    );
   });
 
   // Go never uses a proxy for loopback addresses, so only the environment can show this.
@@ -147,7 +156,7 @@ describe('a cluster that setup has made', { skip }, () => {
     assert.deepEqual([/PATH=/.test(environment), /proxy=/i.test(environment)], [true, false]);
   });
 
-  it("a cluster with a full database waits until the manual's remedy has freed space", async () => {
+  it("a node that starts while etcd's database is full waits, and allocates again after the manual's commands have freed space", async () => {
     const manual = readFileSync('docs/operate/etcd.md', 'utf8');
     const [, variables, remedy] = /((?:export ETCDCTL.*\n)+)([^`]*)/.exec(manual)!;
     const runOn = (id: number, script: string) => {

@@ -41,7 +41,7 @@ describe('the status of a cluster', { skip: missingEtcd() }, () => {
   const apiNodes = (...ids: number[]) =>
     ids.map((id) => `Node ${id}: ${nodes.node(id).url}  ippool ${packageVersion()}`);
 
-  it('cluster status lists members and API nodes in order', async () => {
+  it('ippool cluster status prints the etcd members and the API nodes of a healthy cluster in the order of their IDs', async () => {
     await until('all are registered and healthy', async () => {
       const { clients, members } = await nodes.status(2);
       return clients.length === 3 && members.every(({ healthy }) => healthy);

@@ -56,7 +56,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     assert.ok(await ask(`https://${address}`, { tls: { ca, cert, key }, timeoutMs: LIMIT_MS }));
   });
 
-  it('a cluster with certificates can add another node', async () => {
+  it('a node that is added to a cluster with TLS certificates starts and serves the existing allocations', async () => {
     const [port = 0] = await freePorts(1);
     const addr = `127.0.0.1:${port}`;
     await until('etcd accepts a new member', async () => {
@@ -76,7 +76,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     assert.match(last, /^ippool: /);
   };
 
-  it('a node reports invalid certificate files', async () => {
+  it('a node refuses to start with invalid or mismatched etcd certificate files, and names the flag at fault', async () => {
     const { ca, cert, key } = files;
     const other = makeCertificates(join(folder, 'other'));
     const away = ['--etcd', 'https://127.0.0.1:1'];
@@ -93,7 +93,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     );
   });
 
-  it('a node promptly reports whose certificate is rejected, and names the setting', async () => {
+  it('if TLS to etcd fails, a starting node exits with an error that names --etcd-ca or --etcd-cert, depending on whose certificate was rejected', async () => {
     const { ca, cert, key } = files;
     const other = makeCertificates(join(folder, 'stranger'));
     const to = ['--etcd', `https://${memberClientAddress(readClusterFile(join(nodes.dataDir(1), 'cluster.json')))}`];

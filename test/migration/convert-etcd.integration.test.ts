@@ -69,7 +69,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
   const WHOLE = { allocations: ALLOCATIONS, events: EVENTS };
   const keysAt = async (prefix: string) => (await site.gateway.range(prefix)).entries;
 
-  it('the legacy etcd conversion resumes after a crash at any write, and nothing reads partial data', async (t) => {
+  it("converting etcd's legacy layout resumes after a crash at any write, and nothing reads partial data", async (t) => {
     let crashes = 0;
     for (; ; crashes++) {
       const prefix = await legacyPrefix();
@@ -84,7 +84,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.equal(crashes, 7, 'two marks, the first segment, the state, the history, its index, and the snapshot');
   });
 
-  it('the legacy etcd conversion resumes after kill -9 of the server', async (t) => {
+  it("converting etcd's legacy layout resumes after kill -9 of the server", async (t) => {
     const prefix = await legacyPrefix();
     const recorded = recordedOf(LEGACY, 'etcd');
     const args = ['--etcd', site.etcd.endpoints.join(), '--etcd-prefix', prefix];
@@ -106,7 +106,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     await assertSameAnswers(recorded, args);
   });
 
-  it('another node can take over the legacy etcd conversion at any of its writes', async (t) => {
+  it("another node can take over the conversion of etcd's legacy layout at any of its writes", async (t) => {
     for (let at = 0; at < 7; at++) {
       const prefix = await legacyPrefix();
       const overtaken = intercepted(t, (nth) => (nth === at ? convert(site.client(t), prefix) : undefined));
@@ -149,7 +149,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await keysAt(`${prefix}fence/`), []);
   });
 
-  it('the legacy etcd conversion keeps the order of a history of several pages', async (t) => {
+  it("converting etcd's legacy layout keeps the order of a history with thousands of events", async (t) => {
     const prefix = await legacyPrefix([['head', '5000']]);
     const events = Array.from({ length: 4500 }, (_, at) => ({ type: 'reservation_removed', network: 'n', at }));
     const puts = events.map((event) => ({
@@ -172,7 +172,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     ['a key of the history is damaged', 'ev/ffffffffffff/a/b/c', 'data_corrupt', /ev\/ffffffffffff/],
   ] as const;
   for (const [what, key, code, message] of refusals) {
-    it(`the legacy etcd conversion changes nothing if ${what}`, async (t) => {
+    it(`converting etcd's legacy layout changes nothing if ${what}`, async (t) => {
       const prefix = await legacyPrefix([...KEYS, [key, '{']]);
       const keys = await keysAt(prefix);
       await assert.rejects(convert(site.client(t), prefix, 10_000), { code, message });

@@ -46,7 +46,7 @@ describe('a migration from etcd', { skip: missingEtcd() }, () => {
     );
   }
 
-  it('a migration from etcd reads everything while no node runs', async (t) => {
+  it('ippool migrate copies the allocations out of etcd if no cluster node runs meanwhile', async (t) => {
     const { allocations } = await moving(t, 'quiet', () => Promise.resolve());
     assert.equal(allocations, 1);
   });

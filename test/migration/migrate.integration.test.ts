@@ -74,13 +74,13 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     assert.ok(stderr.includes(source));
   });
 
-  it('ippool migrate refuses an empty prefix, and creates no folder', async () => {
+  it('ippool migrate refuses a source without data, whether an etcd prefix or a folder, and creates no folder', async () => {
     const { code } = await back(join(folder, 'none'), '--etcd-prefix', '/nothing/');
     assert.equal(code, 78);
     assert.equal((await there(join(folder, 'none'))).code, 78);
   });
 
-  it('a later migration includes the changes that the cluster has made since', async () => {
+  it('ippool migrate from etcd is refused while a node runs, and afterwards includes the allocations that the node has made', async () => {
     const args = ['--etcd', etcd.endpoints.join(','), '--node-id', 'a'];
     const server = await startServer({ args });
     const ippool = new Client({ server: server.url });
@@ -134,7 +134,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     assert.deepEqual(JSON.parse(stdout), moved);
   });
 
-  it('ippool migrate starts over only in the folder of an interrupted migration', async () => {
+  it('ippool migrate overwrites a target folder that an interrupted migration left, but not one that a server has written to', async () => {
     const prefix = ['--etcd-prefix', '/broken/'];
     const folderOf = join(folder, 'broken');
     assert.equal((await there(source, ...prefix)).code, 0);
@@ -156,7 +156,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     );
   });
 
-  it('ippool migrate does not affect a cluster whose prefix begins with the same path', async () => {
+  it('ippool migrate into an etcd prefix leaves the data of another cluster under a nested prefix intact', async () => {
     const args = ['--etcd', etcd.endpoints.join(','), '--etcd-prefix', '/outer/inner/', '--node-id', 'a'];
     const server = await startServer({ args });
     const ippool = new Client({ server: server.url });

@@ -76,7 +76,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.deepEqual(await rows('two'), [counts]);
   });
 
-  it('nodes continue on state migrated to PostgreSQL, which checks their changes against that state', async () => {
+  it('after a migration to PostgreSQL, a node serves the migrated allocations, and refuses to allocate their addresses again', async () => {
     const server = await node('one');
     const { ip, allocations } = new Client({ server: server.url });
     const taken = await ip.get('vm-1');
