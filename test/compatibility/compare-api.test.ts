@@ -82,12 +82,12 @@ describe('apiBreaks', () => {
     });
   }
 
-  it('the API comparison reports a removed route, and accepts a new one', () => {
+  it('the API compatibility check reports a removed route, and accepts a new one', () => {
     const operation = { parameters: {}, responses: {}, errors: [], headers: [] };
     assert.deepEqual(apiBreaks({ 'GET /a': operation }, { 'GET /b': operation }), ['GET /a is gone']);
   });
 
-  it('the API comparison reports a parameter that is removed or newly required', () => {
+  it('the API compatibility check reports a parameter that is removed or newly required', () => {
     const parameters = (name: string, required = false) => ({
       parameters: [{ name, in: 'query', required, schema: text }],
     });
@@ -95,11 +95,11 @@ describe('apiBreaks', () => {
     assert.deepEqual(breaksOf({}, parameters('a', true)), ['parameters.query a became required']);
   });
 
-  it('the API comparison reports a body that became required', () => {
+  it('the API compatibility check reports a request body that has become required', () => {
     assert.deepEqual(breaksOf({}, { requestBody: { ...json(text), required: true } }), ['body became required']);
   });
 
-  it('the API comparison reports a removed status or header', () => {
+  it('the API compatibility check reports a removed response status or header', () => {
     const error = json({ $ref: '#/components/schemas/Error' });
     const old = { responses: { 204: { headers: { ETag: {} } }, 409: error } };
     assert.deepEqual(breaksOf(old, { responses: { 200: {}, 404: error } }), [
@@ -109,7 +109,7 @@ describe('apiBreaks', () => {
     ]);
   });
 
-  it('the API comparison refuses a schema that it cannot compare', () => {
+  it('the API compatibility check refuses a schema that it cannot compare', () => {
     assert.throws(() => breaksOf({}, { requestBody: json({ allOf: [] }) }), /cannot compare schemas with allOf/);
   });
 });

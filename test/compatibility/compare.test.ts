@@ -7,7 +7,7 @@ describe('missingFrom', () => {
   const recorded = { list: { exit: 0, flags: ['--vm', '--tag'], columns: ['IP', 'VM'] } };
   const after = (change: object) => missingFrom(recorded, { list: { ...recorded.list, ...change }, added: {} });
 
-  it('the output comparison accepts new keys, new or reordered items, and columns at the end', () => {
+  it('the compatibility check of CLI output accepts new keys, new or reordered list items, and new columns at the end', () => {
     assert.deepEqual(after({ labels: [], flags: ['--tag', '--nic', '--vm'], columns: ['IP', 'VM', 'NIC'] }), []);
   });
 
@@ -20,7 +20,7 @@ describe('missingFrom', () => {
   it('the compatibility check of CLI output reports a changed value', () =>
     assert.deepEqual(after({ exit: 1 }), ['list > exit changed from 0 to 1']));
 
-  it('the output comparison reports a list that became something else', () => {
+  it('the compatibility check of CLI output reports a list that has become an object', () => {
     assert.deepEqual(after({ flags: {} }), ['list > flags changed from ["--vm","--tag"] to {}']);
   });
 
@@ -41,15 +41,15 @@ describe('newTypes', () => {
     ]);
   });
 
-  it('the type comparison reports a list that became an object', () => {
+  it('the compatibility check of JSON types reports a list that has become an object', () => {
     assert.deepEqual(between({ tags: [] }, { tags: {} }), ['types > report > .tags may now be object']);
   });
 
-  it('the type comparison accepts new fields, null, and fewer types', () => {
+  it('the compatibility check of JSON types accepts new fields, null values, and a field that has fewer types than before', () => {
     assert.deepEqual(between([{ a: 1, b: null }, { a: '2' }], [{ a: 1, b: 1, c: '' }, { a: null }]), []);
   });
 
-  it('the type comparison reports a request that no longer succeeds', () => {
+  it('the compatibility check of JSON types reports a request that no longer succeeds', () => {
     assert.deepEqual(newTypes({ report: {} }, {}), ['types > report is gone']);
   });
 });

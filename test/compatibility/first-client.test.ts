@@ -16,7 +16,7 @@ describe('the details of an audit entry', () => {
     ['a script without a limit', '', {}, 'string'],
   ] as const;
   for (const [who, query, changes, type] of cases) {
-    it(`an audit entry's details are of the type ${type} for ${who}`, async () => {
+    it(`GET /audit returns the details of an entry as the JSON type ${type} for ${who}`, async () => {
       const { handler } = await createTestApp();
       await request(handler).post('/api/v1/ip/allocate').send({ vm_id: 'vm-1' }).expect(201);
       const headers = Object.entries({ ...HEADERS, ...changes }).filter(([, value]) => value !== undefined);

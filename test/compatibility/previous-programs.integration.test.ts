@@ -71,7 +71,7 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
       await withServer(CURRENT, ['--memory'], ({ url }) => provision(new exported.Client({ server: url }), exported));
     });
 
-    it('an earlier server keeps internal labels when the current CLI imports a column of labels', async () => {
+    it("importing a label column with the current CLI into a server of an earlier release keeps the allocation's internal labels", async () => {
       await withServer(previous(), ['--memory'], async ({ url }) => {
         const { allocations } = new Client({ server: url });
         const labels = { 'ippool/nic': '0' };
@@ -83,7 +83,7 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
       });
     });
 
-    it('an earlier server records an address outside the range for the current setup command', async () => {
+    it("the current setup command can record an address outside a network's allocation range on a server of an earlier release", async () => {
       await withServer(previous(), ['--memory'], async ({ url }) => {
         const client = new Client({ server: url });
         for (const [prefix, hasRanges] of [

@@ -14,7 +14,7 @@ const DANGER = /anyone who can connect to 0\.0\.0\.0 can change everything/;
 const ALL = ['--host', '0.0.0.0'];
 
 describe('a service without a token that others can reach', () => {
-  it('an exposed service without a token still starts after an upgrade, and warns', async (t) => {
+  it('a service with data from an earlier release still starts on all interfaces without a token, and logs a warning', async (t) => {
     const data = join(dir, 'earlier');
     cpSync(fileURLToPath(new URL('../store/journal/fixture-v5', import.meta.url)), data, { recursive: true });
     const server = await startServer({ args: ['--data', data, ...ALL] });
@@ -33,7 +33,7 @@ describe('a service without a token that others can reach', () => {
     t.after(() => server.kill('SIGKILL'));
   });
 
-  it('a new service without a token does not start exposed, unless explicitly told to', async (t) => {
+  it('a new service without a token refuses to listen on all interfaces, unless --insecure-no-auth is given', async (t) => {
     const data = ['--data', join(dir, 'new')];
     for (let times = 0; times < 2; times++) {
       const { code, stderr } = await runCli(['serve', '--port', '0', ...data, ...ALL]);
@@ -45,7 +45,7 @@ describe('a service without a token that others can reach', () => {
     assert.match(server.stdout(), DANGER);
   });
 
-  it('a new service can start exposed if --admin-token-file provides the first token', async (t) => {
+  it('a new service listens on all interfaces and requires authentication if --admin-token-file provides the first token', async (t) => {
     const file = join(dir, 'secret');
     const secret = 'a'.repeat(64);
     writeFileSync(file, `${secret}\n`);

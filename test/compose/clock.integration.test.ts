@@ -20,7 +20,7 @@ interface Lease {
 }
 
 describe('a server on a machine that boots in 1970', () => {
-  it('a server that boots in 1970 warns, and keeps a lease and a reservation when the clock is set', async (t) => {
+  it('a server that boots with its clock at 1970 warns, and keeps a lease and a reservation when the clock jumps to the present', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-clock-'));
     t.after(() => rmSync(folder, { recursive: true, force: true }));
     const isSet = join(folder, 'is-set');

@@ -47,7 +47,7 @@ describe('a change through the API', () => {
   const change = { gateway: address('172.16.0.9'), excluded: [range('172.16.0.7')], strategy: 'random' } as const;
   const changed = { gateway: '172.16.0.9', excluded: ['172.16.0.7'], strategy: 'random' };
 
-  it('a network change through the API takes precedence over unchanged flags, and the log says so', () => {
+  it('a network setting changed through the API survives a restart with the same serve flags, and the log says that the flags have no effect', () => {
     const site = restarts();
     site.start(flags);
     site.change(change);
@@ -113,12 +113,12 @@ describe('--network at a later start', () => {
 });
 
 describe('the network of serve', () => {
-  it('serve accepts a default network that has been enlarged since the first start', () => {
+  it('serve accepts the old or the new CIDR in --network after the default network has been enlarged', () => {
     start('10.0.0.0/23', '10.0.0.0/24').accept(ORIGIN, false);
     start('10.0.0.0/23', '10.0.0.0/23').accept(ORIGIN, false);
   });
 
-  it('serve cannot replace its default network with another network', () => {
+  it('serve refuses to start if --network names a different network than the default network in its data', () => {
     for (const network of ['10.1.0.0/24', '10.0.0.0/22', 'fd00::/64']) {
       assert.throws(() => start('10.0.0.0/23', network).accept(ORIGIN, false), { code: 'data_mismatch' });
     }
@@ -141,7 +141,7 @@ describe('the network of serve', () => {
     );
   });
 
-  it('the default network may be a loopback network only in existing data', () => {
+  it('serve refuses a loopback range as its default network, unless the data folder already exists', () => {
     const check = (data: string) =>
       new DefaultNetwork({ ...OFFLINE, memory: false, data, network: cidr('127.0.0.0/24') }, new AddressSpace()).check(
         ORIGIN,

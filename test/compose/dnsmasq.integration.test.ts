@@ -176,7 +176,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual([dhcp(), hosts()], [[`${A} 10.1.0.2`], ['10.1.0.2 web']]);
   });
 
-  it('serve --dnsmasq removes an allocation that has expired', async (t) => {
+  it("serve --dnsmasq removes an address from dnsmasq's files when its allocation expires", async (t) => {
     const { allocate, dhcp, dir, tickUntil } = await serve(t);
     await allocate({ vm_id: 'a', mac: A, ttl: 60 }).expect(201);
     assert.deepEqual(dhcp(), [`${A} 10.0.0.2,2m`]);

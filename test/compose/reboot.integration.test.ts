@@ -58,7 +58,7 @@ describe('a VM that stops and starts again', () => {
     );
   });
 
-  it('a stopped VM keeps its address while other VMs are redeployed', async (t) => {
+  it('stopped VMs get their former addresses back although as many new VMs have started in the meantime', async (t) => {
     const { start, stop, call } = await serve(t, '--memory', '--strategy', 'lowest');
     const [old, next] = [named('old', 60), named('next', 60)];
     const before = await start(old);
@@ -83,7 +83,7 @@ describe('a VM that stops and starts again', () => {
     assert.equal((await call('POST', 'ip/allocate', { vm_id: 'vm-4' })).status, 503);
   });
 
-  it("--sticky 0 gives a restarted VM a different address, and --cooldown reserves a stopped VM's address for that VM", async (t) => {
+  it("with --sticky 0, a restarted VM does not get its former address back, and --cooldown keeps a stopped VM's address from other VMs", async (t) => {
     const off = await serve(t, '--memory', '--sticky', '0');
     const [first] = await off.start(['a']);
     await off.stop(['a']);

@@ -26,6 +26,6 @@ describe('formatOfEvent', () => {
     [9, { type: 'network_removed', kept: { events: [ROUTED] } }],
     [10, { type: 'reservation_added', kind: 'user' }],
   ] as const)
-    it(`storing the event ${JSON.stringify(event)} requires format ${format}`, () =>
+    it(`the oldest storage format that can hold the event ${JSON.stringify(event)} is format ${format}`, () =>
       assert.equal(formatOfEvent(event), format));
 });

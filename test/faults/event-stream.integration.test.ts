@@ -12,7 +12,7 @@ const KILLS = 3;
 
 describe('a server that is killed with SIGKILL', () => {
   // About 5 s: three starts, and a server looks for webhooks every 0.5 s.
-  it('across SIGKILL, a stream gets each event once, and a webhook at least once and in order', async (t) => {
+  it('although the server is killed repeatedly, an event stream client gets each event once, and a webhook at least once and in order', async (t) => {
     // Hooks run in this order. The check of the journal needs the files of a late compaction, so the folder must go last.
     t.after(() => server.kill('SIGKILL'));
     const allow = ['--webhook-allow', '127.0.0.1'];

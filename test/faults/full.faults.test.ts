@@ -43,7 +43,7 @@ describe(
       });
     });
 
-    it('the server allocates as long as it can when there is no space to compact', async (t) => {
+    it("the server keeps allocating addresses if the disk has room for the journal but not for a compaction's snapshot", async (t) => {
       const disk = await smallDisk(t, '256k');
       const data = join(disk.dir, 'data');
       writeFileSync(join(disk.seen, 'filler'), Buffer.alloc(224 * 1024)); // the journal fits, its snapshot does not
@@ -70,7 +70,7 @@ describe(
       await next.stop();
     });
 
-    it('a start exits with 75 if the copy of a torn journal tail does not fit, and needs only that space', async (t) => {
+    it('the server exits with 75 at startup if the disk has no room to copy a partly written journal record, and starts once the copy fits', async (t) => {
       const disk = await smallDisk(t, '256k');
       const options = { data: join(disk.dir, 'data'), under: disk.enter };
       const first = await serve(t, options);

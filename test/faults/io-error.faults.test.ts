@@ -96,7 +96,7 @@ describe('a disk that fails', { skip: missingTools({ strace: 'strace' }) }, () =
     ['the fdatasync of a journal that it continues', 'fdatasync', /journal-0\.jsonl>/, 'serve'],
     ['the fsync of the copy of a torn tail', 'fsync', /\.torn-[^>]+>/, 'tear'],
   ] as const) {
-    it(`a start exits with 74 when a sync fails with ENOSPC: ${what}`, async (t) => {
+    it(`the server exits with 74 at startup if a disk sync fails with ENOSPC: ${what}`, async (t) => {
       const root = scratch(t);
       const data = join(root, 'data');
       const log = join(root, 'strace.log');

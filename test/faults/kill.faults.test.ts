@@ -18,52 +18,60 @@ const VMS_EACH = 12;
 const RESIDENTS = 100;
 
 describe('a server that is killed with SIGKILL under load', () => {
-  it(`a busy server keeps all it acknowledged over ${ROUNDS} kills`, { timeout: MAX_ROUNDS * 30_000 }, async (t) => {
-    t.diagnostic(`IPPOOL_SEED=${SEED}`);
-    const random = new Random(SEED);
-    const data = scratch(t);
-    const args = ['--network', '10.9.0.0/24', '--compact-bytes', String(COMPACT_BYTES)];
-    let time = 0;
-    const history = new History(() => ++time);
-    let duringRequests = 0;
-    let duringCompaction = 0;
-    let compactions = 0;
+  it(
+    `a server that is killed ${ROUNDS} times under load keeps every allocation and release that it has acknowledged`,
+    { timeout: MAX_ROUNDS * 30_000 },
+    async (t) => {
+      t.diagnostic(`IPPOOL_SEED=${SEED}`);
+      const random = new Random(SEED);
+      const data = scratch(t);
+      const args = ['--network', '10.9.0.0/24', '--compact-bytes', String(COMPACT_BYTES)];
+      let time = 0;
+      const history = new History(() => ++time);
+      let duringRequests = 0;
+      let duringCompaction = 0;
+      let compactions = 0;
 
-    // On a busy machine, every kill may come too late to hit a compaction, or too early for one to end.
-    for (let round = 0; round < ROUNDS || (round < MAX_ROUNDS && !(duringCompaction > 0 && compactions > 0)); round++) {
+      // On a busy machine, every kill may come too late to hit a compaction, or too early for one to end.
+      for (
+        let round = 0;
+        round < ROUNDS || (round < MAX_ROUNDS && !(duringCompaction > 0 && compactions > 0));
+        round++
+      ) {
+        const server = await serve(t, { data, args });
+        const caller = new Caller(server.url);
+        await judge(history, caller, `round ${round}`);
+        if (round === 0) {
+          for (let i = 0; i < RESIDENTS; i++)
+            await history.note(`resident-${i}`, 'allocate', () => caller.allocate(`resident-${i}`));
+        }
+        const load = new Load(server.url, history, random, { clients: CLIENTS, vmsEach: VMS_EACH });
+        // Every other kill hits a compaction; the others are at random times.
+        if (round % 2 === 0) await sleep(20 + random.below(400));
+        else await sleep(random.below(100)).then(() => temporaryFile(data));
+        duringRequests += load.underWay;
+        await server.kill('SIGKILL');
+        await load.lost();
+        caller.close();
+        compactions += server.stdout().split('journal compacted').length - 1;
+        if (isCompacting(data)) duringCompaction++;
+      }
       const server = await serve(t, { data, args });
       const caller = new Caller(server.url);
-      await judge(history, caller, `round ${round}`);
-      if (round === 0) {
-        for (let i = 0; i < RESIDENTS; i++)
-          await history.note(`resident-${i}`, 'allocate', () => caller.allocate(`resident-${i}`));
-      }
-      const load = new Load(server.url, history, random, { clients: CLIENTS, vmsEach: VMS_EACH });
-      // Every other kill hits a compaction; the others are at random times.
-      if (round % 2 === 0) await sleep(20 + random.below(400));
-      else await sleep(random.below(100)).then(() => temporaryFile(data));
-      duringRequests += load.underWay;
-      await server.kill('SIGKILL');
-      await load.lost();
+      await judge(history, caller, 'the end');
       caller.close();
-      compactions += server.stdout().split('journal compacted').length - 1;
-      if (isCompacting(data)) duringCompaction++;
-    }
-    const server = await serve(t, { data, args });
-    const caller = new Caller(server.url);
-    await judge(history, caller, 'the end');
-    caller.close();
-    assert.deepEqual(await server.stop(), { code: 0, signal: null });
-    t.diagnostic(
-      `${history.answered} responses, ${history.unanswered} requests cut off (${duringRequests} seen in flight), ` +
-        `${compactions} compactions, ${duringCompaction} kills in the middle of one`,
-    );
+      assert.deepEqual(await server.stop(), { code: 0, signal: null });
+      t.diagnostic(
+        `${history.answered} responses, ${history.unanswered} requests cut off (${duringRequests} seen in flight), ` +
+          `${compactions} compactions, ${duringCompaction} kills in the middle of one`,
+      );
 
-    // The faults fired.
-    assert.ok(history.unanswered > ROUNDS, 'kills hit requests in flight');
-    assert.ok(compactions > 0, 'the journal was compacted');
-    assert.ok(duringCompaction > 0, 'a kill hit a compaction');
-  });
+      // The faults fired.
+      assert.ok(history.unanswered > ROUNDS, 'kills hit requests in flight');
+      assert.ok(compactions > 0, 'the journal was compacted');
+      assert.ok(duringCompaction > 0, 'a kill hit a compaction');
+    },
+  );
 });
 
 /** Checks a restarted server against the history, then repeats the requests without a response. */

@@ -52,7 +52,7 @@ describe('a server that reads its data folder', () => {
     }
   });
 
-  it('an allocation sent right after the first health check response is served', async (t) => {
+  it('a starting server accepts an allocation as soon as it has answered its first health check', async (t) => {
     const data = scratch(t);
     const socketPath = join(data, 'socket');
     const child = spawn(process.execPath, [MAIN, '--data', data, '--socket', socketPath], { timeout: LIMIT_MS });

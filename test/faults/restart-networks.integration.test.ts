@@ -148,7 +148,7 @@ async function killAndCompare(t: TestContext, data: string, args: string[]): Pro
 }
 
 describe('a state that every type of event has contributed to', () => {
-  it('a state with every event type is the same after kill -9, from the journal and from a snapshot', async (t) => {
+  it('after kill -9, a server restores the same state from its journal or from a snapshot, for data with every type of event', async (t) => {
     const data = scratch(t);
     const first = await serve(t, { data });
     const short = await build(first.url);

@@ -7,7 +7,7 @@ import { contentsOf, fileLike } from './folder.ts';
 import { scratch, serve } from './serving.ts';
 
 describe('a journal whose last write was torn by a crash', () => {
-  it('a torn journal is truncated to what was acknowledged, and the torn tail is copied to a file', async (t) => {
+  it('at startup, the server cuts a half-written record off its journal, copies it to a separate file, and keeps the acknowledged allocations', async (t) => {
     const data = scratch(t);
     const journal = join(data, 'journal-0.jsonl');
     const first = await serve(t, { data });
