@@ -65,7 +65,7 @@ describe('host declare-dead', () => {
     assert.match(stderr, /ran on localhost\. Recover it first/);
   });
 
-  it('if the service is unreachable but may not have run on the dead host, host declare-dead mentions recovering the service only as an option', async () => {
+  it('host declare-dead suggests recovering an unreachable service, without claiming that it ran on the dead host if that is unknown', async () => {
     const server = 'https://192.0.2.1:8080';
     const agent = withDefaults({ server, bindings: [] });
     const text = await unreachableRemedy(server, {}, { deadHost: '192.0.2.2', agent });

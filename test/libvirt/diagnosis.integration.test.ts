@@ -42,7 +42,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     await whySays('^No ');
   });
 
-  it('why and doctor name the commands to repair dnsmasq, and a port that is on no bridge', async () => {
+  it('"ippool why" and doctor explain a stopped dnsmasq and a guest port without a bridge, and print the repair commands', async () => {
     await host.run('virsh net-destroy ippool');
     await whySays('Start it with: .*virsh net-start ippool && systemctl restart libvirtd');
     await host.run('virsh net-start ippool');
@@ -58,7 +58,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     assert.match((await host.machine.run('ippool why my-vm.vm.internal')).stdout, /ok +DNS name/);
   });
 
-  it('why and doctor name an agent that has just stopped, while the service still lists it as online', async () => {
+  it('"ippool why" and doctor name an agent that has just stopped, while the service still lists it as online', async () => {
     const { code, stdout } = await host.machine.run('systemctl stop ippool-agent; ippool why my_vm');
     assert.match(stdout, /broken +Agent +The agent on \S+ does not answer\n.*ippool doctor/);
     assert.doesNotMatch(stdout, /Offers/);
@@ -94,7 +94,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       await host.machine.until('ippool why web1 | grep "has leased"');
     });
 
-    it('why probes the guest and the gateway, and says which has stopped responding', async () => {
+    it('"ippool why" probes the guest and the gateway, and says which has stopped responding', async () => {
       await assertAnswers(
         new RegExp(`ok +Guest +10.1.0.100 answers on br0, from ${mac(2)}\n +ok +Gateway +10.1.0.1 answers`),
       );
@@ -131,7 +131,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       await lan.run('laptop', 'ip address del 10.1.0.100/24 dev eth0');
     });
 
-    it('why names the router that gave the guest another address, even after the agent restarts', async () => {
+    it('"ippool why" names the router that gave the guest another address, even after the agent restarts', async () => {
       await lan.startDhcp(`--dhcp-host=${mac(2)},10.1.0.97`);
       const dnsmasq = '$(cat /var/lib/ippool-dnsmasq/bridge-br0/pid)';
       await host.run(`kill -STOP ${dnsmasq}`);

@@ -247,7 +247,7 @@ describe('the shared files of version 1', () => {
     assert.deepEqual(await pve2.start(), [IP]);
   });
 
-  it("a version 1 file that records a Proxmox VM's failover keeps a copy of that VM from starting", async (t) => {
+  it('the Proxmox agent reads a failover file of format 1, and refuses to start a second VM with the same UUID', async (t) => {
     const { pve1, place } = await startCluster(t);
     pve1.root.stop(100);
     place('pve2');

@@ -7,7 +7,7 @@ const [quorum, node, dnsmasq] = [QUORUM, AGENT_TO_SERVICE, 'dnsmasq'].map((about
   problem(about, 'fails', 'repair it'),
 );
 
-it("doctor reports a lost quorum once, and omits the agent's resulting failures to use each node", () => {
+it('doctor reports a lost quorum once, instead of adding a connection failure for each node', () => {
   assert.deepEqual(withoutEffectsOfLostQuorum([quorum, node, node, node, dnsmasq]), [quorum, dnsmasq]);
 });
 

@@ -172,7 +172,7 @@ describe('a folder with a contradiction of an earlier release', () => {
     assertKept(fixture, await serving(data, stateOf));
   });
 
-  it('the history of an address shows a change of owner that an earlier release recorded in conflict with another change', async (t) => {
+  it('the history of an address shows its new owner, although an earlier release stored that takeover together with a conflicting deletion', async (t) => {
     const { data } = copyOf(t, named('takeover-beside-delete'));
     const text = await serving(data, (url) => succeeds('history', '10.1.0.5', '--server', url));
     assert.match(text, /lb2/);

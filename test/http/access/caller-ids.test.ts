@@ -75,7 +75,7 @@ describe('the ids of events', () => {
       assert.equal((await send(name, `/events?after=${id ?? ''}`)).status, 400, `${name} ${id ?? ''}`);
   });
 
-  it('for a tenant, every node encodes an event ID the same way, while an encoded position in the event stream differs each time', async () => {
+  it('every node shows a tenant the same encrypted event ID, and can decrypt the stream cursors of other nodes', async () => {
     const site = await start();
     const acme = { actor: 'acme', requestId: 'r', tenant: 'acme' };
     const [one, other] = [new CallerIds(site), new CallerIds(site)];

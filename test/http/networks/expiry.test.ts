@@ -57,7 +57,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(1), []);
   });
 
-  it('a reserved network is not deleted at its expiry while a guest may still use a released address, but other networks are', async () => {
+  it('a network that is reserved for a limited time outlives that time only while a guest may still use one of its addresses', async () => {
     const { add, api, give, remove, patch, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', { unique_mac: true, gateway: 'first' });
     assert.ok((await api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: [id] }] })).ok);

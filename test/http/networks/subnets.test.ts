@@ -124,7 +124,7 @@ describe('a network with a subnet for each VM', () => {
 });
 
 describe('the features of a network with a subnet for each VM', () => {
-  it('keeps a released per-VM subnet for its VM, and from other VMs during the cool-down', async () => {
+  it('a network keeps a released per-VM subnet for its VM, and from other VMs during the cool-down', async () => {
     const { allocate, remove, pass, fill, get } = await start(
       { cooldown_seconds: 60, sticky_seconds: 600 },
       '10.200.0.0/28',

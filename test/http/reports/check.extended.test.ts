@@ -116,7 +116,7 @@ describe('GET /check', () => {
     assert.deepEqual(again.findings, findings);
   });
 
-  it("GET /check reports the reservation of a VM's replaced address once the VM is gone from all networks", async () => {
+  it("GET /check reports a leftover reservation for a VM's previous address once the VM has been deleted", async () => {
     const site = await start();
     const listed = async () => (await check(site, '?severity=warning')).findings.flatMap(({ objects }) => objects);
     await site.add('10.7.0.0/24', { name: 'other' });

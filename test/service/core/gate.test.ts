@@ -61,7 +61,7 @@ describe('the gate', () => {
     });
   }
 
-  it('a large commit is validated after the commits being written, and blocks later commits until it is applied', async () => {
+  it('a large commit is validated once the writes in progress have finished, and blocks later commits until it is applied', async () => {
     const { gate, store, commit, durable, visible } = await startService();
     void gate.commit([allocated('10.0.0.2', 'a')]);
     const overtaken = rejects(gate.commitLarge([allocated('10.0.0.2', 'b')]), 'conflict');

@@ -199,7 +199,7 @@ describe('deleting a linked domain', () => {
     assert.equal((await list({ missing: true })).length, 1);
   });
 
-  it("deleting a libvirt domain keeps an agent's address that a user has since imported by hand, but not one imported from an export", async (t) => {
+  it('deleting a libvirt domain keeps an address of that VM if a user has also imported it, unless the imported row came from an export', async (t) => {
     const { hv1, enter, list } = await start(t);
     await hv1.start({ nics: [nicOf(1), nicOf(2), nicOf(3)] });
     const all = await list();

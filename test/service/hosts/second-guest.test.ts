@@ -26,7 +26,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.declare(1)).dhcp.length, 1);
   });
 
-  it('the error for starting a deleted VM on another host names the old host as awaited only until that host has reported', async (t) => {
+  it('the error for starting a released VM elsewhere lists its old host as pending until that host has said whether the guest still runs', async (t) => {
     const { admin, hv1, hv2 } = await startRunning(t);
     const awaited = () => hv2.declare(1).catch(({ details }: ApiError) => details.awaited);
     await admin.vms.delete('vm1');

@@ -4,7 +4,7 @@ import { macOf, nicOf } from '../hosts/site.ts';
 import { device, HOUR_MS, seen, startObservedSite } from './site.ts';
 
 describe('the sightings of agents', () => {
-  it('a MAC that hosts see at its expected IP is stored at most hourly, and triggers no search for drift', async (t) => {
+  it('reports that a guest is using its own IP are stored at most hourly, and do not start a new scan for mismatches', async (t) => {
     const { app, hv1, hv2 } = await startObservedSite(t);
     await hv1.declare(1);
     await hv1.see(seen(2, 1));

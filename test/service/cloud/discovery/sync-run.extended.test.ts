@@ -78,7 +78,7 @@ describe('a sync', () => {
     ['the accounts are denied', { intercept: () => 'denied' }, 'failed', 'denied'],
   ];
   for (const [name, faults, status, failure] of harmful) {
-    it(`a sync drops nothing if ${name}`, async () => {
+    it(`a sync with a cloud provider forgets no known resource if ${name}`, async () => {
       const { sync, ids, fake, observed, pass } = await startLab();
       await sync();
       pass(1000);

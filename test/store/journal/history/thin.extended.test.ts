@@ -175,7 +175,7 @@ describe('history: thinning', () => {
     }
   });
 
-  it('repeated host reports are not dropped from a history file that is damaged or from an earlier release, or after an abort', async (t) => {
+  it('the cleanup of repeated host reports leaves a history file unchanged if the file is damaged or old, or if the cleanup is aborted', async (t) => {
     const place = await written(t);
     const text = await readFile(place.path(SEGMENT), 'utf8');
     const unchangedBy = async (content: string, work: () => Promise<unknown>) => {
