@@ -227,10 +227,10 @@ function guestAttention(hosts: readonly Host[]): Unrated[] {
 }
 
 function leaseAttention({ wrong_leases = [] }: Host): Unrated[] {
-  return wrong_leases.map(({ vm_id, text }) => ({
+  return wrong_leases.map(({ vm_id, text, command }) => ({
     kind: 'wrong_lease',
     problem: text,
-    command: `ippool why ${shellWord(vm_id)}`,
+    command: command ?? `ippool why ${shellWord(vm_id)}`,
     subjects: [vm_id],
   }));
 }

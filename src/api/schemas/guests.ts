@@ -35,6 +35,9 @@ export const WrongLeases = Type.Array(
     server: Type.String(),
     ip: Type.String({ description: 'the address that the server gave' }),
     text: Type.String({ description: 'the cause and the remedy' }),
+    command: Type.Optional(
+      Type.String({ description: 'the command that records the new address, if that is possible' }),
+    ),
   }),
   {
     description:

@@ -16,7 +16,7 @@ export class AdvisedNames {
   async apply(text: string): Promise<string> {
     let result = text;
     // Matches a suggested command that also accepts a host name, and captures the command and its UUID.
-    const commands = /\bippool (why|vm move|exemption add) ([\da-f-]{36})\b/gi;
+    const commands = /\bippool (why|vm move|exemption add|vm set(?= \S+ --ip \S+ --replace)) ([\da-f-]{36})\b/gi;
     for (const [advice, words = '', id = ''] of text.matchAll(commands)) {
       if (!this.#names.has(id)) this.#names.set(id, await this.#safeNameOf(id).catch(() => undefined));
       const name = this.#names.get(id);

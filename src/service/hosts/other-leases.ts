@@ -1,4 +1,5 @@
 // Finds the guests that got a wrong address from another DHCP server, and describes the remedy.
+import { remedyText } from '../../base/remedy.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { GuestAddressState, OtherLease } from '../../system/hosts/guests.ts';
@@ -15,6 +16,8 @@ export interface WrongLease extends OtherLease {
   readonly mac: string;
   /** The cause and the remedy. */
   readonly text: string;
+  /** The command that `text` ends by offering. */
+  readonly command?: string;
 }
 
 /** Returns the lease that another DHCP server gave a guest, or undefined if the guest has its own address, from whichever server. */
@@ -40,8 +43,10 @@ export function wrongLeasesOn(hosts: HostTable, host: string, networks: readonly
     const lease = wrongLeaseOf(address);
     const located = lease && networks.flatMap((network) => locate(network, address, host) ?? [])[0];
     if (!located) continue;
-    const text = `${describeWrongLease(describeVm(located.allocation), address.ip, lease)}. ${wrongLeaseRemedy(hosts, host, located, lease)}`;
-    if (found.push({ vm_id: located.allocation.vm_id, mac: address.mac, ...lease, text }) === MAX_LISTED) break;
+    const { remedy, ...offered } = wrongLeaseAdvice(hosts, host, located, lease);
+    const text = `${describeWrongLease(describeVm(located.allocation), address.ip, lease)}. ${remedy}`;
+    if (found.push({ vm_id: located.allocation.vm_id, mac: address.mac, ...lease, text, ...offered }) === MAX_LISTED)
+      break;
   }
   return found;
 }
@@ -76,6 +81,16 @@ export function wrongLeaseRemedy(
   located: LocatedAllocation,
   lease: OtherLease,
 ): string {
+  const advice = wrongLeaseAdvice(hosts, host, located, lease);
+  return remedyText(advice) ?? advice.remedy;
+}
+
+function wrongLeaseAdvice(
+  hosts: HostTable,
+  host: string,
+  located: LocatedAllocation,
+  lease: OtherLease,
+): { readonly remedy: string; readonly command?: string } {
   const { network, allocation } = located;
   const { vm_id, offset, attributes } = allocation;
   const own = network.ipAt(offset);
@@ -83,14 +98,20 @@ export function wrongLeaseRemedy(
     const reserve = `Reserve ${own} for ${attributes.mac ?? 'the guest'} in that server, and restart the guest`;
     const nic = network.ofVm(vm_id).length > 1 ? ['--nic', attributes.mac ?? allocation.nic] : [];
     const replace = command('vm set', vm_id, '--ip', lease.ip, '--replace', ...nic, ...vrfFlagOf(network.vrf));
-    return isUnused(network, lease.ip) ? `${reserve}. Or record the new address: ${replace}` : reserve;
+    return isUnused(network, lease.ip)
+      ? { remedy: `${reserve}. Or record the new address`, command: replace }
+      : { remedy: reserve };
   }
   if (exemptIdsOf(hosts, vm_id, [located]).length > 0)
-    return `--keep-dhcp leaves exempt VMs alone, so configure ${own} in the guest, or make that server ignore its MAC`;
+    return {
+      remedy: `--keep-dhcp leaves exempt VMs alone, so configure ${own} in the guest, or make that server ignore its MAC`,
+    };
   const settings = hosts.all.get(host)?.report.settings?.find((each) => each.network === network.id);
   if (settings?.keep_dhcp)
-    return `${host} has --keep-dhcp, which leaves a running guest alone: stop and start the VM. If it happens again, run ippool doctor on ${host}`;
-  return `${keepDhcpAdvice(hosts, host)}. Then stop and start the VM`;
+    return {
+      remedy: `${host} has --keep-dhcp, which leaves a running guest alone: stop and start the VM. If it happens again, run ippool doctor on ${host}`,
+    };
+  return { remedy: `${keepDhcpAdvice(hosts, host)}. Then stop and start the VM` };
 }
 
 export function keepDhcpAdvice(hosts: HostTable, host: string): string {

@@ -135,6 +135,17 @@ describe('an address outside the range', () => {
     await follow(await run('why web1'), /record the new address: ippool (.*)/);
     assert.equal((await admin.vms.get(UUID)).nics[0].addresses[0].ip, '10.1.0.38');
   });
+
+  it('is replaced by the line that status prints, which names the VM on a terminal', async (t) => {
+    const { admin, run, tell, see, follow } = await startOutside(t);
+    await tell({ ...OUTSIDE, guest: 'stopped', lease: undefined });
+    await see(OUTSIDE.ip, macOf(9));
+    await tell({ ...OUTSIDE, ...leased('10.1.0.38') });
+    assert.match(await run('status'), new RegExp(`→ ippool vm set ${UUID} --ip 10.1.0.38 --replace\n`));
+    await follow(await run('status', 80), /→ ippool (vm set web1 .*)/);
+    assert.equal((await admin.vms.get(UUID)).nics[0].addresses[0].ip, '10.1.0.38');
+    assert.match(await run('status'), /Nothing needs attention/);
+  });
 });
 
 describe('the use of a wrong address', () => {
