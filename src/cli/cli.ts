@@ -8,6 +8,7 @@
  */
 
 import { ApiError, Unreachable } from '../client/errors.ts';
+import { PoolError } from '../errors.ts';
 import type { Command } from './command.ts';
 import { exitCodeOf, printError } from './exit.ts';
 import { type Io, processIo } from './io.ts';
@@ -43,7 +44,11 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
       invocation && invocation.command.words !== 'login' && (error instanceof Unreachable || error instanceof ApiError)
         ? (await import('./connect/missing-home.ts')).missingHomeCause(error, invocation.input.flags, io.env)
         : undefined;
-    printError(io.stderr, error, { isJson: wantsJson(argv), command: invocation?.command, remedy, cause });
+    const isUnparsed = (invocation?.command.words ?? 'help') === 'help' && error instanceof PoolError;
+    const shown = isUnparsed
+      ? (await import('./advice/guesses.ts')).withGuess(error, argv, await allCommands())
+      : error;
+    printError(io.stderr, shown, { isJson: wantsJson(argv), command: invocation?.command, remedy, cause });
     return exitCodeOf(error);
   }
 }

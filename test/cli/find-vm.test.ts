@@ -36,7 +36,7 @@ describe('a host name in place of the ID of a VM', () => {
     for (const command of ['vm delete', 'release --vm']) {
       const { code, stderr } = await run(...command.split(' '), 'mail');
       assert.equal(code, 1);
-      assert.match(stderr, /mail is the host name of VM id-1: use that ID/);
+      assert.match(stderr, new RegExp(`mail is the host name of VM id-1.* run: ippool ${command}[ =]id-1\\b`));
       assert.equal((await run(...command.split(' '), 'mail', '--ignore-not-found')).code, 0);
     }
     assert.deepEqual(await owners('list', '--vm', 'id-1'), ['id-1']);
@@ -86,7 +86,7 @@ describe('a host name in place of the ID of a VM', () => {
 
   for (const count of [1, 20])
     it(`allocate --from warns if a vm_id is another VM's host name, in a file with ${count} rows`, async () => {
-      await output('network', 'add', `10.60.${count}.0/24`, '--name', `rows${count}`);
+      await output('network', 'add', `10.60.${count}.0/24`, '--name', `rows${count}`, '--gateway', 'first');
       const rows = ['vm_id', 'shop', ...Array.from({ length: count - 1 }, (_, n) => `row${n}`)];
       writeFileSync(join(dir, 'rows.csv'), rows.join('\n'));
       assert.match(

@@ -126,7 +126,7 @@ describe('ippool help', () => {
   });
 
   it('"help allocation" also lists "allocation list", which is only an alias of another command', async () => {
-    assert.match(await output('help', 'allocation'), /^ {4}allocation list +List allocations$/m);
+    assert.match(await output('help', 'allocation'), /^ {4}allocation list +List allocations\b/m);
   });
 
   it('"plan --help" describes the plan command itself, and also lists subcommands such as plan apply', async () => {

@@ -27,7 +27,10 @@ describe('ippool --db beside other processes', () => {
 
   it('ten concurrent commands with --db wait for each other', async () => {
     const db = join(dir, 'ten');
-    assert.equal((await runCli(['network', 'add', '10.1.0.0/24', '--name', 'default', '--db', db])).code, 0);
+    assert.equal(
+      (await runCli(['network', 'add', '10.1.0.0/24', '--name', 'default', '-g', 'first', '--db', db])).code,
+      0,
+    );
     const all = Array.from({ length: 10 }, () => runCli(['allocate', '--db', db, '-q']));
     const finished = await Promise.all(all);
     for (const { code, stderr } of finished) assert.deepEqual([code, stderr], [0, '']);

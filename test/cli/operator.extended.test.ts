@@ -37,7 +37,7 @@ describe('ippool allocation', () => {
 
   it('allocation edit refuses to run without a field to change, and allocation show fails for an address that is not allocated', async () => {
     assert.equal((await run('allocation', 'edit', '10.60.0.200')).code, 2);
-    assert.match((await run('get', 'vm-1')).stderr, /No allocation has the ID vm-1: .*list --vm vm-1/);
+    assert.match((await run('get', 'vm-0')).stderr, /No allocation has the ID vm-0: .*list --vm vm-0/);
     assert.match(
       (await run('allocation', 'show', '10.60.0.200')).stderr,
       /10\.60\.0\.200 not found: it is not allocated/,

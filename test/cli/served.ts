@@ -22,10 +22,10 @@ export function served(network = '10.50.0.0/24') {
     },
   };
   const run = (...args: string[]) => ippool(args, { env: { IPPOOL_SERVER: server.url, USER: 'ada' }, cwd: dir });
-  /** The stdout of a command that succeeds and prints nothing on stderr. */
+  /** The stdout of a command that succeeds and prints nothing on stderr. Many tests' networks have no gateway, so that warning is allowed. */
   const output = async (...args: string[]) => {
     const { code, stdout, stderr } = await run(...args);
-    assert.deepEqual([code, stderr], [0, ''], args.join(' '));
+    assert.deepEqual([code, stderr.replaceAll(/^.* is usually a router's address.*\n/gm, '')], [0, ''], args.join(' '));
     return stdout;
   };
   const json = async <T>(...args: string[]) => JSON.parse(await output(...args, '--json')) as T;

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { after, before, describe, it } from 'node:test';
+import { ippool as inProcess } from './in-process.ts';
 import { MAIN, type Server, startServer } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
 
@@ -55,6 +56,44 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     const question = /Add 10\.72\.0\.0\/24\? \[y\/N\]/;
     assert.match(await terminal(line, {}, question), /Nothing was imported/);
     assert.match(await terminal(line, {}, question, 'y'), /Imported 1 network and 1 allocation/);
+  });
+
+  describe('with a name in place of an ID', () => {
+    const piped = async (line: string) => (await inProcess([...line.split(' '), '--server', server.url])).stdout;
+    const typed = (line: string, answer?: string) =>
+      terminal(`${ippool} ${line} --server ${server.url}; echo "exit $?"`, {}, /\[y\/N\]/, answer);
+    before(async () => {
+      await piped('network add 10.73.0.0/24 --name acme --gateway first');
+      await piped('tenant set acme --network acme');
+    });
+
+    for (const [at, command] of ['vm delete', 'release', 'release --vm'].entries())
+      it(`${command} shows the ID, tenant, and addresses, and releases them only after a yes`, async () => {
+        const [first, second] = [`10.73.0.1${at}`, `10.73.0.2${at}`];
+        const nics = `--nic eth0,network=acme,ip=${first} --nic eth1,network=acme,ip=${second}`;
+        await piped(`vm set id-${at} ${nics} --hostname web${at}`);
+        const facts = `ID: +id-${at}\\s+Tenant: +acme\\s+Addresses: +${first}, ${second}\\s`;
+        assert.match(await typed(`${command} web${at}`), new RegExp(`${facts}.*Nothing was released.*exit 1`, 's'));
+        assert.match(await piped(`vm show id-${at}`), new RegExp(`${first}.*${second}`, 's'));
+        const text = await typed(`${command} web${at}`, 'y');
+        assert.match(text, /successfully\.\s+exit 0/);
+        assert.doesNotMatch(text, /Warning/);
+        assert.equal(await piped(`list --vm id-${at} -o name`), '');
+      });
+
+    it('asks nothing for an ID, a former ID, a shared name, or with --ignore-not-found', async () => {
+      for (const [id, name] of Object.entries({ a: 'mail', b: 'twin', c: 'twin', d: 'old', old: 'other' }))
+        await piped(`vm set ${id} -n acme --hostname ${name}`);
+      const exits = {
+        'vm delete old': 0,
+        'vm delete old ': 1,
+        'release twin': 1,
+        'vm delete mail --ignore-not-found': 0,
+      };
+      for (const [line, exit] of Object.entries(exits))
+        assert.match(await typed(line, 'y'), new RegExp(`^(?!.*y/N).*exit ${exit}`, 's'), line);
+      assert.equal(await piped('vm list -n acme -o name'), 'a\nb\nc\nd\n');
+    });
   });
 
   it('import shows its progress in a terminal', async () => {

@@ -24,10 +24,10 @@ describe('ippool vm set --replace', () => {
     assert.match(await output('vm set vm-1 --nic eth0 --ip 10.50.0.52 --replace'), /Replaced: +10\.50\.0\.51,/);
   });
 
-  it("vm set --replace suggests the VM's ID when given a host name, and refuses flags that would have no effect", async () => {
+  it('vm set --replace creates no VM, and refuses flags that would have no effect', async () => {
     await output('vm set vm-2 -n default --hostname blog');
     for (const nics of ['', ' -n default'])
-      assert.match(await refusal(`vm set blog --ip 10.50.0.60 --replace${nics}`), /host name of VM vm-2/);
+      assert.match(await refusal(`vm set blgo --ip 10.50.0.60 --replace${nics}`), /blgo not found/);
     assert.match(await refusal('vm set vm-2 --ip 10.50.0.60 --replace --host hv1'), /--host needs the NICs/);
     assert.match(await refusal('vm set vm-2 --ip 10.50.0.60'), /--replace/);
     assert.match(await refusal('vm set vm-2 --replace'), /the new address/);

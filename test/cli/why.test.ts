@@ -82,6 +82,15 @@ describe('the names of a VM', () => {
     assert.deepEqual([hostname, aliases?.toSorted()], ['web2', ['shop2', 'www']]);
   });
 
+  it('vm set refuses to rename a Proxmox guest, and names the setting', async (t) => {
+    const { hv1, piped } = await start(t);
+    await hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web2', nics: [nicOf(1)] });
+    await hv1.report({ inventory: [] });
+    const { code, stderr } = await piped('vm', 'set', 'web2', '--hostname', 'shop2');
+    assert.equal(code, 2);
+    assert.match(stderr, /in Proxmox \(Options > Name.*--aliases shop2/);
+  });
+
   it('a manually entered VM can be renamed, and keeps the new name when its hypervisor starts it', async (t) => {
     const { admin, hv1, piped } = await start(t);
     await admin.vms.set('entered', { hostname: 'web2', nics: [{ name: 'eth0', ...nicOf(1) }] });

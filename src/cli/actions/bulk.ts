@@ -4,6 +4,7 @@ import { ApiError } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { fileError } from '../../input/file-error.ts';
 import { isObject } from '../../input/json.ts';
+import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { messageOf } from '../advice/advice.ts';
 import { ALLOCATIONS, expandAddresses } from '../views/allocation.ts';
 import type { Context } from '../command.ts';
@@ -64,6 +65,8 @@ export async function allocateRows(context: Context, file: string): Promise<numb
     file,
     sent.flatMap(({ allocation }) => allocation?.vm_id ?? []),
   );
+  const chosen = sent.flatMap(({ allocation }, at) => (good[at]?.item.ip ? [] : (allocation ?? [])));
+  await warnOfRouterAddresses(context, chosen);
   return report(context, { file, source, vms }, outcomes);
 }
 

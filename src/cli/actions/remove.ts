@@ -3,7 +3,6 @@ import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { Context } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { exitCodeOf } from '../exit.ts';
-import { withIdHint } from '../find/find-vm.ts';
 
 export const IGNORE_FLAG: Flag = {
   name: 'ignore-not-found',
@@ -37,14 +36,14 @@ interface Removal {
  *
  * @param wording the noun and the verb of the report, such as `Network` and `deleted`; the verb is also the key of the list in JSON
  *
- * @param find returns the things to remove; --ignore-not-found also applies to its errors
+ * @param finders each returns things to remove, and runs once those of the one before are gone; --ignore-not-found also applies to their errors
  *
  * @returns the exit code of the first refusal, or 0
  */
 export async function removeEach(
   context: Context,
   [noun, done]: readonly [noun: string, done: 'deleted' | 'released' | 'revoked'],
-  find: () => Promise<readonly Removal[]>,
+  ...finders: readonly (() => Promise<readonly Removal[]>)[]
 ): Promise<number> {
   const { input, out, printError } = context;
   const ignoresMissing = input.on('ignore-not-found');
@@ -56,20 +55,22 @@ export async function removeEach(
     } catch (error) {
       if (!(error instanceof ApiError || error instanceof PoolError)) throw error;
       if (ignoresMissing && MISSING.has(error.code)) return;
-      printError(await withIdHint(context, error));
+      printError(error);
       code ||= exitCodeOf(error);
     }
   };
-  let removals: readonly Removal[] = [];
-  await attempt(async () => {
-    removals = await find();
-  });
-  for (const { name, remove } of removals) {
+  for (const find of finders) {
+    let removals: readonly Removal[] = [];
     await attempt(async () => {
-      await remove();
-      names.push(name);
-      if (!out.isJson) await out.line(`${noun} ${name} ${done} successfully.`);
+      removals = await find();
     });
+    for (const { name, remove } of removals) {
+      await attempt(async () => {
+        await remove();
+        names.push(name);
+        if (!out.isJson) await out.line(`${noun} ${name} ${done} successfully.`);
+      });
+    }
   }
   if (out.isJson) await out.json({ [done]: names });
   return code;

@@ -1,4 +1,5 @@
 import { shellWord } from '../../base/shell-quote.ts';
+import { CONNECTION_FLAGS } from '../command.ts';
 import type { Input } from '../parse/input.ts';
 
 /** Builds a command line for the user to run, from the operands and flags that they typed. The value of --token is masked. */
@@ -14,4 +15,19 @@ export function commandLine(
     }),
   );
   return ['ippool', ...words.split(' '), ...operands, ...given, ...added].map(shellWord).join(' ');
+}
+
+/** The flags that a suggested command needs to reach the same service as the command that the user has typed. */
+export function connectionFlagsOf({ flags }: Input): Input['flags'] {
+  return Object.fromEntries(CONNECTION_FLAGS.map(({ name }) => [name, flags[name]]));
+}
+
+/** Builds a line for the same VRF and service as the command that the user has typed. */
+export function lineInVrf(input: Input, words: string, ...operands: string[]): string {
+  return commandLine(words, { operands, flags: { vrf: input.flags.vrf, ...connectionFlagsOf(input) } });
+}
+
+/** Offers command lines. No punctuation follows the last one, so that it can be copied. */
+export function didYouMeanLines(lines: readonly string[]): string {
+  return `Did you mean: ${lines.join(', or: ')}`;
 }

@@ -1,5 +1,6 @@
 import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/values/limits.ts';
 import type { AllocationRequest, NetworkAllocation } from '../../client/client.ts';
+import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { allocationFactsOf, ALLOCATIONS, expandAddresses } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
@@ -29,9 +30,14 @@ export const ATTRIBUTE_FLAGS: readonly Flag[] = [
 export const allocate: Command = {
   words: 'allocate',
   group: 'Addresses',
+  operand: '[vm]',
   help: 'Allocate an address, a range, or a prefix',
   flags: [
-    { name: 'vm', kind: 'text', help: 'VM that owns the address; repeating the command returns the same one' },
+    {
+      name: 'vm',
+      kind: 'text',
+      help: 'Owner, instead of the argument; repeating the command returns the same address',
+    },
     {
       ...NETWORK_FLAG,
       help: 'Network (default: the one named default); with a comma-separated list, one address in each',
@@ -89,7 +95,8 @@ export const allocate: Command = {
     'From a file': ['from', 'format', 'map', 'rename-vrf', 'date-order', 'utc-offset', 'atomic'],
   },
   examples: [
-    'allocate --vm vm-4711',
+    'allocate app1',
+    'allocate --network lan --ip 10.1.0.9 --hostname printer',
     'allocate --vm vm-4711 --server http://127.0.0.1:9000',
     'allocate --cidr 192.168.1.0/24 --count 5 --description "Load balancers"',
     'allocate -n v4net,v6net --vm vm-4711 --mac auto',
@@ -104,6 +111,10 @@ export const allocate: Command = {
       if (file !== undefined && !WITH_FILE.includes(name)) throw flagError(name, 'cannot be combined with --from');
       if (file === undefined && ABOUT_FILE.includes(name)) throw flagError(name, 'needs --from');
     }
+    const { operand: vm } = input;
+    if (vm !== undefined)
+      for (const name of ['vm', 'from'])
+        if (input.flags[name] !== undefined) throw flagError(name, `cannot be combined with the argument ${vm}`);
     if (file !== undefined) {
       const { allocateRows } = await import('../actions/bulk.ts');
       return allocateRows(context, file);
@@ -111,11 +122,20 @@ export const allocate: Command = {
     const request = requestOf(input);
     const idempotencyKey = idempotencyKeyOf(input);
     const isQuiet = input.on('quiet');
-    const response = await (await client()).allocations.create(request, { idempotencyKey });
+    const advice = () => import('../advice/mistaken-operand.ts');
+    if (vm !== undefined) await (await advice()).refuseMistakenVm(context, vm);
+    const response = await (
+      await client()
+    ).allocations
+      .create(request, { idempotencyKey })
+      .catch(async (error: unknown) => {
+        throw await (await advice()).withNetworkChoice(context, error);
+      });
     if (isQuiet && !out.isJson)
       for (const address of [response].flat().flatMap(expandAddresses)) await out.line(address);
     else if (Array.isArray(response)) await out.list(response, ALLOCATIONS);
     else await out.value(response, titleOf(response), allocationFactsOf(response));
+    if (request.ip === undefined) await warnOfRouterAddresses(context, [response].flat());
     return 0;
   },
 };
@@ -137,7 +157,7 @@ function requestOf(input: Input): AllocationRequest {
     vrf: input.text('vrf'),
     count: input.whole('count', 1, COUNT_LIMIT),
     contiguous: input.on('separate') ? false : undefined,
-    vm_id: input.text('vm'),
+    vm_id: input.operand ?? input.text('vm'),
     nic: input.text('nic'),
     host: input.text('host'),
     ip: input.text('ip'),

@@ -1,12 +1,16 @@
-import type { NetworkAllocation } from '../../client/client.ts';
+import type { NetworkAllocation, Vm } from '../../client/client.ts';
+import { parseAddress } from '../../net/address.ts';
 import { allocationFactsOf, formatSpan } from '../views/allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { findAllocation, searchAreaOf } from '../find/find-allocation.ts';
+import { commandLine, connectionFlagsOf, lineInVrf } from '../advice/command-line.ts';
+import { findAllocation, findByName, isUnknownName, searchAreaOf } from '../find/find-allocation.ts';
+import { exists, shownVmIdOf } from '../find/find-vm.ts';
+import { vmFactsOf } from '../views/vm-facts.ts';
 import { defined, missingInputError } from '../parse/input.ts';
 import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
 import { ATTRIBUTE_FLAGS } from './allocate.ts';
 
-// Commands for one allocation, named by its id or address.
+// Commands for one allocation, named by its ID, its address, or the name of its owner.
 
 const PLACE_FLAGS = [NETWORK_FLAG, VRF_FLAG] as const;
 
@@ -15,13 +19,16 @@ export const allocationShow: Command = {
   aliases: ['allocation get', 'get', 'show'],
   group: 'Addresses',
   operand: '<ip>',
-  help: 'Show an allocation',
+  help: 'Show an allocation, or a VM by its name',
   flags: PLACE_FLAGS,
-  examples: ['allocation show 192.168.1.7'],
+  examples: ['allocation show 192.168.1.7', 'show web1'],
   missingFolder: 'empty',
   run: async (context) => {
-    const allocation = await resolve(context);
-    await context.out.value(allocation, formatSpan(allocation), allocationFactsOf(allocation));
+    const { input, out, client } = context;
+    const [service, place, { operand: text = '' }] = [await client(), searchAreaOf(input), input];
+    const found = await findAllocation(service, text, place).catch((error: unknown) => shownByName(context, error));
+    if ('nics' in found) await out.value(found, `VM ${found.vm_id}`, vmFactsOf(found));
+    else await out.value(found, formatSpan(found), allocationFactsOf(found));
     return 0;
   },
 };
@@ -42,7 +49,7 @@ export const allocationEdit: Command = {
     DNS: ['aliases', 'ptr'],
     Details: ['role', 'purpose', 'environment', 'labels'],
   },
-  examples: ['allocation edit 192.168.1.7 --hostname web-1 --tags web,prod'],
+  examples: ['allocation edit 192.168.1.7 --hostname web-1 --tags web,prod', 'allocation edit web1 -d "Shop"'],
   run: async (context) => {
     const { input, out, client } = context;
     const change = defined({
@@ -111,7 +118,8 @@ export const allocationClaim: Command = {
     const vm_id = input.text('vm');
     if (vm_id === undefined) throw missingInputError('the VM', `allocation claim ${input.operand ?? ''} --vm vm-4711`);
     const change = { vm_id, ...defined({ nic: input.text('nic') }), ...(input.on('force') ? { force: true } : {}) };
-    const { id } = await resolve(context);
+    // A claim can take the address from its owner, so a name is not enough.
+    const { id } = await findAllocation(await client(), input.operand ?? '', searchAreaOf(input));
     const allocation = await (await client()).allocations.update(id, change);
     await out.value(allocation, `${formatSpan(allocation)} now belongs to ${vm_id}`, allocationFactsOf(allocation));
     return 0;
@@ -120,5 +128,26 @@ export const allocationClaim: Command = {
 
 async function resolve({ input, client }: Context): Promise<NetworkAllocation> {
   const place = searchAreaOf(input);
-  return findAllocation(await client(), input.operand ?? '', place);
+  return findByName(await client(), input.operand ?? '', place);
+}
+
+/** Finds a VM by any of its names, or with --network its allocation there. @param error why the operand is not an allocation */
+async function shownByName(context: Context, error: unknown): Promise<Vm | NetworkAllocation> {
+  const { input, client } = context;
+  const [service, place, { operand: text = '' }] = [await client(), searchAreaOf(input), input];
+  if (!isUnknownName(error) || parseAddress(text)) throw error;
+  const id = await shownVmIdOf(service, text, place.vrf);
+  if (place.network === undefined && (await exists(service, id, place.vrf)))
+    return service.vms.get(id, { vrf: place.vrf });
+  return findByName(service, id, place).catch(async (refusal: unknown) => {
+    const { withLineFor } = await import('../advice/mistaken-operand.ts');
+    const flags = connectionFlagsOf(input);
+    throw await withLineFor(context, refusal, {
+      network: lineInVrf(input, 'network show', text),
+      cidr: lineInVrf(input, 'list', '--cidr', text),
+      mac: lineInVrf(input, 'list', '--mac', text),
+      host: lineInVrf(input, 'vm list', '--host', text),
+      agent: commandLine('host show', { operands: [text], flags }),
+    });
+  });
 }

@@ -63,7 +63,10 @@ export const networkCarve: Command = {
     Status: ['status', 'until'],
     ...NETWORK_FLAG_GROUPS,
   },
-  examples: ['network carve 10.0.0.0/8 --length 24 --name web', 'network carve site --hosts 50 -k 3'],
+  examples: [
+    'network carve 10.0.0.0/8 --length 24 --name web --gateway first',
+    'network carve site --hosts 50 -k 3 --gateway first',
+  ],
   run: async ({ input, out, client }) => {
     const { operand = '' } = input;
     const size = defined({
@@ -71,7 +74,8 @@ export const networkCarve: Command = {
       hosts: input.whole('hosts', 1, 2 ** 32),
       cidr: input.text('cidr'),
     });
-    if (Object.keys(size).length === 0) throw missingInputError('a size', `network carve ${operand} --length 24`);
+    if (Object.keys(size).length === 0)
+      throw missingInputError('a size', `network carve ${operand} --length 24 --gateway first`);
     const request = defined({
       ...size,
       count: input.whole('count', 1, CARVE_LIMIT),

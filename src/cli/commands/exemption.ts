@@ -1,6 +1,6 @@
 import type { FilterExemption } from '../../client/client.ts';
 import type { Command } from '../command.ts';
-import { vmIdOf } from '../find/find-vm.ts';
+import { vmIdOf, withIdHint } from '../find/find-vm.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
@@ -54,7 +54,10 @@ const remove: Command = {
     const service = await context.client();
     const removals = context.input.operands.map((name) => ({
       name,
-      remove: async () => service.filterExemptions.remove(await vmIdOf(service, name)),
+      remove: async () =>
+        service.filterExemptions.remove(await vmIdOf(service, name)).catch(async (error: unknown) => {
+          throw await withIdHint(context, error);
+        }),
     }));
     return removeEach(context, ['Exemption', 'deleted'], () => Promise.resolve(removals));
   },

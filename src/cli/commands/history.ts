@@ -1,10 +1,11 @@
 import { isDay } from '../../api/values/time.ts';
 import type { Tenure } from '../../client/client.ts';
-import { formatOwner, secondOf } from '../views/allocation.ts';
+import { parseAddress } from '../../net/address.ts';
+import { formatOwner, formatOwnerName, secondOf } from '../views/allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import { anyVmIdOf, vmFilterOf } from '../find/find-vm.ts';
+import { anyVmIdOf, isVm, vmFilterOf } from '../find/find-vm.ts';
 import { type Input, missingInputError, flagError } from '../parse/input.ts';
-import type { ListLayout } from '../output/table.ts';
+import type { ListLayout, OutputColumn } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { VM_WIDTH } from '../views/short-list.ts';
 
@@ -32,10 +33,24 @@ const TENURES: ListLayout<Tenure> = {
   ],
 };
 
-/** Makes a narrow terminal drop the column of the queried address or VM first, because it has the same value in every row. */
-function known(name: 'ip' | 'vm_id'): ListLayout<Tenure> {
-  const columns = TENURES.columns.map((column) => (column.name === name ? { ...column, rank: Infinity } : column));
-  return { ...TENURES, columns };
+/** Replaces the VM's ID and host name in a terminal. */
+const NAME: OutputColumn<Tenure> = {
+  name: 'name',
+  head: 'Name',
+  rank: 2,
+  shrinksTo: 12,
+  growsTo: VM_WIDTH,
+  cell: formatOwnerName,
+};
+
+/** A narrow terminal drops the column of the queried address or VM first, because it has the same value in every row. */
+function layoutFor(known: 'ip' | 'name'): ListLayout<Tenure> {
+  const { columns } = TENURES;
+  const others = columns.filter(({ name }) => name === 'vm_id');
+  const usual = columns
+    .flatMap((column) => (column.name === 'hostname' ? [] : others.includes(column) ? NAME : column))
+    .map((column) => (column.name === known ? { ...column, rank: Infinity } : column));
+  return { ...TENURES, terminal: { usual, others } };
 }
 
 export const history: Command = {
@@ -49,17 +64,21 @@ export const history: Command = {
     { name: 'at', kind: 'text', help: 'Only at this time (RFC 3339, or 12h for 12 hours ago), or on this date in UTC' },
     ...viewFlags(TENURES.columns),
   ],
-  examples: ['history 192.168.1.7 --at 2026-01-27T09:00:00Z', 'history --vm vm-4711'],
+  examples: ['history 192.168.1.7 --at 2026-01-27T09:00:00Z', 'history web1'],
   missingFolder: 'empty',
   run: async (context) => {
     const { input, out, client } = context;
-    const [ip, vm, at] = [input.operand, input.text('vm'), atOf(input)];
+    const [{ operand }, at, vrf] = [input, atOf(input), input.text('vrf')];
     const limit = input.whole('limit', 1, MAX_ENTRIES);
-    if (ip === undefined && vm === undefined) throw missingInputError('an address or a VM', 'history 192.168.1.7');
-    if (ip !== undefined && vm !== undefined) throw flagError('vm', 'cannot be combined with an address');
-    const vm_id = await vmFilterOf(context, anyVmIdOf);
-    const tenures = await (await client()).history({ ip, vrf: input.text('vrf'), vm_id, at, limit });
-    await out.list(tenures, known(ip === undefined ? 'vm_id' : 'ip'));
+    const hasVm = input.text('vm') !== undefined;
+    if (operand === undefined && !hasVm) throw missingInputError('an address or a VM', 'history 192.168.1.7');
+    if (operand !== undefined && hasVm) throw flagError('vm', 'cannot be combined with an address');
+    const service = await client();
+    // A text that names no VM is sent as an address, so that the service explains the mistake.
+    const isName = operand !== undefined && !parseAddress(operand) && (await isVm(service, operand, vrf));
+    const ip = isName ? undefined : operand;
+    const vm_id = await vmFilterOf(context, anyVmIdOf, isName ? operand : undefined);
+    await out.list(await service.history({ ip, vrf, vm_id, at, limit }), layoutFor(ip === undefined ? 'name' : 'ip'));
     return 0;
   },
 };

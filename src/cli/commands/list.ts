@@ -1,5 +1,11 @@
 import { ALLOCATIONS, SEEN_ALLOCATIONS, withShortTable } from '../views/allocation.ts';
-import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
+import type { Network } from '../../client/client.ts';
+import { ApiError } from '../../client/errors.ts';
+import { PoolError } from '../../errors.ts';
+import { commandLine, connectionFlagsOf, didYouMeanLines } from '../advice/command-line.ts';
+import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
+import { flagError } from '../parse/input.ts';
+import { FREE_RANGES, freeRangesIn } from '../views/free-ranges.ts';
 import { vmFilterOf } from '../find/find-vm.ts';
 import { selectedHostOf } from '../flags/host-flag.ts';
 import { sortColumnsOf, viewFlags } from '../output/view.ts';
@@ -10,10 +16,13 @@ export const list: Command = {
   words: 'list',
   aliases: ['ls', 'allocation list', 'allocation ls'],
   group: 'Addresses',
-  help: 'List allocations',
+  operand: '[network]',
+  operandCompletes: 'network',
+  help: 'List allocations, or the free addresses',
   flags: [
     NETWORK_FLAG,
     VRF_FLAG,
+    { name: 'free', kind: 'switch', help: 'List the ranges of free addresses instead' },
     { name: 'all', short: 'a', kind: 'switch', help: 'Include released and expired allocations' },
     { name: 'vm', kind: 'text', help: 'Only for this VM, by ID or host name (with -o name, only by ID)' },
     { name: 'vm-prefix', kind: 'text', help: 'Only for VMs whose ID starts with this text' },
@@ -29,9 +38,10 @@ export const list: Command = {
     { name: 'seen', kind: 'switch', help: 'Also show when and with which MAC agents last saw each address' },
     ...viewFlags(sortColumnsOf(withShortTable(SEEN_ALLOCATIONS))),
   ],
-  flagGroups: { 'More filters': ['vrf', 'vm-prefix', 'cidr', 'hostname', 'mac', 'label', 'status'] },
+  flagGroups: { 'More filters': ['vrf', 'vm-prefix', 'cidr', 'hostname', 'mac', 'tag', 'label', 'status'] },
   examples: [
-    'list -n default',
+    'list default',
+    'list default --free',
     'list --tag web --sort expires_at --limit 10',
     'list --seen --sort seen --limit 10',
     'list --host hv7 -o name',
@@ -39,8 +49,11 @@ export const list: Command = {
   missingFolder: 'empty',
   run: async (context) => {
     const { input, out, client } = context;
+    if (input.operand !== undefined && input.flags.network !== undefined)
+      throw flagError('network', `cannot be combined with the argument ${input.operand}`);
+    if (input.on('free')) return listFree(context);
     const filter = {
-      network: input.text('network'),
+      network: input.operand === undefined ? input.text('network') : (await networkNamed(context, input.operand)).id,
       vrf: input.text('vrf'),
       all: input.on('all'),
       vm_id_prefix: input.text('vm-prefix'),
@@ -61,3 +74,44 @@ export const list: Command = {
     return 0;
   },
 };
+
+async function listFree(context: Context): Promise<number> {
+  const { input, out, client } = context;
+  const allowed = ['free', 'network', 'vrf', ...viewFlags([]).map(({ name }) => name)].filter(
+    (name) => name !== 'sort',
+  );
+  const other = list.flags.find(({ name }) => !allowed.includes(name) && input.flags[name] !== undefined);
+  if (other) throw flagError(other.name, 'cannot be combined with --free');
+  const [service, name] = [await client(), input.operand ?? input.text('network')];
+  const networks =
+    name === undefined ? await service.networks.list({ vrf: input.text('vrf') }) : [await networkNamed(context, name)];
+  await out.list(freeRangesIn(service, networks), FREE_RANGES);
+  return 0;
+}
+
+/** If the operand is not a network, the error has the filter or the command that lists it. */
+async function networkNamed(context: Context, name: string): Promise<Network> {
+  const { input, client, commands } = context;
+  return (await client()).networks.get(name, { vrf: input.text('vrf') }).catch(async (error: unknown) => {
+    if (input.operand === undefined || input.on('free')) throw error;
+    const { withLineFor } = await import('../advice/mistaken-operand.ts');
+    const filtered = (flag: string) => commandLine('list', { operands: [`--${flag}`, name], flags: input.flags });
+    const refusal = await withLineFor(context, error, {
+      address: filtered('ip'),
+      cidr: filtered('cidr'),
+      mac: filtered('mac'),
+      vm: filtered('vm'),
+      agent: filtered('host'),
+      host: filtered('host'),
+    });
+    if (refusal !== error || !(error instanceof ApiError) || error.code !== 'network_not_found') throw refusal;
+    // The operand may be a word such as `vms` or `free`.
+    const other = (await commands()).find(({ words }) => words === `${name.replace(/s$/, '')} list`);
+    const isSwitch = list.flags.some((flag) => flag.name === name && flag.kind === 'switch');
+    if (!other && !isSwitch) throw error;
+    const line = other
+      ? commandLine(other.words, { operands: [], flags: connectionFlagsOf(input) })
+      : commandLine('list', { operands: [`--${name}`], flags: input.flags });
+    throw new PoolError('usage', `No network is named ${name}. ${didYouMeanLines([line])}`, { field: '[network]' });
+  });
+}

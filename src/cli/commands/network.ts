@@ -1,6 +1,6 @@
 import type { Network, NetworkChange } from '../../client/client.ts';
-import { formatAddress } from '../../net/address.ts';
-import { firstHost, parseCidr, sizeOf } from '../../net/cidr.ts';
+import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
+import { unprotectedRouter } from '../advice/router-address.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { IF_MATCH_FLAG, ifMatchHeader, shownEtag } from '../flags/etag.ts';
@@ -92,11 +92,23 @@ export const networkAdd: Command = {
     Status: ['status', 'until', 'drain'],
     ...NETWORK_FLAG_GROUPS,
   },
-  examples: ['network add 192.168.1.0/24 -d "Office network"', 'network add fd00:1::/64 --name v6 --gateway fd00:1::1'],
+  examples: [
+    'network add 192.168.1.0/24 --name office --gateway 192.168.1.1',
+    'network add fd00:1::/64 --name v6 --gateway fd00:1::1',
+  ],
   missingFolder: 'create',
   run: async ({ input, out, client }) => {
     const cidr = input.operand ?? input.text('cidr');
-    if (cidr === undefined) throw missingInputError('the network', 'network add 10.1.0.0/16');
+    if (cidr === undefined)
+      throw missingInputError('the network', 'network add 10.1.0.0/16 --name lan --gateway first');
+    const other = input.text('cidr');
+    if (other !== undefined && /^[a-z][\w-]*$/i.test(cidr) && other !== cidr) {
+      const line = commandLine('network add', {
+        operands: [other],
+        flags: { name: cidr, ...input.flags, cidr: undefined },
+      });
+      throw flagError('cidr', `cannot be combined with the argument ${cidr}. ${didYouMeanLines([line])}`);
+    }
     const kind = input.on('container') ? ('container' as const) : undefined;
     const request = {
       cidr,
@@ -230,17 +242,6 @@ function settingsOf(input: Input): Omit<NetworkChange, 'cidr'> {
     ...statusIn(input),
     drain: input.switch('drain'),
   });
-}
-
-/**
- * Returns the network's first host address, which usually belongs to a router, if the network has no gateway, range, or exclusion that
- * could keep ippool from allocating it.
- */
-function unprotectedRouter({ cidr: text, gateway, subnet_length, ranges, excluded }: Network): string | undefined {
-  if (subnet_length !== undefined) return undefined;
-  const cidr = parseCidr(text);
-  if (!cidr || gateway !== null || ranges.length > 0 || excluded.length > 0 || sizeOf(cidr) <= 2n) return undefined;
-  return formatAddress(cidr.family, firstHost(cidr));
 }
 
 function factsOf(network: Network): [string, string | undefined][] {

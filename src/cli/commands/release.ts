@@ -1,5 +1,7 @@
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
+import { confirmByName } from '../actions/release-by-name.ts';
+import { commandLine } from '../advice/command-line.ts';
 import { formatSpan } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { findWhole, type SearchArea, searchAreaOf } from '../find/find-allocation.ts';
@@ -11,15 +13,20 @@ export const release: Command = {
   aliases: ['rm', 'allocation release', 'allocation delete', 'allocation rm'],
   group: 'Addresses',
   operand: '[ip]...',
-  help: 'Release addresses, ranges, or prefixes by first address, ID, or VM',
+  help: 'Release addresses, ranges, or prefixes by first address, ID, or name',
   flags: [
     NETWORK_FLAG,
     VRF_FLAG,
-    { name: 'vm', kind: 'text', help: 'Release all allocations of this VM, or those in --network' },
+    { name: 'vm', kind: 'text', help: 'Release all allocations of the VM with this ID, or those in --network' },
     { name: 'nic', kind: 'text', help: 'With --vm: only this NIC' },
     IGNORE_FLAG,
   ],
-  examples: ['release 192.168.1.1', 'release 192.168.1.1 192.168.1.2', 'release --vm vm-4711 --ignore-not-found'],
+  examples: [
+    'release 192.168.1.1',
+    'release web1',
+    'release 192.168.1.1 192.168.1.2',
+    'release --vm vm-4711 --ignore-not-found',
+  ],
   takesOnlyVmIds: true,
   run: async (context) => {
     const { input, client } = context;
@@ -30,16 +37,21 @@ export const release: Command = {
     if (operands.length === 0 && vm_id === undefined) throw missingInputError('the address', 'release 192.168.1.1');
     const service = await client();
     const { allocations } = service;
-    return removeEach(context, ['IP', 'released'], async () => {
-      if (vm_id === undefined) {
-        return operands.map((name) => ({
-          name,
-          remove: async () => allocations.release((await findWhole(service, name, place)).id),
-        }));
-      }
-      const found = await allocationsOf(service, place, { vm_id, nic });
-      return found.map((one) => ({ name: formatSpan(one), remove: () => allocations.release(one.id) }));
+    const removalOf = (one: NetworkAllocation) => ({
+      name: formatSpan(one),
+      remove: () => allocations.release(one.id),
     });
+    const byName = (name: string) => async (error: unknown) => {
+      const lineFor = ({ id, vm_id: vm }: NetworkAllocation) =>
+        commandLine('release', { operands: vm === null ? [id] : [], flags: { ...input.flags, vm: vm ?? undefined } });
+      const question = 'Release these addresses?';
+      return (await confirmByName(context, error, { name, question, lineFor })).map(removalOf);
+    };
+    const ofOperand = (name: string) => () =>
+      findWhole(service, name, place).then((one) => [{ ...removalOf(one), name }], byName(name));
+    const ofVm = (id: string) => () =>
+      allocationsOf(service, place, { vm_id: id, nic }).then((all) => all.map(removalOf), byName(id));
+    return removeEach(context, ['IP', 'released'], ...(vm_id === undefined ? operands.map(ofOperand) : [ofVm(vm_id)]));
   },
 };
 

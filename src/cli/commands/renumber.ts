@@ -1,4 +1,5 @@
 import type { Client, RenumberedAddress, Renumbering } from '../../client/client.ts';
+import { vmIdOf } from '../find/find-vm.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, missingInputError } from '../parse/input.ts';
@@ -45,6 +46,7 @@ type Call = (
   network: string,
   vrf: string | undefined,
   input: Input,
+  client: Client,
 ) => Promise<Renumbering>;
 
 /** A command that makes one call, and prints the progress. */
@@ -57,7 +59,8 @@ function command(
     ...texts,
     flags: [...flags, VRF_FLAG],
     run: async ({ input, out, client }) => {
-      const found = await call((await client()).renumberings, input.operand ?? '', input.text('vrf'), input);
+      const service = await client();
+      const found = await call(service.renumberings, input.operand ?? '', input.text('vrf'), input, service);
       await out.value(
         found,
         `Renumbering ${found.cidr} into ${found.to_cidr ?? found.to_network_id}: ${found.status}`,
@@ -124,13 +127,15 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
     {
       words: 'renumber confirm',
       help: 'Release the old addresses of VMs that use their new ones',
-      flags: [{ name: 'vm-id', kind: 'list', help: 'VM IDs, separated by commas; at most 100' }],
+      flags: [{ name: 'vm-id', kind: 'list', help: 'IDs or host names of VMs, separated by commas; at most 100' }],
       examples: ['renumber confirm web --vm-id vm-1,vm-2'],
     },
-    (api, network, vrf, input) => {
+    async (api, network, vrf, input, client) => {
       const vms = input.list('vm-id');
       if (vms === undefined) throw missingInputError('a VM', `renumber confirm ${network} --vm-id vm-1`);
-      return api.confirm(network, vms, vrf);
+      const ids: string[] = [];
+      for (const vm of vms) ids.push(await vmIdOf(client, vm, vrf));
+      return api.confirm(network, ids, vrf);
     },
   ),
   command(

@@ -1,7 +1,8 @@
 import type { AddressReport, Tenure } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { lengthAdvice } from '../../net/cidr.ts';
-import { allocationFactsOf, ALLOCATIONS, lastSeenFact } from '../views/allocation.ts';
+import { lineInVrf } from '../advice/command-line.ts';
+import { allocationFactsOf, ALLOCATIONS, lastSeenFact, withShortTable } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { missingInputError } from '../parse/input.ts';
 import { TREE_TABLE } from './tree.ts';
@@ -27,7 +28,7 @@ export const search: Command = {
     const { networks, allocations, has_more } = found;
     if (networks.length > 0) await out.list(networks, TREE_TABLE);
     if (networks.length > 0 && allocations.length > 0) await out.line('');
-    if (allocations.length > 0) await out.list(allocations, ALLOCATIONS);
+    if (allocations.length > 0) await out.list(allocations, withShortTable(ALLOCATIONS));
     if (networks.length + allocations.length === 0) await out.line(`Nothing found for ${text}.`);
     if (has_more) await out.line('There is more: use --limit, or a longer text.');
     return 0;
@@ -41,16 +42,22 @@ export const address: Command = {
   help: 'Show the state and owner of an address, and why it is unavailable',
   flags: [NETWORK_FLAG, VRF_FLAG],
   examples: ['address 10.1.0.7'],
-  run: async ({ input, out, client }) => {
+  run: async (context) => {
+    const { input, out, client } = context;
     const { operand: ip = '' } = input;
     const service = await client();
     const vrf = input.text('vrf');
-    const network = input.text('network') ?? (await networkOf(service, ip, vrf));
+    const network =
+      input.text('network') ??
+      (await networkOf(service, ip, vrf).catch(async (error: unknown) => {
+        const { withLineFor } = await import('../advice/mistaken-operand.ts');
+        throw await withLineFor(context, error, { vm: lineInVrf(input, 'vm show', ip) });
+      }));
+    const isForPeople = out.stdout.isTTY === true && !out.isJson;
     const report = await service.networks.address(network, ip, { vrf });
     // The API calls a retired address excluded, and scripts rely on that word.
-    const state =
-      out.stdout.isTTY === true && !out.isJson && (await isRetired(service, report)) ? 'retired' : report.state;
-    await out.value(report, `${report.ip} is ${state}`, factsAbout(report));
+    const state = isForPeople && (await isRetired(service, report)) ? 'retired' : report.state;
+    await out.value(report, `${report.ip} is ${state}`, factsAbout(report, isForPeople ? nameOf : idOf));
     return 0;
   },
 };
@@ -75,14 +82,10 @@ async function isRetired(service: Service, { network_id, vrf, ip, state }: Addre
   return found?.rows[0]?.exclusion === 'retired';
 }
 
-function factsAbout({
-  reason,
-  allocation,
-  sticky,
-  last_seen,
-  alternatives,
-  history = [],
-}: AddressReport): [string, string | undefined][] {
+function factsAbout(
+  { reason, allocation, sticky, last_seen, alternatives, history = [] }: AddressReport,
+  ownerOf: (tenure: Tenure) => string,
+): [string, string | undefined][] {
   return [
     ['Available', reason === null ? 'yes' : `no: ${reason}`],
     [
@@ -92,10 +95,17 @@ function factsAbout({
     ],
     ...(allocation ? allocationFactsOf(allocation).filter(([name]) => name !== 'IP') : [lastSeenFact(last_seen)]),
     ['Free instead', alternatives.join(', ')],
-    ...history.map((tenure, at): [string, string] => [at === 0 ? 'History' : ' '.repeat(at), ownerOf(tenure)]),
+    ...history.map((tenure, at): [string, string] => [
+      at === 0 ? 'History' : ' '.repeat(at),
+      `${tenure.from} to ${tenure.until ?? 'now'}: ${ownerOf(tenure)}`,
+    ]),
   ];
 }
 
-function ownerOf({ vm_id, from, until }: Tenure): string {
-  return `${from} to ${until ?? 'now'}: ${vm_id ?? 'no VM'}`;
+function idOf({ vm_id }: Tenure): string {
+  return vm_id ?? 'no VM';
+}
+
+function nameOf(tenure: Tenure): string {
+  return tenure.hostname || idOf(tenure);
 }

@@ -1,8 +1,11 @@
 import { CONFIG_FORMATS } from '../../api/values/config-formats.ts';
-import type { DeclaredVm } from '../../client/client.ts';
+import type { DeclaredVm, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
+import { confirmByName } from '../actions/release-by-name.ts';
+import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
+import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { exitCodeOf } from '../exit.ts';
 import { formerVmIdOf, shownVmIdOf, vmIdOf } from '../find/find-vm.ts';
 import { NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
@@ -24,7 +27,7 @@ const vmSet: Command = {
   words: 'vm set',
   group: 'Addresses',
   operand: '<vm>',
-  help: 'Declare the NICs of a VM and allocate their addresses',
+  help: 'Declare the NICs of a VM, or change its address or name',
   flags: [
     { ...NETWORK_FLAG, kind: 'list', help: 'Networks of a VM whose only NIC is eth0' },
     { name: 'mac', kind: 'text', help: 'With --network: MAC address, or auto' },
@@ -61,7 +64,7 @@ const vmSet: Command = {
     'vm set web1 --hostname shop1',
     'vm set web1 --aliases www,shop',
   ],
-  takesOnlyVmIds: (input) => actionOf(input) !== updateNames,
+  takesOnlyVmIds: (input) => actionOf(input) === declare && !input.on('replace'),
   run: async (context) => {
     const vm = await actionOf(context.input)(context);
     await context.out.value(vm, vmTitleOf(`VM ${vm.vm_id}`, vm), [...vmFactsOf(vm), ...releasesOf(vm)]);
@@ -75,7 +78,9 @@ function actionOf(input: Input): (context: Context) => Promise<DeclaredVm> {
   return NAMING_FLAGS.some((name) => input.flags[name] !== undefined) ? updateNames : declare;
 }
 
-async function declare({ input, client }: Context): Promise<DeclaredVm> {
+async function declare(context: Context): Promise<DeclaredVm> {
+  const { input, client } = context;
+  if (input.flags.network === undefined && input.flags.nic === undefined) refuseWithoutNics(input);
   const request = defined({
     hostname: input.text('hostname'),
     ...readNameFlags(input),
@@ -86,11 +91,28 @@ async function declare({ input, client }: Context): Promise<DeclaredVm> {
     ttl: input.seconds('ttl'),
   });
   const nics = nicsOf(input);
-  const id = input.operand ?? '';
-  const { vms } = await client();
-  // Check that the VM exists. Otherwise, passing a host name instead of the ID would create a second VM.
-  if (request.replace) await vms.get(id, { vrf: input.text('vrf') });
-  return vms.set(id, { ...request, nics }, optionsOf(input));
+  const [service, options, { operand = '' }] = [await client(), optionsOf(input), input];
+  const id = request.replace ? await vmIdOf(service, operand, options.vrf) : operand;
+  // Check that the VM exists. Otherwise, a misspelled name would create a second VM.
+  if (request.replace) await service.vms.get(id, { vrf: options.vrf });
+  const vm = await service.vms.set(id, { ...request, nics }, options);
+  const requested = nics.flatMap(({ ips }) => ips ?? []);
+  const chosen = vm.nics.flatMap(({ addresses }) => addresses).filter(({ ip }) => !requested.includes(ip));
+  if (!vm.dry_run) await warnOfRouterAddresses(context, chosen);
+  return vm;
+}
+
+/** Prints the line that changes only the address, host, or MAC. Adding --network to a VM's name would create a second VM. */
+function refuseWithoutNics({ operands, flags }: Input): void {
+  const [only, second] = vmSet.flags.filter(({ name }) => !['vrf', 'dry-run'].includes(name) && name in flags);
+  const lines: Readonly<Record<string, string>> = {
+    ip: commandLine('vm set', { operands, flags }, ['--replace']),
+    host: commandLine('vm move', { operands, flags: { ...flags, host: undefined, to: flags.host } }),
+    ...(!('dry-run' in flags) && { mac: commandLine('allocation edit', { operands, flags }) }),
+  };
+  const line = only && !second ? lines[only.name] : undefined;
+  if (only && line !== undefined)
+    throw flagError(only.name, `needs --network to declare a VM. ${didYouMeanLines([line])}`);
 }
 
 async function replaceAddresses({ input, client }: Context): Promise<DeclaredVm> {
@@ -99,7 +121,9 @@ async function replaceAddresses({ input, client }: Context): Promise<DeclaredVm>
   if (!ips) throw missingInputError('the new address', 'vm set web1 --ip 10.1.0.50 --replace');
   if (second !== undefined) throw flagError('nic', 'can choose only one NIC for --ip');
   allowWithoutNics(input, ['ip', 'replace', 'nic']);
-  return (await client()).vms.replaceAddresses(input.operand ?? '', { ips, ...defined({ nic }) }, optionsOf(input));
+  const [service, options] = [await client(), optionsOf(input)];
+  const id = await vmIdOf(service, input.operand ?? '', options.vrf);
+  return service.vms.replaceAddresses(id, { ips, ...defined({ nic }) }, options);
 }
 
 async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
@@ -228,7 +252,7 @@ const vmDelete: Command = {
   aliases: ['vm rm', 'vm remove'],
   group: 'Addresses',
   operand: '<vm>...',
-  help: 'Release all addresses of VMs',
+  help: 'Release all addresses of VMs, by ID or (on a terminal) host name',
   flags: [
     { name: 'host', kind: 'text', help: 'Release nothing if the VM runs on another hypervisor' },
     VRF_FLAG,
@@ -241,7 +265,17 @@ const vmDelete: Command = {
     const { input } = context;
     const options = { host: input.text('host'), vrf: input.text('vrf'), all_vrfs: input.switch('all-vrfs') };
     const { vms } = await context.client();
-    const removals = input.operands.map((name) => ({ name, remove: () => vms.delete(name, options) }));
+    const remove = (name: string) =>
+      vms.delete(name, options).catch(async (error: unknown) => {
+        const lineFor = ({ vm_id }: NetworkAllocation) =>
+          vm_id === null || vm_id === name
+            ? undefined
+            : commandLine('vm delete', { operands: [vm_id], flags: input.flags });
+        const question = 'Delete this VM, and release its addresses?';
+        const [{ vm_id }] = await confirmByName(context, error, { name, question, lineFor });
+        return vms.delete(vm_id ?? name, options);
+      });
+    const removals = input.operands.map((name) => ({ name, remove: () => remove(name) }));
     return removeEach(context, ['VM', 'deleted'], () => Promise.resolve(removals));
   },
 };

@@ -3,8 +3,12 @@ import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { parseAddress } from '../../net/address.ts';
+import { idsNamed, refusalOf, vmIdOf, wasId } from './find-vm.ts';
 import { formatSpan } from '../views/allocation.ts';
 import type { Input } from '../parse/input.ts';
+
+/** The maximum number of addresses that an error message lists. */
+const MAX_NAMED = 5;
 
 /** The network and the VRF in which to search for an allocation. */
 export interface SearchArea {
@@ -25,7 +29,9 @@ export async function findAllocation(client: Client, text: string, place: Search
   if (!parseAddress(text) && !isLikeAddress(text)) return allocationWithId(client, text);
   for await (const allocation of client.allocations.list({ ...place, ip: text })) return allocation;
   const isKnown = place.network !== undefined || (await hasNetwork(client, text));
-  const why = isKnown ? 'it is not allocated' : 'no network contains it; see ippool network list';
+  const why = isKnown
+    ? `it is not allocated; see ippool address ${text}`
+    : 'no network contains it; see ippool network list';
   throw new PoolError('allocation_not_found', `IP ${text} not found: ${why}`, { ip: text });
 }
 
@@ -46,6 +52,49 @@ export async function findWhole(client: Client, text: string, place: SearchArea)
       ip: allocation.ip,
     },
   );
+}
+
+/** Whether {@link findAllocation}, or a call for a VM's ID, has failed in a way that a name explains. A dotted name is an invalid address. */
+export function isUnknownName(error: unknown): error is ApiError | PoolError {
+  const codes = ['allocation_not_found', 'invalid_request', 'invalid_address'];
+  return (error instanceof ApiError || error instanceof PoolError) && codes.includes(error.code);
+}
+
+/**
+ * Returns the allocations of the VM with an ID or host name, by the rules of {@link vmIdOf}. If no VM has had the text as either, it may be
+ * the host name of one allocation without a VM, such as a printer.
+ *
+ * @throws PoolError `allocation_not_found` if several owners have that name
+ */
+export async function allocationsNamed(client: Client, text: string, place: SearchArea): Promise<NetworkAllocation[]> {
+  if (parseAddress(text)) return [];
+  const matching = async (filter: { readonly vm_id: string } | { readonly hostname: string }) => {
+    const found: NetworkAllocation[] = [];
+    for await (const allocation of client.allocations.list({ ...place, ...filter })) found.push(allocation);
+    return found;
+  };
+  const ofVm = await matching({ vm_id: await vmIdOf(client, text, place.vrf) }).catch(refusalOf);
+  if (ofVm instanceof ApiError) return [];
+  if (ofVm.length > 0 || (await wasId(client, text)) || (await idsNamed(client, text, place.vrf)).length > 0)
+    return ofVm;
+  const devices = (await matching({ hostname: text })).filter(({ vm_id }) => vm_id === null);
+  if (devices.length > 1) throw severalAddressesError(text, devices);
+  return devices;
+}
+
+/** Like {@link findAllocation}, but also takes the name of an owner that has one address. */
+export function findByName(client: Client, text: string, place: SearchArea): Promise<NetworkAllocation> {
+  return findAllocation(client, text, place).catch(async (error: unknown) => {
+    const found = isUnknownName(error) ? await allocationsNamed(client, text, place) : [];
+    if (found.length > 1) throw severalAddressesError(text, found);
+    if (!found[0]) throw error;
+    return found[0];
+  });
+}
+
+function severalAddressesError(name: string, all: readonly NetworkAllocation[]): PoolError {
+  const listed = `${all.slice(0, MAX_NAMED).map(formatSpan).join(', ')}${all.length > MAX_NAMED ? ', and more' : ''}`;
+  return new PoolError('allocation_not_found', `${name} has several addresses (${listed}): use one of them`, { name });
 }
 
 async function allocationWithId(client: Client, id: string): Promise<NetworkAllocation> {

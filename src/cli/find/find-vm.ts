@@ -60,7 +60,7 @@ export async function formerVmIdOf(client: Client, text: string, vrf?: string): 
 export async function livingNamesakeOf(client: Client, text: string, vrf?: string): Promise<string | undefined> {
   const [id, second] = await idsNamed(client, text, vrf);
   if (id === undefined || second !== undefined) return undefined;
-  return (await client.vms.get(text, { vrf }).catch(refusalOf)) instanceof ApiError ? id : undefined;
+  return (await exists(client, text, vrf)) ? undefined : id;
 }
 
 /** Like {@link shownVmIdOf}, but falls back to a deleted VM with that name. */
@@ -70,11 +70,25 @@ export async function anyVmIdOf(client: Client, text: string, vrf?: string): Pro
 }
 
 /**
+ * Whether a VM has or has had a text as its ID or as one of its names.
+ *
+ * @throws PoolError `allocation_not_found` if several VMs match
+ */
+export async function isVm(client: Client, text: string, vrf?: string): Promise<boolean> {
+  const vm_id = await anyVmIdOf(client, text, vrf);
+  const page = await client.allocations.page({ vm_id, all: true }, { limit: 1 }).catch(refusalOf);
+  return !(page instanceof ApiError) && page.rows.length > 0;
+}
+
+/**
  * Resolves the `--vm` filter of a list to an ID. An ambiguous name causes only a warning, because a list without matches is not an error.
  * With `-o name`, only an ID matches: that output feeds commands such as `release`, which must not affect another VM.
  */
-export async function vmFilterOf({ input, out, client }: Context, find = shownVmIdOf): Promise<string | undefined> {
-  const text = input.text('vm');
+export async function vmFilterOf(
+  { input, out, client }: Context,
+  find = shownVmIdOf,
+  text = input.text('vm'),
+): Promise<string | undefined> {
   if (text === undefined) return undefined;
   const id = await find(await client(), text, input.text('vrf')).catch((error: unknown) => {
     if (!(error instanceof PoolError) || error.code !== 'allocation_not_found') throw error;
@@ -118,6 +132,11 @@ export async function wasId(client: Client, text: string): Promise<boolean> {
   return page instanceof ApiError || page.rows.length > 0;
 }
 
+/** Whether a VM has this ID now. */
+export async function exists(client: Client, id: string, vrf?: string): Promise<boolean> {
+  return !((await client.vms.get(id, { vrf }).catch(refusalOf)) instanceof ApiError);
+}
+
 /** Returns the IDs of the first few VMs with a host name. */
 export async function idsNamed(client: Client, hostname: string, vrf?: string): Promise<string[]> {
   const page = await client.vms.page({ hostname, vrf }, { limit: MAX_NAMED + 1 }).catch(refusalOf);
@@ -141,7 +160,7 @@ export function hostNameFact(name: string, ids: readonly string[]): string {
  * Returns a 4xx error instead of throwing it, except for a rate limit. An older service may lack a lookup, and a token may lack the
  * permission for it; neither must stop a command that was given an ID.
  */
-function refusalOf(error: unknown): ApiError {
+export function refusalOf(error: unknown): ApiError {
   if (error instanceof ApiError && error.status < 500 && error.code !== 'rate_limited') return error;
   throw error;
 }

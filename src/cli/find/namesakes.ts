@@ -3,8 +3,8 @@ import type { Client } from '../../client/client.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { additionalNicName } from '../../pool/owner/nic-name.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
-import { commandLine } from '../advice/command-line.ts';
-import { type Command, CONNECTION_FLAGS, type Context } from '../command.ts';
+import { commandLine, connectionFlagsOf, lineInVrf } from '../advice/command-line.ts';
+import { type Command, type Context } from '../command.ts';
 import { hostNameFact, idsNamed, livingNamesakeOf, wasId } from './find-vm.ts';
 import type { Input } from '../parse/input.ts';
 
@@ -25,7 +25,9 @@ const RELEASING: readonly string[] = ['release', 'vm delete'];
  */
 export async function warnOfNamesakes(command: Command, { input, out }: Context, client: Client): Promise<void> {
   const { words, takesOnlyVmIds = false } = command;
-  const typed = hasVmOperand(command) ? input.operands : [input.flags.vm].filter((text) => typeof text === 'string');
+  const typed = hasVmOperand(command, input)
+    ? input.operands
+    : [input.flags.vm].filter((text) => typeof text === 'string');
   if (typed.length === 0) return;
   const vrf = input.text('vrf');
   const areIds = typeof takesOnlyVmIds === 'function' ? takesOnlyVmIds(input) : takesOnlyVmIds;
@@ -35,34 +37,30 @@ export async function warnOfNamesakes(command: Command, { input, out }: Context,
       out.warn(`This is VM ${id}, whose host name is ${text}. A separate VM with the ID ${text} was deleted`);
       continue;
     }
+    // The user has confirmed the name, so the command has acted on the VM that was meant.
+    if (RELEASING.includes(words) && !input.on('ignore-not-found') && !(await wasId(client, text))) continue;
     const handover = GIVING.includes(words) ? await handoverOf(client, input, text, id) : undefined;
     const remedy = handover ? `To give the address to that VM, run: ${handover}` : adviceFor(id, command, input);
     out.warn(`${describeNamesakes(text, ids)}. ${remedy}`);
   }
 }
 
-function hasVmOperand({ operand = '' }: Command): boolean {
-  return /^[<[]vm[>\]]/.test(operand);
+function hasVmOperand({ operand = '' }: Command, { operands }: Input): boolean {
+  return /^[<[]vm[>\]]/.test(operand) && operands.length > 0;
 }
 
 /** Suggests a command for the VM that the user may have meant. That VM is only a guess, so the command never releases or moves it. */
 function adviceFor(id: string, command: Command, input: Input): string {
   const { words, flags } = command;
-  if (RELEASING.includes(words)) {
-    const show = commandLine('vm show', { operands: [id], flags: { vrf: input.flags.vrf, ...connectionOf(input) } });
-    return `That VM keeps its addresses. To see them, run: ${show}`;
-  }
-  const again = hasVmOperand(command)
+  if (RELEASING.includes(words))
+    return `That VM keeps its addresses. To see them, run: ${lineInVrf(input, 'vm show', id)}`;
+  const again = hasVmOperand(command, input)
     ? { operands: [id], flags: input.flags }
     : { operands: input.operands, flags: { ...input.flags, vm: id } };
-  if (!hasVmOperand(command) || !flags.some(({ name }) => name === 'dry-run'))
+  if (!hasVmOperand(command, input) || !flags.some(({ name }) => name === 'dry-run'))
     return `For that VM, the command is: ${commandLine(words, again)}`;
   const preview = commandLine(words, { ...again, flags: { ...again.flags, 'dry-run': true } });
   return `To see what the command would do to that VM, run: ${preview}`;
-}
-
-function connectionOf({ flags }: Input): Input['flags'] {
-  return Object.fromEntries(CONNECTION_FLAGS.map(({ name }) => [name, flags[name]]));
 }
 
 /**
@@ -83,7 +81,7 @@ async function handoverOf(client: Client, input: Input, from: string, to: string
     nic: additionalNicName(nics),
     force: true,
     ...(vrf !== DEFAULT_VRF && { vrf }),
-    ...connectionOf(input),
+    ...connectionFlagsOf(input),
   };
   return commandLine('allocation claim', { operands: [ip], flags });
 }

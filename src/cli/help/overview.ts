@@ -17,10 +17,10 @@ const FIRST_FLAGS: readonly HelpRow[] = [
 /** The first page describes these commands. */
 const FEATURED: Readonly<Record<string, readonly HelpRow[]>> = {
   'Common commands': [
-    ['allocate', 'Allocate an address'],
-    ['release', 'Release addresses'],
-    ['list', 'List allocations'],
-    ['vm', 'Declare, show, move, and restore VMs'],
+    ['allocate', 'Allocate an address: ippool allocate app1'],
+    ['release', 'Release addresses, or those of a VM'],
+    ['list', 'List allocations, or with --free the free addresses'],
+    ['vm', 'Show, change (vm set), move, delete, and restore VMs'],
     ['network', 'Add, list, change, and delete networks'],
   ],
   'Getting started': [

@@ -4,6 +4,18 @@ import type { Flag } from './flag.ts';
 import { flagError } from './input.ts';
 import { didYouMean } from './suggest.ts';
 
+/** Flags that people try, and the flags that they may mean. */
+const FLAG_SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['--name', ['--hostname', '--reason']],
+  ['--address', ['--ip']],
+  ['--subnet', ['--network']],
+  ['--comment', ['--description', '--reason']],
+  ['--note', ['--description', '--reason']],
+  ['--hypervisor', ['--host', '--to']],
+  ['--host', ['--to']],
+  ['--available', ['--free']],
+]);
+
 type Token =
   | {
       readonly kind: 'operand';
@@ -160,11 +172,16 @@ function checkOperands(operands: readonly string[], command: Command): void {
   }
   const extra = operand.endsWith('...') ? undefined : operands[declared.length];
   if (extra !== undefined)
-    throw new PoolError('usage', surplusOperandError ?? `Unexpected argument ${extra}: see ippool ${words} --help`);
+    throw new PoolError('usage', surplusOperandError ?? `Unexpected argument ${extra}: ${helpFor(command)}`);
+}
+
+function helpFor({ words, examples: [example] = [] }: Command): string {
+  return `see ippool ${words} --help${example === undefined ? '' : `. Example: ippool ${example}`}`;
 }
 
 function unknownFlagError(name: string, command: Command): PoolError {
   const known = flagsOf(command).map((flag) => `--${flag.name}`);
-  const hint = didYouMean(name, known) || `: see ippool ${command.words} --help`;
+  const synonym = known.find((flag) => FLAG_SYNONYMS.get(name)?.includes(flag));
+  const hint = didYouMean(synonym ?? name, known) || `: ${helpFor(command)}`;
   return new PoolError('usage', `Unknown flag ${name}${hint}`, { field: name });
 }

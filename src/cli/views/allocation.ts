@@ -60,6 +60,15 @@ export function formatOwner({ vm_id, nic }: { readonly vm_id: string | null; rea
   return `${vm_id ?? ''}${nic === '' ? '' : `/${nic}`}`;
 }
 
+/** Like {@link formatOwner}, but prefers the host name. For a terminal. */
+export function formatOwnerName({
+  vm_id,
+  nic,
+  hostname,
+}: Pick<NetworkAllocation, 'vm_id' | 'nic' | 'hostname'>): string {
+  return formatOwner({ vm_id: hostname || vm_id, nic });
+}
+
 export const ALLOCATIONS: ListLayout<NetworkAllocation> = {
   none: 'No allocations found.',
   nameOf: ({ id }) => id,

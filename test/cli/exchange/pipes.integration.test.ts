@@ -19,7 +19,7 @@ async function output(line: string, stdin = ''): Promise<string> {
 describe('ippool import of an export', () => {
   let exported: string;
   before(async () => {
-    await output('network add 10.40.0.0/24 --name lab --db source');
+    await output('network add 10.40.0.0/24 --name lab --gateway last --db source');
     await output('allocate -n lab --vm vm-1 --db source');
     exported = await output('journal export source');
   });
@@ -39,7 +39,7 @@ describe('ippool import of an export', () => {
 
 describe('ippool allocate --from -', () => {
   it('allocate --from - reads CSV or JSON from standard input', async () => {
-    await output('network add 10.40.0.0/24 --name default --db bulk');
+    await output('network add 10.40.0.0/24 --name default --gateway last --db bulk');
     for (const stdin of ['vm_id\nvm-g\n', ' [{"vm_id":"vm-g"}]'])
       assert.equal(await output('allocate --from - -q --db bulk', stdin), '10.40.0.1\n', stdin);
   });

@@ -1,6 +1,13 @@
-/** The destructive advice that other tests follow, because it needs Proxmox's files, a cloud, a policy, or a data folder. */
+/** The destructive advice that other tests follow, such as advice that needs Proxmox's files, a cloud, a policy, or a data folder. */
 export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'test/agent/proxmox/takeovers.integration.test.ts': ['agent/proxmox/takeovers.ts: host declare-dead'],
+  'test/cli/first-guesses.test.ts': [
+    'cli/advice/router-address.ts: release',
+    'cli/commands/release.ts: release',
+    'cli/commands/vm.ts: vm set',
+    'cli/commands/vm.ts: vm move',
+    'cli/commands/vm.ts: vm delete',
+  ],
   'test/cli/journal-repair.integration.test.ts': [
     'store/journal/codec/format.ts: journal repair',
     'store/journal/folder.ts: journal repair',

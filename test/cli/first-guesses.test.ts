@@ -1,0 +1,240 @@
+// Types what a new user would type. Each line must work, or print a line that does.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, describe, it } from 'node:test';
+import { stripVTControlCharacters } from 'node:util';
+import { GUESSES } from '../../src/cli/advice/guesses.ts';
+import { COMMANDS } from '../../src/cli/commands.ts';
+import { canonicalArguments, parseLine } from '../../src/cli/parse/line.ts';
+import type { NetworkAllocation } from '../../src/client/client.ts';
+import { eventually } from '../support/until.ts';
+import { ippool } from './in-process.ts';
+import { served } from './served.ts';
+
+const { dir, server, ...cli } = served();
+const wordsOf = (line: string) => line.replaceAll("'", '').split(' ');
+const run = (line: string) => cli.run(...wordsOf(line));
+const output = (line: string) => cli.output(...wordsOf(line));
+const json = <T>(line: string) => cli.json<T>(...wordsOf(line));
+const onTerminal = async (line: string) =>
+  stripVTControlCharacters((await ippool([...wordsOf(line), '--server', server.url], { columns: 80 })).stdout);
+const addressesOf = async (vm: string) => (await json<NetworkAllocation[]>(`list --vm ${vm}`)).map(({ ip }) => ip);
+const uuid = (number: number) => `6f1c2a90-3b7d-4e15-9c48-d2a07be5f30${number}`;
+
+/** Returns the line that a refusal ends with, and checks that the refused line has changed nothing. */
+async function lineFor(guess: string): Promise<string> {
+  const before = await output('audit -l 1 -o csv');
+  const { code, stderr } = await run(guess);
+  assert.notEqual(code, 0, guess);
+  assert.equal(await output('audit -l 1 -o csv'), before, guess);
+  return /^ippool: .*(?:mean|run): ippool (.*?)(?: \(\w+\))?\n$/.exec(stderr)?.[1] ?? assert.fail(stderr);
+}
+
+/** Declares a VM that is known by its UUID, as an agent would. */
+const declare = (number: number, name: string, flags = '') =>
+  output(`vm set ${uuid(number)} -n lan --ip 10.1.0.1${number} --mac auto --hostname ${name} --host hv1${flags}`);
+
+describe('a first guess', () => {
+  before(async () => {
+    await output('network add 10.1.0.0/24 --name lan --gateway first --domain vm.test');
+    await declare(1, 'web1', ' --aliases www');
+    await output('allocate -n lan --ip 10.1.0.9 --hostname printer');
+  });
+
+  describe('with a name', () => {
+    it('shows a VM or a device', async () => {
+      for (const name of ['web1', 'www', uuid(1)])
+        assert.equal(await output(`show ${name}`), await output(`vm show ${uuid(1)}`));
+      assert.equal(await output('show web1 -n lan'), await output('show 10.1.0.11'));
+      assert.equal(await output('show printer'), await output('show 10.1.0.9'));
+    });
+
+    it('edits and renews the only address of a VM, and refuses to choose among several', async () => {
+      await declare(2, 'db1.vm.test');
+      assert.match(await output('allocation edit db1.vm.test -d Shop'), /^10\.1\.0\.12 updated/);
+      assert.match(await output('renew db1.vm.test --ttl 1d'), /^10\.1\.0\.12 renewed/);
+      await output(`allocate --vm ${uuid(2)} --ip 10.50.0.99`);
+      assert.match((await run('allocation edit db1.vm.test -d No')).stderr, /several addresses .*10\.50\.0\.99/);
+      assert.match(await output('allocation edit db1.vm.test -n default -d Backup'), /^10\.50\.0\.99 updated/);
+    });
+
+    it("changes an address, but not through a deleted VM's ID", async () => {
+      await declare(3, 'mail');
+      await output('vm set mail --ip 10.1.0.33 --replace');
+      await output('vm set mail -n lan --ip 10.1.0.34 --replace --hostname mail');
+      await run('allocate --vm mail');
+      await run('vm delete mail');
+      for (const line of ['vm set mail --ip 10.1.0.35 --replace', 'allocation edit mail -d x', 'vm delete mail']) {
+        const { code, stderr } = await run(line);
+        assert.deepEqual([code, stderr.includes('run:')], [1, false], line);
+      }
+      assert.deepEqual(await addressesOf(uuid(3)), ['10.1.0.34']);
+    });
+
+    it('releases nothing in a script, and prints the line that does', async () => {
+      for (const guess of ['release gone', 'release --vm gone', 'vm delete gone']) {
+        await declare(4, 'gone');
+        await output(await lineFor(guess));
+        assert.deepEqual(await addressesOf(uuid(4)), [], guess);
+      }
+      await output('allocate -n lan --ip 10.1.0.8 --hostname scanner');
+      assert.match(await output(await lineFor('release scanner')), /released/);
+      assert.match(await output('address 10.1.0.8'), /is free/);
+    });
+
+    it("offers no release if another tenant has a VM with that VM's ID", async () => {
+      await output('network add 10.7.0.0/24 --name acme --gateway first');
+      await output('tenant set acme --network acme');
+      await output('allocate -n lan --vm shared --hostname ours');
+      await output('allocate -n acme --vm shared --hostname theirs');
+      assert.match((await run('release ours')).stderr, /several VRFs or tenants: see ippool list --vm shared\n/);
+    });
+
+    it('confirms a renumbering', async () => {
+      await output('network add 10.8.0.0/24 --name old --gateway first');
+      await output('network add 10.9.0.0/24 --name new --gateway first');
+      await output(`allocate -n old --vm ${uuid(5)} --hostname mover`);
+      await output('renumber start old --to new');
+      await eventually(() => output('renumber confirm old --vm-id mover'));
+      assert.deepEqual(await addressesOf(uuid(5)), ['10.9.0.2']);
+    });
+
+    it('finds the history, which a terminal shows with names and a pipe with IDs', async () => {
+      assert.equal(await output('history web1'), await output(`history --vm ${uuid(1)}`));
+      assert.equal((await run('history nobody')).code, 2);
+      assert.match(await onTerminal('history 10.1.0.11'), / Name +From .*\n.* web1\/eth0 /);
+      assert.match(await onTerminal('history 10.1.0.11 -o wide'), new RegExp(uuid(1)));
+      assert.match(await output('history 10.1.0.11'), new RegExp(`^IP +VM +Hostname .*\n10.1.0.11 +${uuid(1)}/eth0 `));
+      assert.match(await onTerminal('address 10.1.0.11'), /History: .* to now: web1\n/);
+      assert.match(await output('address 10.1.0.11'), new RegExp(`to now: ${uuid(1)}\n`));
+      assert.match(await onTerminal('search 10.1.0.11'), /\nweb1 +10\.1\.0\.11 /);
+    });
+  });
+
+  describe('without a flag', () => {
+    it('allocates to a VM, and returns the same address again', async () => {
+      const ip = await output('allocate app1 -q');
+      for (const line of ['allocate app1 -q', 'allocate --vm app1 -q']) assert.equal(await output(line), ip);
+      for (const flag of ['--vm app2', '--from vms.csv']) assert.equal((await run(`allocate app1 ${flag}`)).code, 2);
+    });
+
+    it("does not turn an address, a network, or another VM's name into a VM", async () => {
+      await declare(6, 'wiki', ' --aliases docs');
+      const owners = {
+        'allocate 10.1.0.50': ['10.1.0.50', null],
+        'allocate 10.1.0.60-10.1.0.62': ['10.1.0.60', null],
+        'allocate lan --ip 10.1.0.51': ['10.1.0.51', null],
+        'allocate 10.1.0.0/24 --ip 10.1.0.52': ['10.1.0.52', null],
+        'allocate wiki --ip 10.1.0.53': ['10.1.0.53', uuid(6)],
+        'allocate docs -n default --ip 10.50.0.54': ['10.50.0.54', uuid(6)],
+        'allocate app3 --ip 10.1.0.55': ['10.1.0.55', 'app3'],
+      };
+      for (const [guess, expected] of Object.entries(owners)) {
+        const { ip, vm_id } = JSON.parse((await run(`${await lineFor(guess)} --json`)).stdout) as NetworkAllocation;
+        assert.deepEqual([ip, vm_id], expected, guess);
+      }
+      assert.equal((await run('allocate 10.1.0.500')).code, 2);
+    });
+
+    it('lists a network, and its free ranges', async () => {
+      await output('network add 10.2.0.0/28 --name staging --gateway first --exclude 10.2.0.14');
+      await output('allocate app4 -n staging --ip 10.2.0.3');
+      await output('reserve 10.2.0.8');
+      assert.equal(await output('list staging'), await output('list -n staging'));
+      assert.equal(await output('list staging --free -o name'), '10.2.0.2\n10.2.0.4-10.2.0.7\n10.2.0.9-10.2.0.13\n');
+      assert.match(
+        await onTerminal('list --free'),
+        /^Free +Count [^]*\n10\.2\.0\.4-10\.2\.0\.7 +4 +10\.2\.0\.0\/28 +staging\n/,
+      );
+      for (const flags of ['--free --tag web', '-n lan']) assert.equal((await run(`list staging ${flags}`)).code, 2);
+    });
+  });
+
+  describe('that ippool refuses', () => {
+    const lines = {
+      'vm move web1 hv2 --force --dry-run': 'vm move web1 --to hv2 --force --dry-run',
+      'move web1 --to hv1': 'vm move web1 --to=hv1',
+      'vm set web1 --host hv1': 'vm move web1 --to=hv1',
+      'vm set web1 --ip 10.1.0.11': 'vm set web1 --ip=10.1.0.11 --replace',
+      'vm set web1 -d Web': 'allocation edit web1 --description=Web',
+      'vm rename web1 shop1 --dry-run': 'vm set web1 --hostname shop1 --dry-run',
+      'network create lab 10.3.0.0/24': 'network add 10.3.0.0/24 --name lab',
+      'network add lab2 --cidr 10.4.0.0/24': 'network add 10.4.0.0/24 --name=lab2',
+      'create subnet lab3 10.5.0.0/24 -g last': 'network add 10.5.0.0/24 --name lab3 --gateway=last',
+      'reserve 10.1.0.99 printer': 'reservation add 10.1.0.99 --reason printer',
+      'allocate app5 lan': 'allocate app5 --network lan',
+      free: 'list --free',
+      'free lan': 'list lan --free',
+      'list free': 'list --free',
+      'list vms': 'vm list',
+      'list web1': 'list --vm web1',
+      'list hv1': 'list --host hv1',
+      'list 10.1.0.0/25': 'list --cidr 10.1.0.0/25',
+      'show lan': 'network show lan',
+      'show hv1': 'vm list --host hv1',
+      'show vm web1': 'vm show web1',
+      'address web1': 'vm show web1',
+    };
+    for (const [guess, line] of Object.entries(lines))
+      it(`leads from ${guess} to a line that works`, async () => {
+        assert.equal(await lineFor(guess), line);
+        await output(line);
+      });
+
+    it('gets a line that the parser accepts, for every known guess', async () => {
+      const values: Record<string, string> = { IP: '10.1.0.7', RANGE: '10.1.0.7', CIDR: '10.6.0.0/24', FILE: 'a.csv' };
+      const filled = (line: string) => line.replaceAll(/[A-Z]+/g, (word) => values[word] ?? word.toLowerCase() + '1');
+      for (const [names, operands, ...meant] of GUESSES) {
+        for (const line of meant) {
+          const parsed = parseLine(wordsOf(filled(line)), COMMANDS);
+          canonicalArguments(parsed, parsed.command!);
+        }
+        for (const guess of names.split(', ').map((name) => filled(`${name} ${operands}`).trim()))
+          if (!guess.startsWith('vm set'))
+            assert.ok((await run(guess)).stderr.includes(`mean: ippool ${filled(meant[0]!)}`), guess);
+      }
+    });
+
+    it('gets no line to paste if that would drop a flag, and never shows the token', async () => {
+      assert.equal(await lineFor('vm release web1 --dry-run'), 'vm delete VM');
+      assert.equal(await lineFor('free --token s3cret'), 'list --free --token=TOKEN');
+      assert.equal(await lineFor('vm rename web1 a;b'), "vm set web1 --hostname 'a;b'");
+    });
+
+    it("gets the command's first example otherwise", async () => {
+      assert.match((await run('vm show a b')).stderr, /Unexpected argument b: .*Example: ippool vm show web1\n$/);
+      assert.match((await run('allocate --name a')).stderr, /Did you mean --hostname\?/);
+    });
+  });
+
+  describe('in a network without a gateway', () => {
+    for (const [at, line] of ['allocate vmN', 'vm set vmN', 'allocate --from vms.csv'].entries())
+      it(`${line} keeps the first address, and warns with the lines that give it to the router`, async () => {
+        writeFileSync(join(dir, 'vms.csv'), `vm_id\nvm${at}\n`);
+        await output(`network add 10.2${at}.0.0/24 --name bare${at}`);
+        const allocate = `${line.replace('N', String(at))} -n bare${at}`;
+        const { code, stderr } = await run(allocate);
+        assert.deepEqual([code, await addressesOf(`vm${at}`)], [0, [`10.2${at}.0.1`]]);
+        for (const advised of /run ippool (.*) && ippool (.*), and/.exec(stderr)?.slice(1) ?? assert.fail(stderr))
+          await output(advised);
+        assert.equal((await run(allocate)).stderr, '');
+        assert.deepEqual(await addressesOf(`vm${at}`), [`10.2${at}.0.2`]);
+      });
+
+    it('does not warn of an address that was asked for, or of a later one', async () => {
+      await output('network add 10.30.0.0/24 --name routed');
+      const quiet = (ip: string) => ({ code: 0, stdout: `${ip}\n`, stderr: '' });
+      assert.deepEqual(await run('allocate router -n routed --ip 10.30.0.1 -q'), quiet('10.30.0.1'));
+      assert.deepEqual(await run('allocate guest -n routed -q'), quiet('10.30.0.2'));
+    });
+
+    it('is never the result of an example in the help', () => {
+      const examples = COMMANDS.flatMap(({ examples = [] }) => examples);
+      assert.deepEqual(
+        examples.filter((line) => /^network (?:add|carve) (?!.*--gateway)/.test(line)),
+        [],
+      );
+    });
+  });
+});
