@@ -1,3 +1,5 @@
+import { shellWord } from './shell-quote.ts';
+
 /** What to do about a problem. The findings of `status`, `doctor`, `why`, `check`, and `verify` all have these fields. */
 export interface WithRemedy {
   /** In words. If there is a choice of commands, they are part of this text. */
@@ -18,4 +20,44 @@ export function remedyText({ remedy, command }: WithRemedy): string | undefined 
 export function reportedProblem(text: string): { readonly cause: string } & WithRemedy {
   const end = text.indexOf('. ');
   return end === -1 ? { cause: text } : { cause: text.slice(0, end), remedy: text.slice(end + 2) };
+}
+
+/** Returns the words that name a network in an advised command. */
+export function networkWordsOf(network: string, vrf: string | undefined): string {
+  return vrf === undefined ? shellWord(network) : `${shellWord(network)} --vrf ${shellWord(vrf)}`;
+}
+
+/** An allocation whose address is to become the gateway. A text that is not set is empty. */
+export interface RouterAllocation {
+  readonly ip: string;
+  readonly vm_id: string;
+  readonly hostname: string;
+  readonly description: string;
+}
+
+/** The maximum length of a reservation's reason. */
+const MAX_REASON = 256;
+
+/** Returns the reason of the reservation that keeps a router's name, because a gateway cannot be allocated. */
+export function routerReasonOf({ vm_id, hostname, description }: RouterAllocation): string {
+  const reason = [hostname || vm_id, description].filter((text) => text !== '').join(': ') || 'router';
+  return reason.slice(0, MAX_REASON).replace(/[\uD800-\uDBFF]$/, '');
+}
+
+/**
+ * Says how an allocated address becomes the gateway. The reservation comes before the gateway, so that no VM gets the address if the last
+ * command fails. It names the router's VM, because only such a reservation may overlap an agent's hold for that VM.
+ *
+ * @param network its ID, or its CIDR together with `vrf`
+ */
+export function routerAdviceOf(router: RouterAllocation, network: string, vrf?: string): string {
+  const { ip, vm_id } = router;
+  const where = networkWordsOf(network, vrf);
+  const owner = vm_id === '' ? '' : ` --vm ${shellWord(vm_id)}`;
+  const commands = [
+    `ippool release ${ip} --network ${where}`,
+    `ippool reservation add ${ip} --network ${where}${owner} --reason=${shellWord(routerReasonOf(router))}`,
+    `ippool network update ${where} --gateway ${ip}`,
+  ];
+  return `If ${ip} is the router, keep its name in a reservation and make it the gateway: ${commands.join(' && ')}`;
 }

@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { formatOwner, minuteOf } from '../views/allocation.ts';
-import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
+import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import type { ListLayout } from '../output/table.ts';
@@ -40,6 +40,7 @@ export const reservationAdd: Command = {
   help: 'Reserve addresses so that they are not allocated',
   flags: [
     { ...NETWORK_FLAG, help: 'Network (default: the one that contains the range)' },
+    VRF_FLAG,
     { name: 'reason', short: 'd', alias: 'description', kind: 'text', help: 'Reason for the reservation' },
     { name: 'owner', kind: 'text', help: 'Responsible person or team' },
     { name: 'vm', kind: 'text', help: 'VM that gets an address from the range' },
@@ -59,9 +60,10 @@ export const reservationAdd: Command = {
       nic: input.text('nic'),
       expires_at: endOf(input),
     });
-    const network = input.text('network');
+    const vrf = input.text('vrf');
     const service = await client();
-    const reservation = await service.networks.reserve(network ?? (await networkWith(service, range)), request);
+    const network = input.text('network') ?? (await networkWith(service, range, vrf));
+    const reservation = await service.networks.reserve(network, request, { vrf });
     const { id, reason, vm_id, expires_at } = reservation;
     await out.value(reservation, `${reservation.range} reserved successfully`, [
       ['ID', id],
@@ -140,10 +142,10 @@ async function reservationsOf({ input, client }: Context): Promise<Row[]> {
 }
 
 /** Returns the ID of the network that contains a range's first address. Throws unless there is exactly one. */
-async function networkWith(client: Client, text: string): Promise<string> {
+async function networkWith(client: Client, text: string, vrf: string | undefined): Promise<string> {
   const range = parseRange(text);
   if (!range) throw new PoolError('usage', `${text} is not an address, a range a-b, or a CIDR`, { field: '<range>' });
-  const found = (await client.networks.list()).filter(({ cidr }) => {
+  const found = (await client.networks.list({ vrf })).filter(({ cidr }) => {
     const network = parseCidr(cidr);
     return network && contains(network, { family: range.family, value: range.first });
   });

@@ -1,6 +1,7 @@
 import { type Cidr, contains, firstHost, lastAddress, lastHost } from '../../net/cidr.ts';
 import type { Allocation } from '../allocation/allocation.ts';
 import { PoolError } from '../../errors.ts';
+import { routerAdviceOf } from '../../base/remedy.ts';
 import { isFromGrowth } from '../reservation/growth.ts';
 import type { Network } from '../network/network.ts';
 import type { NetworkSettings } from '../network/network-settings.ts';
@@ -33,12 +34,7 @@ export function refuseOrphans(
     contains(before, { family: before.family, value: gateway })
   ) {
     const allocation = network.byOffset(gateway - origin);
-    if (allocation)
-      throw inUseError(
-        network,
-        [allocation],
-        'has an allocation at the new gateway address: release it, or choose another gateway',
-      );
+    if (allocation) throw allocatedGatewayError(network, allocation);
   }
   const outside = reservationsOutside(network, cidr).filter((each) => each.kind !== 'host' && !isFromGrowth(each));
   if (outside.length > 0) {
@@ -64,6 +60,20 @@ export function refuseOrphans(
   );
 }
 
+function allocatedGatewayError(network: Network, allocation: Allocation): PoolError {
+  const problem = 'has an allocation at the new gateway address';
+  const { offset, size, vm_id, attributes } = allocation;
+  const ip = network.ipAt(offset);
+  if (size > 1n) {
+    const range = `${ip}-${network.ipAt(allocation.last)}`;
+    return inUseError(network, [allocation], `${problem}: release the range ${range}, or choose another gateway`);
+  }
+  const { hostname = '', description = '' } = attributes;
+  const other = vm_id === '' ? '' : `, or give the VM ${vm_id} another address first`;
+  const advice = routerAdviceOf({ ip, vm_id, hostname, description }, network.id);
+  return inUseError(network, [allocation], `${problem}: choose another gateway${other}. ${advice}`, { gateway: ip });
+}
+
 /**
  * Returns the reservations that would lie outside a new CIDR. Reservations from a resize (see ../reservation/growth.ts) also count as
  * outside if they include the new network or broadcast address.
@@ -78,7 +88,12 @@ export function reservationsOutside({ reservations, origin }: Network, cidr: Cid
 }
 
 /** Builds the `network_in_use` error, which lists the allocations that prevent a change of the network. */
-export function inUseError(network: Network, allocations: Iterable<Allocation>, what: string): PoolError {
+export function inUseError(
+  network: Network,
+  allocations: Iterable<Allocation>,
+  what: string,
+  details: object = {},
+): PoolError {
   const named: { ip: string; vm_id: string }[] = [];
   for (const { offset, vm_id } of allocations) {
     if (named.length >= NAMED) break;
@@ -88,5 +103,6 @@ export function inUseError(network: Network, allocations: Iterable<Allocation>, 
     network: network.id,
     count: network.count,
     allocations: named,
+    ...details,
   });
 }

@@ -105,7 +105,16 @@ function* unallocatedIn(network: Network, gap: Span): Generator<AddressRun> {
 }
 
 /** Returns the run that begins at an offset, ignoring any allocations that would end it earlier. */
-function unallocatedAt({ assignable, released }: Network, first: bigint): AddressRun {
+function unallocatedAt(network: Network, first: bigint): AddressRun {
+  const { assignable, released, reservationIndex, gateway, origin } = network;
+  if (origin + first === gateway && assignable.unassignableAt(first) === 'gateway') {
+    // A reservation of the gateway alone has the router's name.
+    const span = { first, last: first };
+    const reservation = [...reservationIndex.overlapping(span)].find(
+      (each) => each.kind === 'user' && each.first === each.last,
+    );
+    return { ...span, state: 'excluded', exclusion: 'gateway', ...(reservation && { reservation }) };
+  }
   const [cooling] = released?.from(first) ?? [];
   if (cooling && cooling.offset <= first) return { first, last: cooling.last, state: 'cooling', cooling };
   const end = spanAt(assignable.spans, first)?.last ?? assignable.lastAlike(first);

@@ -339,6 +339,18 @@ const REPLACEMENTS: readonly Situation[] = [
 ];
 
 const RELEASES: readonly Situation[] = [
+  ...[
+    { router: 'a device', add: ({ run }: BusySite) => run(`allocate -n office --ip ${IP} --hostname firewall`) },
+    { router: 'a VM that an agent serves', add: ({ hv1 }: BusySite) => hv1.boot() },
+  ].map(({ router, add }): Situation => ({
+    title: `the new gateway is allocated to ${router}`,
+    advice: ['base/remedy.ts: release', 'base/remedy.ts: reservation add', 'base/remedy.ts: network update'],
+    make: async (site) => {
+      await add(site);
+      return refusalOf(() => site.admin.networks.update(site.office, { gateway: IP }));
+    },
+    changes: [IP],
+  })),
   {
     title: 'a VM without a host has leaked',
     advice: ['service/why/leak.ts: release'],
