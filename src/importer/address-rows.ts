@@ -16,6 +16,7 @@ import { aliasesAmong, ptrIn } from './further-names.ts';
 import type { TableLayout } from './layout.ts';
 import type { ReadChoices } from './choices.ts';
 import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
+import type { VlanCell } from './vlans.ts';
 
 export interface AddressRowsOptions {
   /** The name of the table, for messages. */
@@ -30,6 +31,8 @@ export interface AddressRowsOptions {
   readonly onPrefix: (cidr: Cidr) => void;
   /** Called with a gateway whose network the row does not describe. */
   readonly onGateway: (ip: string) => void;
+  /** Called with the VLAN of a row, even if the row says that its address is free. */
+  readonly onVlan: (line: number, cell: VlanCell) => void;
   /** Whether a row, or the title of its table, says that the range of the row is in use. */
   readonly isInUse: (row: InputRow) => boolean;
   /** Called for a range that has no owner, with whether its row says that it is in use. */
@@ -75,7 +78,7 @@ export class AddressRows {
   }
 
   /** @throws PoolError `import_refused` for a date or a VRF that is ambiguous */
-  convert(values: Fields, row: InputRow): Converted {
+  convert(values: Fields, row: InputRow, vlan?: string): Converted {
     const { line } = row;
     const { layout, vrfs, choices } = this.#options;
     const { status = '', vm_id, labels, mac, nic } = values;
@@ -91,6 +94,8 @@ export class AddressRows {
     const isGlobal = layout.isNetBox && this.#fields.has('vrf') && values.vrf === undefined;
     const common = commonOf(isGlobal ? { ...values, vrf: 'Global' } : values, layout, vrfs, changes);
     const place = this.#placeOf(values, block.ip, common.vrf, line, changes);
+    if (block.ip !== undefined && vlan !== undefined)
+      this.#options.onVlan(line, { ip: block.ip, vrf: common.vrf, text: vlan });
     if (FREE.test(status)) return { skipped: `it is ${status.toLowerCase()}` };
     if (status !== '' && !IN_USE.test(status) && !OF_MACHINE.test(status) && this.#notes.size < 20)
       this.#note(line, `the status ${quotedExcerpt(status)} is unknown, and counts as in use`);

@@ -1,5 +1,6 @@
 import type { OtherAddress } from '../input/hosts/other-addresses.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
+import type { Range } from '../net/range.ts';
 import { RowList } from './row-list.ts';
 import type { RefusedRow, RowNote } from './totals.ts';
 
@@ -17,6 +18,29 @@ export interface ImpliedNetwork {
   readonly cidr: Cidr;
   readonly vrf?: string | undefined;
   readonly gateway?: string | undefined;
+}
+
+/** A network of the service or of the file. */
+export interface NetworkOfImport {
+  /** The ID, if the service has the network. */
+  readonly id?: string;
+  /** The index among the file's networks, if the file has the network. */
+  readonly index?: number;
+  readonly vlan?: unknown;
+  readonly cidr: Cidr;
+  readonly vrf: unknown;
+  readonly gateway: unknown;
+  /** The ranges of a point-to-point network. Its CIDR may be much wider than they are, and cover the networks of other VRFs. */
+  readonly ranges?: readonly Range[];
+}
+
+/** An address of the file that may be the router of a network whose gateway is missing or different. */
+export interface PossibleRouter {
+  readonly ip: string;
+  readonly cidr: string;
+  readonly vrf: string;
+  /** The warning that has been given about it. */
+  readonly warning: string;
 }
 
 /** The position of a row in the file. */
@@ -56,6 +80,9 @@ export class FileRows {
   readonly merged = new Map<number, readonly string[]>();
   /** The gateways that rows name without their network. */
   readonly gateways = new Set<string>();
+  readonly routers: PossibleRouter[] = [];
+  /** The cells of a column of VLANs in a table of addresses; see vlans.ts. */
+  readonly vlans = new RowList();
   /** The addresses that a configuration mentions outside of its hosts. */
   otherAddresses: readonly OtherAddress[] = [];
   /** The networks implied by the prefix lengths of addresses, by first address. They are only suggested, never added automatically. */

@@ -31,7 +31,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
   await deriveVmIds(rows, client);
   await completeVms(rows, client);
   await matchHosts(rows, client, warn);
-  await networks.checkGateways(warn);
+  await networks.assignVlans(warn);
   await networks.listOtherAddresses();
   await networks.checkBareRanges(warn);
   const expendable = isStrict ? new Set<string>() : rows.guessed;
@@ -68,6 +68,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
   } finally {
     progress.stop();
   }
+  await networks.checkGateways(warn);
   await networks.suggestMissing();
   if (totals.refused.length === 0) await noteFormerAddresses(rows, client);
   return totals;

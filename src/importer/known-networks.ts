@@ -4,27 +4,22 @@ import { isObject } from '../input/json.ts';
 import { type Address, BITS, type Family, formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, overlaps, parseCidr } from '../net/cidr.ts';
 import { cidrRangeOf } from '../net/placement.ts';
-import { parseRange, type Range } from '../net/range.ts';
+import { parseRange } from '../net/range.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Warn } from '../input/decode.ts';
 import { MAX_NETWORKS } from './batches.ts';
-import { describePlace, type FileRows } from './file-rows.ts';
+import { describePlace, type FileRows, type NetworkOfImport } from './file-rows.ts';
+import { type GatewayGap, warnOfGateways } from './gateways.ts';
 import type { ImportClient } from './import-run.ts';
 import { suggestNetworks } from './missing-networks.ts';
 import { requestedRangeOf } from './overlapping-rows.ts';
-
-interface Known {
-  readonly cidr: Cidr;
-  readonly vrf: unknown;
-  readonly gateway: unknown;
-  /** The ranges of a point-to-point network. Its CIDR may be much wider than they are, and cover the networks of other VRFs. */
-  readonly ranges?: readonly Range[];
-}
+import { assignVlans } from './vlans.ts';
 
 /** The networks in the service and in a file. The service is queried at most once, and only if the file needs it. */
 export class KnownNetworks {
   readonly #client: ImportClient;
   readonly #rows: FileRows;
+  readonly #gaps: GatewayGap[] = [];
   #existing: Promise<Network[]> | undefined;
   #roles: Map<unknown, string> | undefined;
 
@@ -51,14 +46,11 @@ export class KnownNetworks {
       const text = formatCidr(cidr);
       if (other && other.cidr.prefixLength !== cidr.prefixLength)
         warn(`The file's network ${text} is not added, because it overlaps ${formatCidr(other.cidr)}`);
-      else if (other && gateway !== undefined && other.gateway !== gateway) warn(otherGateway(cidr, gateway));
+      else if (other && gateway !== undefined && other.gateway !== gateway) this.#addGap(other, gateway);
       if (other) continue;
       this.#rows.addNetwork(network);
       known.push({ cidr, vrf: vrf ?? DEFAULT_VRF, gateway });
-      if (gateway === undefined)
-        warn(
-          `The file names no gateway for the new network ${text}: set it with ippool network update ${text} --gateway ADDRESS`,
-        );
+      if (gateway === undefined) this.#gaps.push({ cidr, vrf });
     }
   }
 
@@ -89,14 +81,27 @@ export class KnownNetworks {
     }
   }
 
-  /** Warns about each gateway in the file that is not the gateway of the network around it, and so could be allocated. */
+  /** Gives each new network the VLAN of its rows. */
+  async assignVlans(warn: Warn): Promise<void> {
+    if (this.#rows.vlans.has(0)) assignVlans(this.#rows, await this.#all(), warn);
+  }
+
+  /**
+   * Warns about each new network without a gateway, and about each gateway in the file that is not the gateway of the network around it,
+   * and so could be allocated. Call it after the rows have been checked, because the advice depends on the rows that remain.
+   */
   async checkGateways(warn: Warn): Promise<void> {
     const known = this.#rows.gateways.size === 0 ? [] : await this.#all();
     for (const gateway of this.#rows.gateways) {
       const address = parseAddress(gateway);
       const around = known.filter(({ cidr }) => address && contains(cidr, address));
-      if (around[0] && around.every((each) => each.gateway !== gateway)) warn(otherGateway(around[0].cidr, gateway));
+      if (around[0] && around.every((each) => each.gateway !== gateway)) this.#addGap(around[0], gateway);
     }
+    warnOfGateways(this.#rows, this.#gaps, warn);
+  }
+
+  #addGap({ cidr, vrf }: NetworkOfImport, gateway: string): void {
+    this.#gaps.push({ cidr, vrf: vrf === DEFAULT_VRF ? undefined : String(vrf), gateway });
   }
 
   /** Lists a configuration's other addresses as left out, if they are in a known network and so could go to a VM. */
@@ -177,24 +182,23 @@ export class KnownNetworks {
     return ({ family, value }) => spanAt(spans[family], value) !== undefined;
   }
 
-  async #all(): Promise<Known[]> {
+  async #all(): Promise<NetworkOfImport[]> {
     const { networks } = this.#rows;
     const existing = await (this.#existing ??= this.#client.networks.list());
-    return [...existing, ...networks.indexes().map((index) => networks.at(index))].flatMap((row) => {
+    const all: { row: unknown; origin: Pick<NetworkOfImport, 'id' | 'index'> }[] = [
+      ...existing.map((row) => ({ row, origin: { id: row.id } })),
+      ...networks.indexes().map((index) => ({ row: networks.at(index), origin: { index } })),
+    ];
+    return all.flatMap(({ row, origin }) => {
       if (!isObject(row) || row.kind === 'container' || typeof row.cidr !== 'string') return [];
       const cidr = parseCidr(row.cidr);
       const texts: readonly unknown[] = row.point_to_point && Array.isArray(row.ranges) ? row.ranges : [];
       const ranges = texts.flatMap((text) => parseRange(String(text)) ?? []);
-      return cidr ? { cidr, vrf: row.vrf ?? DEFAULT_VRF, gateway: row.gateway, ranges } : [];
+      return cidr ? { ...origin, cidr, vrf: row.vrf ?? DEFAULT_VRF, gateway: row.gateway, vlan: row.vlan, ranges } : [];
     });
   }
 }
 
-function hasAddressIn({ ranges = [] }: Known, cidr: Cidr): boolean {
+function hasAddressIn({ ranges = [] }: NetworkOfImport, cidr: Cidr): boolean {
   return ranges.length === 0 || ranges.some(({ first, last }) => first <= lastAddress(cidr) && last >= cidr.base);
-}
-
-function otherGateway(cidr: Cidr, gateway: string): string {
-  const remedy = `set it with ippool network update ${formatCidr(cidr)} --gateway ${gateway}`;
-  return `The file's gateway ${gateway} is not that of the existing network: ${remedy}`;
 }

@@ -140,7 +140,7 @@ export function layoutOf(
     ...(isForeign ? FOREIGN_FIELDS : { id: [], allocated_at: [] }),
     // Only in NetBox does `parent` name the VM. In Nautobot, `parent` is a prefix, and `host` is the address.
     ...(isNetBox && !isNautobot && { vm_id: [...(ADDRESS_FIELDS.vm_id ?? []), 'parent', 'device/vm'] }),
-    ...(purpose === 'import' && { second_ip: [], second_mac: [] }),
+    ...(purpose === 'import' && { second_ip: [], second_mac: [], ...vlanFields(header, choices) }),
     // In other programs, `Primary` marks the address by which a device is managed.
     ...((hasHeading('vmid') || choices.some(({ field }) => field === 'primary')) && { primary: [] }),
     ...(isNautobot ? {} : hostFields(hasField, choices, purpose)),
@@ -200,6 +200,17 @@ function foreignAddressFields(choices: readonly ColumnChoice[]): Vocabulary {
     netmask: [...netmask, 'prefix length', 'prefix', 'cidr'],
     ...Object.fromEntries(Object.entries(others).filter(([name]) => isRead(name))),
   };
+}
+
+/**
+ * Returns the headings of the VLAN beside an address. A heading that is there twice, as in a sheet with a VLAN for each NIC, is read only
+ * with `--map`.
+ */
+function vlanFields({ cells }: InputRow, choices: readonly ColumnChoice[]): Vocabulary {
+  const headings = NETWORK_FIELDS.vlan ?? [];
+  const keys = cells.map(headingKeyOf);
+  const isTwice = ['vlan', ...headings].map(headingKeyOf).some((key) => keys.indexOf(key) !== keys.lastIndexOf(key));
+  return isTwice && !choices.some(({ field }) => field === 'vlan') ? {} : { vlan: headings };
 }
 
 /** Returns the headings for hosts. `Host` usually means the hypervisor in a table with a column of VMs, and the host name otherwise. */

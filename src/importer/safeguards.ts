@@ -122,7 +122,8 @@ export class Safeguards {
     const unread = this.#guessed.find(({ field, isChosen, isJudged, index }) => {
       const cell = cells[index] ?? '';
       // Also check the column of host names, because an inventory may put the address to connect to there.
-      const isUnread = field === undefined ? !isChosen && !isJudged : field === 'hostname' && parseAddress(cell);
+      const isUnread =
+        field === undefined || field === 'vlan' ? !isChosen && !isJudged : field === 'hostname' && parseAddress(cell);
       return isUnread && hasOwnAddress(cell, networkOfRow(values), networks);
     });
     if (!unread) return;

@@ -209,6 +209,7 @@ function startSection(
     imply: (network) => rows.imply({ ...network, line: offset + network.line }),
     onPrefix: (cidr) => rows.prefixes.set(cidr.base, cidr),
     onGateway: (ip) => rows.gateways.add(ip),
+    onVlan: (line, cell) => rows.vlans.add(offset + line, cell),
     onBareRange: (line, range) => rows.bareRanges.set(offset + line, range),
   });
   const { hypervisor } = inferred;
@@ -228,7 +229,7 @@ function startSection(
   );
   const isOurNetwork = !isVmList && header.cells.includes('network');
   const isOurHost = !isVmList && layout.columns.some(({ heading }) => heading === 'host');
-  const addAllocations = (values: Fields, row: InputRow) => {
+  const addAllocations = (values: Fields, row: InputRow, vlan: string | undefined) => {
     const line = offset + row.line;
     const { vm_id, network } = values;
     if (isVmList && vm_id !== undefined) {
@@ -245,7 +246,8 @@ function startSection(
       rows.possibleBridges.add(network);
     const [first = values, ...others] = isImport ? splitByAddress(values) : [];
     if (others.length > 0 && first.ip !== values.ip) rows.withAddressList.add(line);
-    const converted = addresses.convert(first, row);
+    // If a cell lists several addresses, it is unknown which of them is in the VLAN.
+    const converted = addresses.convert(first, row, rows.withAddressList.has(line) ? undefined : vlan);
     const isOpen = isImport && !('skipped' in converted);
     const outcome = (isOpen ? withoutAddress(first, hasIps) : undefined) ?? converted;
     if ('item' in outcome) safeguards?.check(first, row, line);
@@ -254,7 +256,10 @@ function startSection(
   };
   const add = (row: InputRow) => {
     const line = offset + row.line;
-    const cells = withLabels(cellValuesOf(reader.read(row), layout), choices.columns);
+    const all = withLabels(cellValuesOf(reader.read(row), layout), choices.columns);
+    // Beside an address, the VLAN describes the network. It does not make a heading or an empty row a row of data.
+    const { vlan, ...ofAddress } = all;
+    const cells = layout.list === 'networks' ? all : ofAddress;
     const values = safeguards?.withoutPlaceholders(hasOwnIds ? cells : withWholeVmId(cells), line) ?? cells;
     const skipped = whyNoData(row, header, values);
     if (row.merged)
@@ -267,7 +272,7 @@ function startSection(
       warn(`${file}: line ${row.line} says that its range is in use, so that range is excluded from the new network`);
       networks.push({ line, values: withRangeExcluded(values) });
     } else if (layout.list === 'networks') networks.push({ line, values });
-    else addAllocations(values, row);
+    else addAllocations(values, row, vlan);
   };
   const finish = () => {
     for (const { line, row } of convertNetworks(networks, layout, vrfs)) rows.add('networks', line, row);

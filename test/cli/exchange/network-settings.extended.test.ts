@@ -1,0 +1,127 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { describe, it } from 'node:test';
+import { startSite } from './site.ts';
+
+type Site = Awaited<ReturnType<typeof startSite>>;
+
+/** Runs the advised commands, after a real shell has split them into words. */
+async function follow(site: Site, message: string): Promise<void> {
+  const line = /make it the gateway: (.*--gateway [\da-f.:]+)/.exec(message)?.[1] ?? assert.fail(message);
+  const script = String.raw`ippool() { printf '%s\t' "$@"; echo; }; ` + line;
+  const commands = execFileSync('sh', ['-c', script], { encoding: 'utf8' }).trimEnd().split('\t\n');
+  assert.equal(commands.length, 3);
+  for (const command of commands) {
+    const { code, stderr } = await site.run(...command.split('\t'));
+    assert.equal(code, 0, `${command}: ${stderr}`);
+  }
+}
+
+async function gatewayOf({ client }: Site, cidr: string, vrf = 'default') {
+  const { id, gateway } = await client.networks.get(cidr, { vrf });
+  const { rows } = await client.networks.addresses(id, {});
+  const row = rows.find(({ exclusion }) => exclusion === 'gateway');
+  return [gateway, row?.reservation?.reason];
+}
+
+describe('a sheet that lists the router', () => {
+  const SHEET = 'IP Address,Netmask,Name,Notes\n10.7.0.1,/24,firewall,Rack 1\n10.7.0.5,/24,printer,';
+
+  it('the import prints commands that make the router the gateway and keep its name', async (t) => {
+    const site = await startSite(t);
+    await follow(site, await site.import(SHEET));
+    assert.deepEqual(await gatewayOf(site, '10.7.0.0/24'), ['10.7.0.1', 'firewall: Rack 1']);
+    assert.match(await site.import(SHEET), /10.7.0.1 is the gateway/);
+    assert.deepEqual(await site.held('hostname'), ['10.7.0.5 printer']);
+  });
+
+  it('a refused gateway prints the same commands, with the router name quoted for the shell', async (t) => {
+    const site = await startSite(t);
+    const name = `--it's $(echo x) && "fw"`;
+    const { id: network } = await site.client.networks.add({ cidr: '10.7.0.0/24', cooldown_seconds: 600 });
+    await site.client.allocations.create({ network, ip: '10.7.0.1', hostname: name, description: 'é'.repeat(250) });
+    const { code, stderr } = await site.run('network', 'update', network, '--gateway', 'first');
+    assert.equal(code, 1);
+    await follow(site, stderr);
+    assert.deepEqual(await gatewayOf(site, '10.7.0.0/24'), ['10.7.0.1', `${name}: ${'é'.repeat(250)}`.slice(0, 256)]);
+  });
+
+  it('the import recognizes a router that is a VM at the last address, and spares another VRF', async (t) => {
+    const site = await startSite(t);
+    const { id: network } = await site.client.networks.add({ cidr: '10.7.0.0/24', vrf: 'blue' });
+    await site.client.allocations.create({ network, ip: '10.7.0.254', vm_id: 'other' });
+    await follow(site, await site.import('ip,netmask,vm_id,vrf\n10.7.0.1,/24,web1,red\n10.7.0.254,/24,fw1,red'));
+    assert.deepEqual(await gatewayOf(site, '10.7.0.0/24', 'red'), ['10.7.0.254', 'fw1']);
+    assert.deepEqual(await site.held('vm_id'), ['10.7.0.1 web1', '10.7.0.254 other']);
+    const next = await site.client.allocations.create({ network: '10.7.0.0/24', vrf: 'red', vm_id: 'fw1' });
+    assert.notEqual(next.ip, '10.7.0.254');
+  });
+
+  it('the import prints the commands if an existing network has another gateway than the file', async (t) => {
+    const site = await startSite(t);
+    await follow(site, await site.import('IP,Name,Gateway\n10.6.0.9,edge,10.6.0.9\n10.6.0.10,nas,10.6.0.9'));
+    assert.deepEqual(await gatewayOf(site, '10.6.0.0/24'), ['10.6.0.9', 'edge']);
+  });
+
+  it('no command is printed that releases an ordinary VM or a range', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import('ip,netmask,vm_id\n10.7.0.1,/24,web1\n10.8.0.1-10.8.0.4,/24,');
+    assert.match(output, /no gateway for the new network 10.7.0.0\/24/);
+    assert.doesNotMatch(output, /ippool release/);
+    const { stderr } = await site.run('network', 'update', '10.8.0.0/24', '--gateway', '10.8.0.2');
+    assert.match(stderr, /release the range 10.8.0.1-10.8.0.4, or choose another gateway/);
+    assert.equal((await site.held()).length, 2);
+  });
+});
+
+describe('a column of VLANs beside addresses', () => {
+  it('the import gives each new network the VLAN on which its rows agree', async (t) => {
+    const site = await startSite(t);
+    const cells = ['7', 'VLAN 7', '', '7.0', '7 - Office', 'Office (7)', '-', 'n/a'];
+    const rows = cells.map((cell, at) => `10.7.0.${at + 10},/24,a${at},${cell},`);
+    const output = await site.import(['IP,Netmask,Name,VLAN,Status', ...rows, '10.8.0.9,/24,,8,free'].join('\n'));
+    assert.deepEqual(await site.added('vlan'), ['10.7.0.0/24 7', '10.8.0.0/24 8']);
+    assert.doesNotMatch(output, /vlan/i);
+  });
+
+  it('a column mapped to vlan applies to networks from headings and from --add-network', async (t) => {
+    const site = await startSite(t);
+    const sheet = 'IP,Name,Segment\n10.8.0.5,b,8\nOffice 10.7.0.0/24,,7\n10.7.0.5,a,7';
+    await site.import(sheet, '--map', 'Segment=vlan', '--add-network', '10.8.0.0/24');
+    assert.deepEqual(await site.added('vlan'), ['10.7.0.0/24 7', '10.8.0.0/24 8']);
+  });
+
+  it('keeps the VLANs of two VRFs apart', async (t) => {
+    const site = await startSite(t);
+    await site.import('ip,netmask,vrf,VLAN ID\n10.7.0.5,/24,red,1\n10.7.0.5,/24,blue,2');
+    assert.deepEqual(await site.added('vrf', 'vlan'), ['10.7.0.0/24 blue 2', '10.7.0.0/24 red 1']);
+  });
+
+  it('imports the addresses without a VLAN if the rows disagree or the VLAN is invalid', async (t) => {
+    const site = await startSite(t);
+    const rows = ['10.7.0.5,/24,7', '10.7.0.6,/24,70', '10.8.0.5,/24,4095', '10.9.0.5,/24,"10, 20"'];
+    const output = await site.import(['ip,netmask,vlan', ...rows].join('\n'));
+    assert.match(
+      output,
+      /VLAN of 10.7.0.0\/24 is not imported, because its rows name both "7" in line 2 and "70" in line 3/,
+    );
+    assert.match(output, /"4095" in line 4 is not a number from 1 to 4094/);
+    assert.deepEqual(await site.added('vlan'), ['10.7.0.0/24', '10.8.0.0/24', '10.9.0.0/24']);
+    assert.equal((await site.held()).length, 4);
+  });
+
+  it('leaves an existing network as it is, and prints the command that sets its VLAN', async (t) => {
+    const site = await startSite(t);
+    const sheet = 'IP,Name,VLAN\n10.6.0.5,a,6';
+    const [, line = ''] = /ippool (network update .*)/.exec(await site.import(sheet)) ?? [];
+    assert.equal((await site.client.networks.get('default')).vlan, undefined);
+    assert.equal((await site.run(...line.split(' '))).code, 0);
+    assert.doesNotMatch(await site.import(sheet), /vlan/i);
+  });
+
+  it('imports a sheet that has the heading VLAN twice, without a VLAN', async (t) => {
+    const site = await startSite(t);
+    assert.match(await site.import('IP,Netmask,VLAN,VLAN\n10.7.0.5,/24,7,8'), /Ignored unknown columns: vlan/);
+    assert.deepEqual(await site.added('vlan'), ['10.7.0.0/24']);
+  });
+});
