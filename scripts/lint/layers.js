@@ -225,7 +225,7 @@ export const LAYERS = {
     imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'input/', 'api/', 'client/'],
   },
   'web/': {
-    imports: ['net/', 'access/', 'input/', 'api/', 'client/', 'importer/'],
+    imports: ['net/', 'access/', 'input/', 'api/', 'client/', 'importer/', 'marks.ts'],
     packages: ['preact', 'uplot'],
   },
   'compose/': {

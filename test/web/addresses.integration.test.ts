@@ -29,7 +29,7 @@ describe("the list of a network's addresses", () => {
       ['0', '1', '2-4', '5', '6-14', '15'],
     );
     await row('Gateway').getByText('10.180.0.1').waitFor();
-    await actOn('9 free addresses', 'Allocate', 'Allocate', { VM: 'from-row', 'Host name': MARKUP });
+    await actOn('9 free addresses', 'Allocate', 'Allocate', { VM: 'from-row', Name: MARKUP });
     await row('from-row').getByText('10.180.0.6', { exact: true }).waitFor();
     await actOn('3 free addresses', 'Reserve', 'Reserve', { Reason: MARKUP });
     await row('10.180.0.2-10.180.0.4').getByText(MARKUP).waitFor();
@@ -43,6 +43,36 @@ describe("the list of a network's addresses", () => {
     await form.submit('End');
     await row('3 free addresses').waitFor();
     assert.deepEqual(problems, []);
+  });
+
+  it('the address list sorts VMs and devices by the names that it shows', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: '10.180.78.0/28', strategy: 'lowest' });
+    for (const owner of [{ vm_id: 'a', hostname: 'd' }, { description: 'c' }, { vm_id: 'b' }, { hostname: 'a' }])
+      await client.allocations.create({ network, ...owner });
+    const { rows, press, addresses } = networkPage((await open(`#/networks/${network}?state=allocated`)).page);
+    await press('Name');
+    await rows.first().getByText('10.180.78.4', { exact: true }).waitFor();
+    assert.deepEqual(
+      (await addresses.allTextContents()).map((ip) => ip.at(-1)),
+      ['4', '3', '2', '1'],
+    );
+  });
+
+  it("the network form offers to keep the router's name in a reservation if the new gateway is allocated", async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: '10.180.79.0/28' });
+    const { id } = await client.allocations.create({ network, ip: '10.180.79.1', hostname: 'firewall' });
+    const { page } = await open(`#/networks/${network}`);
+    const { form, row } = networkPage(page);
+    await page.getByRole('button', { name: 'Edit', exact: true }).click();
+    assert.match(await form.refusal('Save', { 'Gateway address': '10.180.79.1' }), /so it cannot be the gateway/);
+    assert.equal((await client.allocations.get(id)).status, 'allocated');
+    await form.dialog.getByLabel('firewall is the router').check();
+    await assertAccessible(page);
+    await form.submit('Save');
+    await row('Gateway').getByText('firewall').waitFor();
+    assert.equal((await client.networks.get(network)).gateway, '10.180.79.1');
   });
 
   it('the console\'s address list labels a former gateway "retired", and the current gateway "excluded"', async () => {
@@ -61,7 +91,7 @@ describe("the list of a network's addresses", () => {
     const { id } = await client.allocations.create({ network, ip: '10.180.1.5', vm_id: 'edited', hostname: 'old' });
     const { page } = await open(`#/networks/${network}`);
     const { type, row } = networkPage(page);
-    await type('host name of 10.180.1.5', 'new-name');
+    await type('name of 10.180.1.5', 'new-name');
     await page.keyboard.press('Enter');
     await page.locator('button:focus', { hasText: 'new-name' }).waitFor();
     await type('MAC of 10.180.1.5', 'no MAC');
@@ -93,7 +123,7 @@ describe("the list of a network's addresses", () => {
     assert.equal(await selection('Release').count(), 0);
 
     await page.route('**/addresses?*', (route) => route.abort()); // the list goes stale
-    await type('host name of 10.180.2.5', 'of-lb-2');
+    await type('name of 10.180.2.5', 'of-lb-2');
     await client.allocations.create({ ...floating, vm_id: 'lb-3' });
     await page.keyboard.press('Enter');
     await row('lb-2').getByText('has moved from lb-2 to lb-3').waitFor();
@@ -115,9 +145,9 @@ describe("the list of a network's addresses", () => {
     assert.equal(await rows.count(), 200);
     await press('More');
     await first('many-200');
-    await press('VM');
+    await press('Name');
     await first('many-1');
-    await press('VM');
+    await press('Name');
     await first('many-1000');
     await page.getByRole('searchbox').fill('many-77');
     await first('many-779');

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
+import { parse } from 'csv-parse/sync';
+import { METADATA_FIELDS } from '../../src/api/metadata/metadata-fields.ts';
+import { parseMetadata } from '../../src/api/metadata/metadata-text.ts';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { allocationPage } from './pages/allocation.ts';
 import { allocationsPage } from './pages/allocations.ts';
@@ -18,7 +21,7 @@ describe('the allocations in the console', () => {
     const { page, problems } = await site.open('#/allocations?within=10.7.0.0%2F24');
     const { form, press, shows } = allocationsPage(page);
     await press('Allocate');
-    await form.fill({ Network: 'hosts', VMs: 'vm-1\nvm-2' });
+    await form.fill({ Network: 'hosts', VM: 'vm-1\nvm-2' });
     await shows('2 new addresses');
     assert.deepEqual((await site.client.search('10.7.0.1')).allocations, []);
     await assertAccessible(page);
@@ -27,12 +30,60 @@ describe('the allocations in the console', () => {
     assert.deepEqual(problems, []);
   });
 
+  it('the console records a device without a VM, and shows its name on a narrow screen', async () => {
+    const { id: network } = await site.client.networks.add({ cidr: '10.74.0.0/24' });
+    await site.client.allocations.create({ network, ip: '10.74.0.60', description: 'Door camera' });
+    const { page, problems } = await site.open('#/allocations?within=10.74.0.0%2F24');
+    await page.setViewportSize({ width: 390, height: 800 });
+    const { form, press, row, visit } = allocationsPage(page);
+    await press('Allocate');
+    await form.fill({ Network: '10.74.0.0/24', Addresses: '10.74.0.60' });
+    await form.says('This address is already allocated');
+    await form.fill({ Addresses: '10.74.0.50', Name: 'printer', Description: 'Second floor', VM: 'a b' });
+    await form.says('Several VMs cannot share');
+    await form.submit('Allocate', { VM: '' });
+    for (const hash of ['#/allocations?within=10.74.0.0%2F24', `#/networks/${network}`]) {
+      await visit(hash);
+      for (const text of ['printer', 'Second floor'])
+        await row('10.74.0.50').getByText(text, { exact: true }).first().waitFor();
+      await row('10.74.0.60').getByText('Door camera').waitFor();
+      assert.doesNotMatch(await page.locator('main').innerText(), /No VM/);
+    }
+    const [printer] = (await site.client.search('10.74.0.50')).allocations;
+    assert.deepEqual([printer?.vm_id, printer?.hostname, printer?.description], [null, 'printer', 'Second floor']);
+    assert.deepEqual(problems, []);
+  });
+
+  it("the console edits labels without touching ippool's marks, and exports them in the form that an import reads", async () => {
+    const { id: network } = await site.client.networks.add({ cidr: '10.73.0.0/24' });
+    const labels = { 'ippool/nic': '0', old: 'x' };
+    const { id } = await site.client.allocations.create({ network, vm_id: 'labelled', labels });
+    const { page } = await site.open(`#/allocations/${id}`);
+    const { form, press, act, visit, row, csv } = allocationsPage(page);
+    const stored = async () => (await site.client.allocations.get(id)).labels;
+    await press('Edit');
+    assert.equal(await form.dialog.getByLabel(/^Labels/).inputValue(), 'old=x');
+    assert.match(await form.refusal('Save', { Labels: 'no key=1' }), /labels/);
+    await form.submit('Save', { Labels: 'team=web, shop\nurl=a=b' });
+    const edited = { 'ippool/nic': '0', team: 'web, shop', url: 'a=b' };
+    assert.deepEqual(await stored(), edited);
+    for (const hash of ['#/allocations?within=10.73.0.0%2F24', `#/networks/${network}?state=allocated`]) {
+      await visit(hash);
+      await row('labelled').waitFor();
+      const [exported] = parse<{ labels: string }>(await csv(), { columns: true });
+      assert.deepEqual(parseMetadata(METADATA_FIELDS.labels, exported?.labels ?? ''), edited, hash);
+    }
+    await visit(`#/allocations/${id}`);
+    await act('Edit', 'Save', { Labels: '' });
+    assert.deepEqual(await stored(), { 'ippool/nic': '0' });
+  });
+
   it('the console edits, reassigns, renews, and releases an allocation, and shows its timeline', async () => {
     const { id } = await site.client.allocations.create({ network: 'hosts', ip: '10.7.0.9', vm_id: 'old', ttl: 600 });
     const { page, problems } = await site.open('#/allocations?text=10.7.0.9');
     await allocationsPage(page).openAllocation('10.7.0.9');
     const { form, press, act, give, period, heading, visit, countImages } = allocationPage(page);
-    await act('Edit', 'Save', { 'Host name': MARKUP, Description: MARKUP, Tags: 'a' });
+    await act('Edit', 'Save', { Name: MARKUP, Description: MARKUP, Tags: 'a' });
     await heading('What old had').waitFor();
     await give('old', 'new');
     await heading('What new had').waitFor();

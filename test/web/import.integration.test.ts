@@ -40,6 +40,24 @@ describe('the import page', () => {
     await shows('Would import 2 networks');
   });
 
+  it("the import page offers to make the sheet's firewall the gateway after the import", async (t) => {
+    const { page, client, choose, shows, importButton, act } = await start(t);
+    await choose('lan.csv', 'IP Address,Netmask,Name,VLAN\n10.7.0.1,/24,firewall,7\n10.7.0.5,/24,printer,7');
+    await shows('you can make it the gateway here after the import');
+    await importButton.click();
+    await shows('Imported 1 network');
+    await assertAccessible(page);
+    await act('Make 10.7.0.1 the gateway', 'Make it the gateway');
+    await shows('10.7.0.1 is now the gateway of 10.7.0.0/24');
+    const { id, gateway, vlan } = await client.networks.get('10.7.0.0/24');
+    const reservations = (await client.networks.reservations(id)).map(({ range, reason }) => [range, reason]);
+    assert.deepEqual([gateway, vlan, reservations], ['10.7.0.1', 7, [['10.7.0.1', 'firewall']]]);
+    assert.deepEqual(
+      (await take(client.allocations.list({}))).map(({ ip }) => ip),
+      ['10.7.0.5'],
+    );
+  });
+
   it("the console's import page asks which of two columns has the address, and skips the irrelevant sheets of an RVTools export", async (t) => {
     const { page, choose, meaningOf, shows } = await start(t);
     await choose('vms.csv', 'VM,Front,Back\nweb1,10.6.0.10,10.6.0.11');

@@ -1,5 +1,5 @@
 /** The fields that the addresses of a network can be sorted by. */
-export const ADDRESS_SORT_FIELDS = ['ip', 'state', 'vm', 'hostname', 'mac', 'host', 'age'] as const;
+export const ADDRESS_SORT_FIELDS = ['ip', 'state', 'vm', 'hostname', 'mac', 'host', 'age', 'name'] as const;
 
 /** The fields that VMs can be sorted by. */
 export const VM_SORT_FIELDS = ['name', 'host'] as const;

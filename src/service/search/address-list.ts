@@ -23,6 +23,10 @@ const VALUES = {
     return isUuid(id) ? (allocation?.attributes.hostname ?? id) : id;
   },
   hostname: ({ allocation }) => allocation?.attributes.hostname ?? '',
+  name: ({ allocation }) => {
+    const { hostname, description } = allocation?.attributes ?? {};
+    return [hostname, allocation?.vm_id, description].find((text) => text !== undefined && text !== '') ?? '';
+  },
   mac: ({ allocation }) => {
     const mac = allocation?.attributes.mac;
     return mac === undefined ? '' : parseInt(mac.replaceAll(':', ''), 16);

@@ -1,7 +1,12 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
+import { userLabelsOf } from '../../marks.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { formatAllocation } from '../allocations/addresses.ts';
+import { SettingField } from '../settings/setting-field.tsx';
+import { type FormSetting, textsOf, updateBodyOf } from '../settings/setting.ts';
+
+const LABELS: FormSetting = { name: 'labels', label: 'Labels', kind: 'labels', example: 'team=web' };
 
 interface FormProps {
   readonly client: Client;
@@ -15,15 +20,25 @@ export function EditAllocation({ client, allocation, onClose }: FormProps) {
   const [mac, setMac] = useState(allocation.mac ?? '');
   const [description, setDescription] = useState(allocation.description);
   const [tags, setTags] = useState(allocation.tags.join(', '));
+  const before = textsOf([LABELS], { labels: userLabelsOf(allocation) }).labels;
+  const [labels, setLabels] = useState<string>();
   const list = tags.split(',').map((tag) => tag.trim());
-  const body = { hostname, mac: mac.trim(), description, tags: list.filter((tag) => tag !== '') };
+  const body = {
+    hostname,
+    mac: mac.trim(),
+    description,
+    tags: list.filter((tag) => tag !== ''),
+    // Labels are replaced as a whole, so they are sent only if the user has edited them. The service keeps its own marks among them.
+    ...updateBodyOf([LABELS], { labels }),
+  };
   const save = () => client.allocations.update(id, body);
   return (
     <Dialog title={`Edit ${formatAllocation(allocation)}`} action="Save" onClose={onClose} onSubmit={save}>
-      <Field label="Host name" value={hostname} onInput={setHostname} placeholder="web-1.example.net" />
+      <Field label="Name" value={hostname} onInput={setHostname} placeholder="web-1.example.net" />
       <Field label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:12:34:56" />
       <Field label="Description" value={description} onInput={setDescription} />
       <Field label="Tags" value={tags} onInput={setTags} placeholder="web, rack-7" />
+      <SettingField setting={LABELS} text={labels ?? before} onInput={setLabels} />
       <CurlCommand method="PATCH" path={`/api/v1/allocations/${id}`} body={body} />
     </Dialog>
   );

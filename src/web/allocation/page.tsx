@@ -10,6 +10,7 @@ import { HostLink, readableId, VmLink } from '../vms/vm-link.tsx';
 import { EditAllocation, GiveTo } from './edit.tsx';
 import { Release, Renew } from '../allocations/forms.tsx';
 import { formatAllocation } from '../allocations/addresses.ts';
+import { allocationNameOf } from '../allocations/name.tsx';
 import { Timeline } from '../allocations/timeline.tsx';
 
 /** The page of an allocation: its details, the earlier owners of its address, and the address history of its VM. */
@@ -35,7 +36,9 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
       <div class="tools">
         <h1>
           <span class="address">{formatAllocation(allocation)}</span>{' '}
-          <span class="text">{vm_id === null ? allocation.hostname : readableId(vm_id, allocation.hostname)}</span>{' '}
+          <span class="text">
+            {vm_id === null ? allocationNameOf(allocation) : readableId(vm_id, allocation.hostname)}
+          </span>{' '}
           {!isLive && <small class="tag">{status}</small>}
         </h1>
         {canEdit && <button onClick={() => setForm('edit')}>Edit</button>}
@@ -78,7 +81,7 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
     ['State', allocation.status === 'allocated' && <State missingSince={allocation.missing_since} />],
     ['VM', vm_id !== null && <VmLink id={vm_id} hostname={hostname} />],
     ['NIC', nic],
-    ['Host name', hostname],
+    ['Name', hostname],
     ['MAC', mac !== null && <span class="address">{mac}</span>],
     [
       'Network',

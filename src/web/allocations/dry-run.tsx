@@ -4,6 +4,7 @@ import { ApiError, type NetworkAllocation } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import { Pending } from '../parts.tsx';
 import { formatAllocation } from './addresses.ts';
+import { allocationNameOf } from './name.tsx';
 
 /** How long the user must pause typing before a dry run is sent, in milliseconds. */
 const PAUSE_MS = 300;
@@ -42,7 +43,7 @@ export function DryRun({ of, input = '', effect }: DryRunProps) {
       {of.map((allocation, index) => (
         <li key={allocation.id}>
           <span class="address">{formatAllocation(allocation)}</span>
-          <span class="text">{allocation.vm_id ?? allocation.hostname}</span>
+          <span class="text">{allocationNameOf(allocation)}</span>
           <small>{value.effects[index]}</small>
         </li>
       ))}

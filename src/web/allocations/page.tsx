@@ -5,6 +5,7 @@
  */
 
 import { useState } from 'preact/hooks';
+import { formatMetadata } from '../../api/metadata/metadata-text.ts';
 import type { NetworkAllocation } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
 import { Age } from '../age.tsx';
@@ -16,10 +17,10 @@ import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import type { RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
-import { VmLink } from '../vms/vm-link.tsx';
 import { Allocate } from './allocate.tsx';
 import { AddTag, Release, Renew } from './forms.tsx';
 import { formatAllocation } from './addresses.ts';
+import { AllocationDescription, AllocationName } from './name.tsx';
 import { findAllocations, MATCHES } from './search.ts';
 import { Timeline } from './timeline.tsx';
 
@@ -57,13 +58,18 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   },
   {
     name: 'vm_id',
-    title: 'VM',
+    title: 'Name',
     value: ({ vm_id }) => vm_id,
-    cell: ({ vm_id, hostname }) => vm_id !== null && <VmLink id={vm_id} hostname={hostname} />,
+    cell: (allocation) => (
+      <>
+        <AllocationName allocation={allocation} />
+        <AllocationDescription allocation={allocation} />
+      </>
+    ),
     look: 'text vm-name',
   },
   { name: 'nic', value: ({ nic }) => nic },
-  { name: 'hostname', title: 'Host name', value: ({ hostname }) => hostname, look: 'medium text' },
+  { name: 'hostname', value: ({ hostname }) => hostname },
   { name: 'mac', title: 'MAC', value: ({ mac }) => mac, look: 'wide address whole' },
   {
     name: 'network',
@@ -101,6 +107,7 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
     cell: ({ last_seen }) => last_seen?.expected && <Age since={last_seen.at} suffix=" ago" />,
     look: 'wide whole',
   },
+  { name: 'labels', value: ({ labels }) => formatMetadata('labels', labels) },
 ];
 
 /** The page that lists and searches allocations, with their VMs. */
@@ -147,7 +154,7 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
         {...(route.query.has('missing') && route.query.size === 1 && { noMatch: NO_SUSPECTS })}
         empty={
           <>
-            No VM has an address yet.{' '}
+            No address is allocated yet.{' '}
             {canAllocate && (
               <button type="button" onClick={() => setAllocating(true)}>
                 Allocate the first one

@@ -128,7 +128,7 @@ function isOn({ from, until }: Tenure, day: string): boolean {
 /** Links to a tenure's VM in the timeline of an address, or to its address in the timeline of a VM. */
 function Subject({ tenure, isVm }: { readonly tenure: Tenure; readonly isVm: boolean }) {
   const { ip, end_ip, vm_id, nic, hostname } = tenure;
-  if (isVm && vm_id === null) return <span>no VM {hostname}</span>;
+  if (isVm && vm_id === null) return <span class="text">{hostname || 'no name'}</span>;
   const isNamed = isVm && readableId(vm_id ?? '', hostname) === hostname;
   return (
     <span class="text">

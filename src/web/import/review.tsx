@@ -11,6 +11,7 @@ import { MissingNetworks } from './missing-networks.tsx';
 import { commandOf, ImportOptionsForm } from './options.tsx';
 import { FirstRows, Notes } from './outcome.tsx';
 import { type CheckedImport, type ImportChoices, type ImportPreview, previewOf, type Understood } from './preview.ts';
+import { RouterOffer } from './routers.tsx';
 import { reworded } from './wording.ts';
 
 /** How long the user's choices must stay the same before the file is checked again, in milliseconds. */
@@ -75,6 +76,7 @@ export function Review({ client, file }: { readonly client: Client; readonly fil
   const isChecking = preview.choices !== choices;
   const error = run?.error ?? preview.error;
   const totals = run?.totals ?? checked?.totals;
+  const routers = checked?.rows?.routers ?? [];
   const remarks = [...new Set([...(run?.warnings ?? []), ...preview.warnings])];
   const isRunning = run !== undefined && !run.totals && run.error === undefined;
   const isDone = run?.totals?.refused.length === 0;
@@ -106,9 +108,11 @@ export function Review({ client, file }: { readonly client: Client; readonly fil
         )}
         {remarks.length > 0 && (
           <ul class="caution">
-            {remarks.map((text) => (
-              <li key={text}>{reworded(text)}</li>
-            ))}
+            {remarks.map((text) => {
+              const router = routers.find(({ warning }) => warning === text);
+              if (!router) return <li key={text}>{reworded(text)}</li>;
+              return <RouterOffer key={text} client={client} router={router} isImported={isDone} />;
+            })}
           </ul>
         )}
         <p class="tools">

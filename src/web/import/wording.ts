@@ -50,7 +50,10 @@ const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] =
   [/^--utc-offset/, () => '"Time zone offset"'],
   [/^--add-network/, () => 'Each of the "Networks to add"'],
   [/^--rename-vrf/, () => '"New VRF names"'],
-  [/set it with ippool network update \S+ --gateway(?: \S+)?$/, () => 'set it with "Edit" on the page of the network'],
+  [
+    /set it with ippool network update (\S+)(?: --vrf \S+)? --(?:gateway|vlan) \S+$/,
+    (_, cidr) => `set it with "Edit" on the page of the network ${cidr}`,
+  ],
   [/Run the same command again/, () => 'Import the file again'],
 ];
 

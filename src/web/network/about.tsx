@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { Client, Network, NetworkMap } from '../../client/client.ts';
+import type { Client, Network, NetworkAllocation, NetworkMap } from '../../client/client.ts';
 import { take } from '../lists.ts';
+import { allocationNameOf } from '../allocations/name.tsx';
 import { readableId } from '../vms/vm-link.tsx';
 
 /** How long the pointer must rest on a cell before its addresses are looked up, in milliseconds. */
@@ -51,7 +52,9 @@ async function ownersIn(client: Client, network: string, within: string): Promis
   return `in use: ${names}${owners.length > NAMED ? ' and others' : ''}`;
 }
 
-function nameOf({ vm_id, hostname }: { readonly vm_id: string | null; readonly hostname: string }): string {
-  const name = vm_id === null ? 'no VM' : readableId(vm_id, hostname);
+function nameOf(allocation: NetworkAllocation): string {
+  const { vm_id, hostname } = allocation;
+  if (vm_id === null) return allocationNameOf(allocation) || 'no name';
+  const name = readableId(vm_id, hostname);
   return hostname === '' || hostname === name ? name : `${name}, ${hostname}`;
 }

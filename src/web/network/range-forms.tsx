@@ -1,7 +1,8 @@
 import { useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
-import { formatAddress } from '../../net/address.ts';
 import { parseRange } from '../../net/range.ts';
+import { normalizeRange } from '../allocations/addresses.ts';
+import { Allocate } from '../allocations/allocate.tsx';
 import { useLoaded } from '../live.ts';
 import { amount, CurlCommand, Dialog, Field, STAY_OPEN } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -37,14 +38,6 @@ export function describeAddressCount(text: string): string {
     : `These ${amount(String(range.last - range.first + 1n))} addresses`;
 }
 
-/** Normalizes a typed range. It may contain spaces or "to", and an IPv4 range may give only the last octet of its end. */
-function toRange(text: string): string {
-  return text
-    .trim()
-    .replace(/\s*(?:[-–]|to)\s*/, '-')
-    .replace(/^((?:\d+\.){3})(\d+)-(\d+)$/, '$1$2-$1$3');
-}
-
 /** Shows the first free ranges of a network, so that the user does not have to guess them. */
 function FreeRanges({ client, id }: { readonly client: Client; readonly id: string }) {
   const { value } = useLoaded(undefined, () => client.networks.stats(id, { freeRanges: true }), [id]);
@@ -73,7 +66,7 @@ export function Reserve({
   const [text, setText] = useState(selected);
   const [reason, setReason] = useState('');
   const [chosen, choose] = useState('');
-  const range = toRange(text);
+  const range = normalizeRange(text);
   const body = { range, reason };
   // Until a valid range is entered, the networks are not filtered, so the user can pick one first and see its free addresses.
   const containing = parseRange(range) && range;
@@ -139,45 +132,4 @@ function Exclude({ client, network, range: selected, onClose }: FormProps) {
       <CurlCommand method="PATCH" path={`/api/v1/networks/${network.id}`} body={body} />
     </Dialog>
   );
-}
-
-function Allocate({ client, network, range: selected, onClose }: FormProps) {
-  const [text, setText] = useState(selected);
-  const [vm, setVm] = useState('');
-  const [hostname, setHostname] = useState('');
-  const [mac, setMac] = useState('');
-  const range = toRange(text);
-  const body = {
-    network: network.id,
-    ...(range !== '' && addressesOf(range)),
-    vm_id: vm.trim(),
-    ...(hostname.trim() !== '' && { hostname: hostname.trim() }),
-    ...(mac.trim() !== '' && { mac: mac.trim() }),
-  };
-  const allocate = async () => {
-    const { ip } = await client.allocations.create(body);
-    // Filter the list by the address that ippool has chosen, because it may be far down the list.
-    if (range === '') location.hash = linkTo('networks', network.id, { text: ip });
-  };
-  return (
-    <Dialog title="Allocate addresses" action="Allocate" onClose={onClose} onSubmit={allocate}>
-      <Field label="Addresses" value={text} onInput={setText} placeholder="the next free address" />
-      <Field label="VM" value={vm} onInput={setVm} placeholder="vm-4711" isRequired />
-      <Field label="Host name" value={hostname} onInput={setHostname} placeholder="web-1" />
-      <Field label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:12:34:56, or auto" />
-      <p class="text">
-        {range === '' ? 'The next free address' : describeAddressCount(range)} will belong to{' '}
-        {vm.trim() === '' ? 'the VM' : vm.trim()}.{range !== '' && ' If an address is not free, nothing changes.'}
-      </p>
-      <CurlCommand method="POST" path="/api/v1/allocations" body={body} />
-    </Dialog>
-  );
-}
-
-/** Converts a range to the fields of a request. An invalid text is sent unchanged, so that the service reports the mistake. */
-function addressesOf(text: string): { readonly ip: string; readonly end_ip?: string } {
-  const range = parseRange(text);
-  if (!range || range.first === range.last) return { ip: text.trim() };
-  const [ip, end_ip] = [range.first, range.last].map((address) => formatAddress(range.family, address));
-  return { ip: ip ?? text, ...(end_ip !== undefined && { end_ip }) };
 }

@@ -1,15 +1,38 @@
-import { useRef } from 'preact/hooks';
-import type { Network, NetworkChange } from '../../client/client.ts';
+import { useRef, useState } from 'preact/hooks';
+import { ApiError, type Network, type NetworkAllocation, type NetworkChange } from '../../client/client.ts';
+import { allocationNameOf } from '../allocations/name.tsx';
+import { reserveForRouter, singleAllocationAt } from '../network/gateway.ts';
+import { Check } from '../parts.tsx';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { useNetworkFields } from '../settings/network-fields.tsx';
 import { NETWORK_FORM_SETTINGS } from '../settings/network-settings.ts';
 import { textsOf } from '../settings/setting.ts';
 import type { FormProps } from './forms.tsx';
 
+/** The allocation at the address that the user has entered as the gateway. */
+interface Obstacle {
+  /** The request that was refused. The user's confirmation holds only for that request. */
+  readonly entry: string;
+  readonly allocation: NetworkAllocation;
+  readonly isRouter: boolean;
+}
+
 /** Changes the settings of a network or a container. */
 export function EditNetwork({ client, network, onClose }: FormProps) {
   const [body, fields] = useNetworkFields(client, network);
   const known = useRef(network);
+  const [obstacle, setObstacle] = useState<Obstacle>();
+  const offer = obstacle?.entry === JSON.stringify(body) ? obstacle : undefined;
+  /** If the new gateway is allocated, offers to turn that allocation into a reservation. */
+  const explain = async (error: unknown): Promise<never> => {
+    const ip = error instanceof ApiError && error.code === 'network_in_use' ? error.details.gateway : undefined;
+    const allocation = typeof ip === 'string' ? await singleAllocationAt(client, network.id, ip) : undefined;
+    if (!allocation) throw error;
+    setObstacle({ entry: JSON.stringify(body), allocation, isRouter: false });
+    throw new Error(
+      `${allocation.ip} is allocated, so it cannot be the gateway. Confirm that it is the router and save again, or choose another gateway`,
+    );
+  };
   const send = async (change: NetworkChange) => {
     if (Object.keys(change).length === 0) return [];
     const current = await client.networks.get(network.id);
@@ -17,7 +40,8 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
     known.current = current;
     if (rivals.length > 0)
       throw new Error(`Somebody else has changed ${rivals.join(', and ')}. Save again to replace that with your entry`);
-    return [await client.networks.update(network.id, change)];
+    if (offer?.isRouter && !('dry_run' in change && change.dry_run)) await reserveForRouter(client, offer.allocation);
+    return [await client.networks.update(network.id, change).catch(explain)];
   };
   return (
     <ProposingForm
@@ -27,6 +51,16 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
       path={`/api/v1/networks/${network.id}`}
       body={body}
       send={send}
+      note={
+        offer && (
+          <Check
+            label={`${allocationNameOf(offer.allocation) || offer.allocation.ip} is the router`}
+            hint="Its allocation is released, and a reservation keeps its name and description."
+            isChecked={offer.isRouter}
+            onChange={(isRouter) => setObstacle({ ...offer, isRouter })}
+          />
+        )
+      }
       onClose={onClose}
     >
       {fields}

@@ -1,9 +1,10 @@
+import { formatMetadata } from '../../api/metadata/metadata-text.ts';
 import type { ComponentChildren } from 'preact';
 import { SORT_FIELDS } from '../../api/values/network-order.ts';
 import type { ListedNetwork } from '../../client/client.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import type { PageProps } from '../page.ts';
-import { formatLabels, freeAmount, fullness, LocalTime, UseBar } from '../parts.tsx';
+import { freeAmount, fullness, LocalTime, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
@@ -61,7 +62,7 @@ export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
   { ...field('tags', 'Tags'), value: ({ tags }) => tags.join(', ') },
   {
     ...field('labels', 'Labels'),
-    value: ({ labels }) => formatLabels(labels),
+    value: ({ labels }) => formatMetadata('labels', labels, ', '),
   },
   field('description', 'Description'),
   {

@@ -34,10 +34,10 @@ export function entriesOf({ networks, allocations }: SearchResult): PaletteEntry
     ...vmsOf(allocations),
     ...allocations
       .filter(({ vm_id }) => vm_id === null)
-      .map(({ id, ip, hostname, network }) => ({
+      .map(({ id, ip, hostname, description, network }) => ({
         kind: 'allocation' as const,
         title: ip,
-        note: [hostname, `in ${network}`].filter((each) => each !== '').join(' '),
+        note: [hostname || description, `in ${network}`].filter((each) => each !== '').join(' '),
         href: linkTo('allocations', id),
       })),
   ];

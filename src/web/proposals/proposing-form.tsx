@@ -24,6 +24,8 @@ interface ProposingProps<Body> {
   readonly body: Body;
   /** Sends the request, and returns the networks that it adds or changes. */
   readonly send: (body: Body & Terms) => Promise<readonly Realized[]>;
+  /** Stays in view above the buttons. */
+  readonly note?: ComponentChildren;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
@@ -53,7 +55,7 @@ export function ProposingForm<Body extends object>(props: ProposingProps<Body>) 
   const first = isRealizing ? 'Preview' : action;
   const second = confirmations?.length === 0 ? action : 'Propose';
   return (
-    <Dialog title={title} action={confirmations ? second : first} onClose={onClose} onSubmit={submit}>
+    <Dialog title={title} action={confirmations ? second : first} note={props.note} onClose={onClose} onSubmit={submit}>
       {children}
       {confirmations && (
         <div ref={shown}>

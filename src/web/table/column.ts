@@ -11,4 +11,6 @@ export interface TableColumn<Row> extends Valued<Row> {
   readonly look?: string;
   /** Set this only if the table's `load` can sort by the column, as `pageOf` can. */
   readonly canSort?: true;
+  /** The value of `sort` that orders the rows as the cells show them, if that is not the column's name. */
+  readonly sortKey?: string;
 }

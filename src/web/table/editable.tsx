@@ -1,16 +1,19 @@
+import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ErrorMessage } from '../parts.tsx';
 
 interface EditableProps {
-  /** A description of the value, such as `host name of 10.1.0.7`. */
+  /** A description of the value, such as `MAC of 10.1.0.7`. */
   readonly name: string;
   readonly value: string;
   /** Saves the value. If it throws, the error is shown and the field stays open. */
   readonly save: (value: string) => Promise<unknown>;
+  /** Shown instead of the value, for example as a link. The button that edits the value then follows it. */
+  readonly children?: ComponentChildren;
 }
 
 /** The text of a cell, which a click turns into a field. Enter saves it, and Escape leaves it as it was. */
-export function Editable({ name, value, save }: EditableProps) {
+export function Editable({ name, value, save, children }: EditableProps) {
   const [draft, setDraft] = useState<string>();
   const [error, setError] = useState<unknown>();
   const control = useRef<HTMLInputElement & HTMLButtonElement>(null);
@@ -28,10 +31,19 @@ export function Editable({ name, value, save }: EditableProps) {
   };
   if (!isOpen) {
     return (
-      <button type="button" class="editable" ref={control} title="Click to edit" onClick={() => show(value)}>
-        <span class="hidden">Edit the {name}: </span>
-        {value}
-      </button>
+      <>
+        {children}
+        <button
+          type="button"
+          class={children === undefined ? 'editable' : 'editable beside'}
+          ref={control}
+          title="Click to edit"
+          onClick={() => show(value)}
+        >
+          <span class="hidden">Edit the {name}: </span>
+          <span class={children === undefined ? '' : 'hidden'}>{value}</span>
+        </button>
+      </>
     );
   }
   const submit = (event: SubmitEvent) => {

@@ -79,7 +79,7 @@ function Heading<Row>({
   query,
   sort,
 }: Pick<GridProps<Row>, 'query' | 'sort'> & { readonly column: TableColumn<Row> }) {
-  const { name, title, look = '', canSort } = column;
+  const { title, look = '', canSort, sortKey: name = column.name } = column;
   if (title === '') return <td class={look} />;
   if (!canSort) return <th class={look}>{title}</th>;
   const [isUp, isDown] = [sort === name, sort === `-${name}`];

@@ -1,11 +1,14 @@
+import type { ComponentChildren } from 'preact';
+import { formatMetadata } from '../../../api/metadata/metadata-text.ts';
 import type { Client, ListedAddress, NetworkAllocation } from '../../../client/client.ts';
 import { Age } from '../../age.tsx';
+import { AllocationDescription, AllocationName } from '../../allocations/name.tsx';
 import { withSameOwner } from '../../allocations/same-owner.ts';
 import { counted, isPlenty, LocalTime } from '../../parts.tsx';
 import { linkTo } from '../../route.ts';
 import type { TableColumn } from '../../table/column.ts';
 import { Editable } from '../../table/editable.tsx';
-import { HostLink, VmLink } from '../../vms/vm-link.tsx';
+import { HostLink } from '../../vms/vm-link.tsx';
 
 /** The title of each state. */
 export const STATE_TITLES = {
@@ -37,48 +40,59 @@ export function formatListedRange({ ip, end_ip }: ListedAddress): string {
  * @param editor the client that saves edits, or undefined if the user may not edit
  */
 export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress>[] {
-  const attribute = (
+  /** Makes a cell editable in place. `shown` is the content of the cell, if that is more than the value. */
+  const editable = (
+    allocation: NetworkAllocation,
     name: 'hostname' | 'mac',
-    title: string,
     noun: string,
-    look: string,
-  ): TableColumn<ListedAddress> => ({
-    name,
-    title,
-    look,
-    canSort: true,
-    value: ({ allocation }) => allocation?.[name],
-    cell: ({ ip, allocation }) =>
-      allocation && editor ? (
-        <Editable
-          name={`${noun} of ${ip}`}
-          value={allocation[name] ?? ''}
-          save={async (value) => {
-            await withSameOwner(editor, allocation);
-            await editor.allocations.update(allocation.id, { [name]: value });
-          }}
-        />
-      ) : (
-        allocation?.[name]
-      ),
-  });
+    shown?: ComponentChildren,
+  ) =>
+    editor ? (
+      <Editable
+        name={`${noun} of ${allocation.ip}`}
+        value={allocation[name] ?? ''}
+        save={async (value) => {
+          await withSameOwner(editor, allocation);
+          await editor.allocations.update(allocation.id, { [name]: value });
+        }}
+      >
+        {shown}
+      </Editable>
+    ) : (
+      (shown ?? allocation[name])
+    );
   return [
     { name: 'ip', title: 'Address', canSort: true, value: formatListedRange, cell: (row) => <Addresses row={row} /> },
     {
       name: 'vm',
-      title: 'VM',
+      title: 'Name',
       look: 'text',
       canSort: true,
+      sortKey: 'name',
       value: ({ allocation, reservation }) => (allocation ?? reservation)?.vm_id,
       cell: (row) => (
         <>
-          <Owner row={row} />
+          {row.allocation ? (
+            <>
+              {editable(row.allocation, 'hostname', 'name', <Owner allocation={row.allocation} />)}
+              <Details allocation={row.allocation} />
+            </>
+          ) : (
+            <Unallocated row={row} />
+          )}
           <Stranger row={row} />
         </>
       ),
     },
-    attribute('hostname', 'Host name', 'host name', 'medium text'),
-    attribute('mac', 'MAC', 'MAC', 'wide address whole'),
+    { name: 'hostname', value: ({ allocation }) => allocation?.hostname },
+    {
+      name: 'mac',
+      title: 'MAC',
+      look: 'wide address whole',
+      canSort: true,
+      value: ({ allocation }) => allocation?.mac,
+      cell: ({ allocation }) => allocation && editable(allocation, 'mac', 'MAC'),
+    },
     {
       name: 'host',
       title: 'Hypervisor',
@@ -123,6 +137,7 @@ export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress
     { name: 'last_seen', value: ({ last_seen }) => last_seen?.at },
     { name: 'seen_mac', value: ({ last_seen }) => last_seen?.mac },
     { name: 'conflict_with', value: ({ last_seen }) => last_seen?.conflict_with },
+    { name: 'labels', value: ({ allocation }) => formatMetadata('labels', allocation?.labels) },
   ];
 }
 
@@ -147,14 +162,16 @@ function Addresses({ row: { ip, end_ip, allocation } }: { readonly row: ListedAd
   );
 }
 
-/** Shows the owner of a row's addresses, or why they have none. */
-function Owner({
-  row: { count, allocation, reservation, cooling, exclusion, last_seen },
-}: {
-  readonly row: ListedAddress;
-}) {
-  if (allocation) return <AllocatedTo allocation={allocation} />;
-  if (exclusion) return <>{EXCLUSIONS[exclusion]}</>;
+/** Shows why a row's addresses have no owner. */
+function Unallocated({ row: { count, reservation, cooling, exclusion, last_seen } }: { readonly row: ListedAddress }) {
+  if (exclusion) {
+    return (
+      <>
+        {EXCLUSIONS[exclusion]}
+        {reservation && <small class="below">{reservation.reason}</small>}
+      </>
+    );
+  }
   if (reservation)
     return <>{`${reservation.reason}${reservation.vm_id === null ? '' : ` (for ${reservation.vm_id})`}`}</>;
   if (!cooling && last_seen) return <>Unknown device</>;
@@ -182,13 +199,20 @@ function Stranger({ row: { state, last_seen } }: { readonly row: ListedAddress }
   );
 }
 
-function AllocatedTo({ allocation }: { readonly allocation: NetworkAllocation }) {
-  const { vm_id, hostname, nic, description, expires_at, floating } = allocation;
+function Owner({ allocation }: { readonly allocation: NetworkAllocation }) {
+  const { nic, floating } = allocation;
   return (
     <>
-      {vm_id === null ? <span class="hint">No VM</span> : <VmLink id={vm_id} hostname={hostname} />}{' '}
-      <small>{nic}</small> {floating && <small class="tag">floating</small>}
-      {description !== '' && <small class="below">{description}</small>}
+      <AllocationName allocation={allocation} /> <small>{nic}</small> {floating && <small class="tag">floating</small>}
+    </>
+  );
+}
+
+function Details({ allocation }: { readonly allocation: NetworkAllocation }) {
+  const { expires_at } = allocation;
+  return (
+    <>
+      <AllocationDescription allocation={allocation} />
       {expires_at !== null && (
         <small class="below">
           lease ends <LocalTime at={expires_at} />

@@ -12,7 +12,7 @@ import type { RangeForm } from '../range-forms.tsx';
 import { columnsOf, formatListedRange, STATE_TITLES } from './columns.tsx';
 
 const FILTERS: readonly TableFilter[] = [
-  { name: 'text', title: 'Search', example: 'Address, VM, host name, or MAC' },
+  { name: 'text', title: 'Search', example: 'Address, name, VM, or MAC' },
   { name: 'state', title: 'State', hasOwnControl: true },
 ];
 const FORMS = { Release, Tag: AddTag } as const;
@@ -96,7 +96,14 @@ export function AddressTable({ client, live, route, can, network, onOpen }: List
         tools={<StateChoice query={route.query} />}
       />
       {Form && <Form client={client} allocations={form.of} onClose={() => setForm(undefined)} />}
-      {ended && <EndReservation client={client} reservation={ended} onClose={() => setEnded(undefined)} />}
+      {ended && (
+        <EndReservation
+          client={client}
+          reservation={ended}
+          isGateway={ended.range === network.gateway}
+          onClose={() => setEnded(undefined)}
+        />
+      )}
     </div>
   );
 }
@@ -121,10 +128,11 @@ function StateChoice({ query }: { readonly query: URLSearchParams }) {
 
 interface EndProps extends Pick<PageProps, 'client'> {
   readonly reservation: Reservation;
+  readonly isGateway: boolean;
   readonly onClose: () => void;
 }
 
-function EndReservation({ client, reservation: { id, network_id, range, reason }, onClose }: EndProps) {
+function EndReservation({ client, reservation: { id, network_id, range, reason }, isGateway, onClose }: EndProps) {
   return (
     <Dialog
       title={`End the reservation of ${range}?`}
@@ -134,7 +142,7 @@ function EndReservation({ client, reservation: { id, network_id, range, reason }
       onSubmit={() => client.networks.unreserve(network_id, id)}
     >
       <p class="text">Reason: {reason}</p>
-      <p>Afterwards, any VM can get these addresses.</p>
+      <p>{isGateway ? 'The address stays the gateway.' : 'Afterwards, any VM can get these addresses.'}</p>
       <CurlCommand method="DELETE" path={`/api/v1/networks/${network_id}/reservations/${id}`} />
     </Dialog>
   );

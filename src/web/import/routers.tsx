@@ -1,0 +1,72 @@
+import { useState } from 'preact/hooks';
+import type { Client, NetworkAllocation } from '../../client/client.ts';
+import type { PossibleRouter } from '../../importer/file-rows.ts';
+import { allocationNameOf } from '../allocations/name.tsx';
+import { useLoaded } from '../live.ts';
+import { reserveForRouter, singleAllocationAt } from '../network/gateway.ts';
+import { Dialog, Pending } from '../parts.tsx';
+
+interface OfferProps {
+  readonly client: Client;
+  readonly router: PossibleRouter;
+}
+
+/** Says that an address of the file is not the gateway. Once the file is imported, it offers to make it the gateway. */
+export function RouterOffer({ client, router, isImported }: OfferProps & { readonly isImported: boolean }) {
+  const [step, setStep] = useState<'offered' | 'asking' | 'done'>('offered');
+  const { ip, cidr } = router;
+  if (step === 'done') return <li role="status">{`${ip} is now the gateway of ${cidr}.`}</li>;
+  return (
+    <li>
+      {`The file lists ${ip}, but it is not the gateway of ${cidr}. `}
+      {isImported ? (
+        <button type="button" onClick={() => setStep('asking')}>
+          Make {ip} the gateway
+        </button>
+      ) : (
+        'If it is the router, you can make it the gateway here after the import.'
+      )}
+      {step === 'asking' && (
+        <MakeGateway
+          client={client}
+          router={router}
+          onDone={() => setStep('done')}
+          onClose={() => setStep((now) => (now === 'done' ? now : 'offered'))}
+        />
+      )}
+    </li>
+  );
+}
+
+function MakeGateway(props: OfferProps & { readonly onDone: () => void; readonly onClose: () => void }) {
+  const { client, router, onDone, onClose } = props;
+  const { ip, cidr, vrf } = router;
+  const load = async (): Promise<{ id: string; allocation: NetworkAllocation | undefined }> => {
+    const { id } = await client.networks.get(cidr, { vrf });
+    return { id, allocation: await singleAllocationAt(client, id, ip) };
+  };
+  const { value, error } = useLoaded(undefined, load, [client, router]);
+  const submit = async () => {
+    if (!value) return;
+    if (value.allocation) await reserveForRouter(client, value.allocation);
+    await client.networks.update(value.id, { gateway: ip });
+    onDone();
+  };
+  return (
+    <Dialog
+      title={`Make ${ip} the gateway of ${cidr}?`}
+      action="Make it the gateway"
+      isReady={value !== undefined}
+      onClose={onClose}
+      onSubmit={submit}
+    >
+      {!value && <Pending error={error} />}
+      {value?.allocation && (
+        <p class="text">
+          A gateway cannot be allocated. The allocation of {allocationNameOf(value.allocation) || ip} is released, and a
+          reservation keeps its name and description.
+        </p>
+      )}
+    </Dialog>
+  );
+}
