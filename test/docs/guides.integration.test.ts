@@ -21,6 +21,7 @@ const PAGES = [
 const TESTED_ELSEWHERE = [
   'docs/start/sidecar.md',
   'docs/guides/everyday-tasks.md',
+  'docs/guides/export.md',
   'docs/guides/microvms.md',
   'docs/guides/netbox-api.md',
   'docs/guides/terraform.md',

@@ -1,0 +1,135 @@
+// Runs the export guide, whose recipes feed the real Ansible and promtool.
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { Client } from '../../src/client/client.ts';
+import { automationVariables, currentNetboxVariables, missingAutomation } from '../support/programs/automation.ts';
+import { missingPrometheus, prometheusProgram } from '../support/programs/prometheus.ts';
+import { missingTools } from '../support/programs/tools.ts';
+import { until } from '../support/until.ts';
+import { scriptOf } from './guide-script.ts';
+import { openTerminal } from './terminal.ts';
+
+const PAGE = scriptOf('docs/guides/export.md');
+const TEMPLATE = '{{ 6 * 7 }}{% if true %}!{% endif %}';
+const LABELS = {
+  ansible_host: '127.0.0.9',
+  ansible_connection: 'ssh',
+  instance: 'other',
+  job: 'other',
+  '1st.team/x': TEMPLATE,
+  quoted: '"\\ $(id) \'',
+};
+/** The ID of each VM, and its name in the inventory. */
+const HOSTS = {
+  'vm-1': 'vm-1',
+  '101': '101',
+  '{{playbook_dir}}': '%7B%7Bplaybook_dir%7D%7D',
+  'web:2222': 'web%3A2222',
+  'root@web': 'root%40web',
+  localhost: 'vm=localhost',
+  '127.0.0.1': 'vm=127.0.0.1',
+  all: 'vm=all',
+};
+
+async function start(t: TestContext, variablesOf = automationVariables) {
+  const home = mkdtempSync(join(tmpdir(), 'ippool-inventory-'));
+  t.after(() => rmSync(home, { recursive: true }));
+  const { PATH = '', ...others } = variablesOf(home);
+  const variables = { ...others, PATH: `${PATH}:${dirname(prometheusProgram('promtool'))}` };
+  const terminal = await openTerminal(t, { variables });
+  const output = (line: string) => {
+    const { status, output: text } = terminal.run(line);
+    assert.equal(status, 0, text);
+    return text;
+  };
+  /** Runs the page's steps that mention one of these files, for the network `lab`. */
+  const follow = (files: RegExp) =>
+    terminal.follow(
+      PAGE.flatMap((step): typeof PAGE => {
+        if ('name' in step) return [step];
+        const text = step.text.replace('--network default', '--network lab');
+        return files.test(text) ? [{ ...step, text, output: [] }] : [];
+      }),
+    );
+  return { terminal, output, follow, client: new Client({ server: terminal.url }) };
+}
+
+/** Adds VMs with hostile texts, and allocations that belong in no inventory. Returns the address of each VM. */
+async function fill(client: Client, cidr: string): Promise<Record<string, string>> {
+  const { id: network } = await client.networks.add({ cidr, name: 'lab', strategy: 'lowest' });
+  await client.allocations.create({ network, hostname: 'printer' });
+  await client.allocations.create({
+    network,
+    ip: cidr.replace(/0?\/.*/, '2'),
+    vm_id: 'vm-1',
+    nic: 'vip',
+    floating: true,
+  });
+  await client.allocations.create({ network: 'default', vm_id: 'elsewhere' });
+  const addresses: Record<string, string> = {};
+  for (const vm_id of Object.keys(HOSTS))
+    addresses[vm_id] = (await client.allocations.create({ network, vm_id, hostname: TEMPLATE, labels: LABELS })).ip;
+  await client.allocations.create({ network, vm_id: 'vm-1', nic: 'eth1' });
+  // The recipes rely on this rule: a key with two underscores would have a meaning for both programs.
+  for (const key of ['__address__', '__ansible_vault', '{{x}}'])
+    await assert.rejects(client.allocations.create({ network, vm_id: 'x', labels: { [key]: 'x' } }), /labels/);
+  return addresses;
+}
+
+describe('the export guide', { skip: missingAutomation() || missingPrometheus() || missingTools({ jq: 'jq' }) }, () => {
+  it('works as written', async (t) => {
+    await (await start(t)).terminal.follow(PAGE);
+  });
+
+  for (const [release, variablesOf] of [
+    ["Debian's", automationVariables],
+    ['the current', currentNetboxVariables],
+  ] as const) {
+    it(`gives ${release} Ansible no template and no connection variable from users' text`, async (t) => {
+      const { client, follow, output } = await start(t, variablesOf);
+      const addresses = await fill(client, '10.7.0.0/24');
+      await follow(/vms\.json|inventory\.json/);
+      const { _meta } = JSON.parse(output('ansible-inventory --inventory inventory.json --list')) as {
+        _meta: { hostvars: Record<string, Record<string, unknown>> };
+      };
+      assert.deepEqual(Object.keys(_meta.hostvars).sort(), Object.values(HOSTS).sort());
+      for (const [id, name] of Object.entries(HOSTS)) {
+        const variables = _meta.hostvars[name] ?? {};
+        assert.deepEqual(Object.keys(variables).sort(), ['ansible_host', 'ippool_labels', 'ippool_name']);
+        assert.equal(variables.ansible_host, addresses[id]);
+      }
+      // Only a task shows whether Ansible evaluates a text.
+      const task = `--connection local --module-name debug --args '{"msg":{"name":"{{ ippool_name }}","labels":"{{ ippool_labels }}"}}'`;
+      const printed = output(`ansible --inventory inventory.json vm-1 ${task}`);
+      const { msg } = JSON.parse(printed.slice(printed.indexOf('=> ') + 3)) as { msg: unknown };
+      assert.deepEqual(msg, { name: TEMPLATE, labels: LABELS });
+    });
+  }
+
+  for (const cidr of ['10.7.0.0/24', 'fd00:7::/64']) {
+    it(`gives Prometheus one target for each VM of ${cidr}, which no label can redirect or rename`, async (t) => {
+      const { client, follow, output } = await start(t);
+      const addresses = await fill(client, cidr);
+      await follow(/vms\.json(?![^]*inventory)|prometheus\.yaml/);
+      let targets: { labels: Record<string, string> }[] = [];
+      // promtool prints what it has discovered when its time is up.
+      await until('promtool has read the targets', () => {
+        const printed = output('promtool check service-discovery prometheus.yaml vms --timeout 1s 2>/dev/null');
+        targets = (JSON.parse(printed) as typeof targets | null) ?? [];
+        return targets.length > 0;
+      });
+      const found = targets.map(({ labels: { instance, __address__, job, name, label_1st_team_x, label_quoted } }) => [
+        instance,
+        [__address__, job, name, label_1st_team_x, label_quoted],
+      ]);
+      const expected = Object.entries(addresses).map(([id, ip]) => [
+        id,
+        [`${ip.includes(':') ? `[${ip}]` : ip}:9100`, 'vms', TEMPLATE, TEMPLATE, LABELS.quoted],
+      ]);
+      assert.deepEqual(found.sort(), expected.sort());
+    });
+  }
+});
