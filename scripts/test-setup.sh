@@ -97,6 +97,7 @@ install_all() {
   if [ "$(id -u)" -eq 0 ]; then
     cached real-host-tools unpack mmdebstrap systemd-container libsystemd-shared syslinux syslinux-common mtools
     cached real-host-ssh unpack_from_release trixie openssh-client openssh-server libwrap0 libwtmpdb0 libsqlite3-0
+    cached real-host-resolvers unpack_from_release trixie systemd-resolved libnss-libvirt
     cached real-host-etcd unpack_from_release trixie etcd-server etcd-client
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi

@@ -62,6 +62,14 @@ export function inGuest(line: string): string {
   return `echo '${line}' | busybox nc ${GUEST_IP} 23`;
 }
 
+/** Runs a line of shell on the laptop, with the resolver and the search domains that the router's DHCP server gives it now. */
+export function onLaptop(line: string): string {
+  return String.raw`printf '%s\n' '#!/bin/sh' '[ $1 != bound ] || printf "nameserver $dns\nsearch $search\n" > /run/lan/resolv.conf' > save-resolver
+    chmod +x save-resolver
+    nsenter --net=/run/lan/laptop unshare --mount sh -ec 'busybox udhcpc -q -n -f -t 30 -T 2 -O search -i eth0 -s ./save-resolver
+      mount --bind /run/lan/resolv.conf /etc/resolv.conf; ${line}'`;
+}
+
 async function allowSsh(client: RealHost, server: RealHost): Promise<void> {
   const newKey = (host: RealHost, path: string) =>
     host.run(`ssh-keygen -q -t ed25519 -N '' -f ${path}; cat ${path}.pub`);

@@ -14,6 +14,7 @@ import { guestScript, KERNEL_FLAGS } from '../support/programs/guest.ts';
 import { nicXml } from '../support/programs/hypervisor.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { commandsIn, complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
+import { installResolved, nameFindings, resolves } from './resolvers.ts';
 
 const skip = missingRealHost();
 const deb = skip === false ? await sharedPackage() : '';
@@ -41,7 +42,13 @@ describe('the package on a fresh Debian 13', { skip }, () => {
   before(async () => {
     const small = mkdtempSync(join(tmpdir(), 'guest-'));
     execFileSync('sh', ['-ec', guestScript(small)], { stdio: 'ignore' });
-    host = await RealHost.make({ 'ippool.deb': deb, guest: cached('real-guest'), small });
+    host = await RealHost.make({
+      'ippool.deb': deb,
+      guest: cached('real-guest'),
+      small,
+      resolvers: cached('real-host-resolvers'),
+    });
+    await installResolved(host);
     await host.run(`cp /srv/ippool.deb ${basename(deb)}
       qemu-img create -f qcow2 -F raw -b /srv/guest/disk.raw /var/lib/libvirt/images/web1.qcow2`);
   });
@@ -58,6 +65,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
       if (command.startsWith('apt')) assert.equal(await unitsInUse(host), '');
       if (command.startsWith('virt-install')) await host.run(PREFER_GUEST);
     }
+    await host.run('ping -c 1 -W 60 web1');
     assert.equal(await complaints(host), '');
   });
 
@@ -140,6 +148,12 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     await host.until('ippool status --check --ignore address_conflict');
   });
 
+  it('a new VM has a short name on its NAT host after a reboot, while a LAN bridge gets no search domain', async () => {
+    await host.until(resolves('vm3', '10.20.0.3'));
+    assert.match(await nameFindings(host), /^ok: ippool: this host resolves \w+ to 10\.20\.0\.\d$/m);
+    assert.match(await host.run('resolvectl domain br0'), /\(br0\):$/m);
+  });
+
   it('the installed package fills in the UDP checksums of DHCP replies on each kind of bridge', async () => {
     await lease(host, 1, 'virbr0');
     const rules = await host.run('iptables-legacy --table mangle --list POSTROUTING --verbose --numeric');
@@ -151,6 +165,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.match(await failure(host, 'apt remove --yes ippool'), /ippool setup libvirt --undo/);
     await host.run('ippool status; virsh destroy vm2; virsh destroy vm3; ippool setup libvirt --undo');
     assert.equal(await unitsInUse(host), '');
+    assert.doesNotMatch(await host.run('resolvectl domain'), /vm\.internal/);
     assert.doesNotMatch(await host.run('iptables-legacy --table mangle --list-rules POSTROUTING'), /CHECKSUM/);
     assert.doesNotMatch(await host.run('nft list tables'), /ippool/);
     await host.run('nft add table bridge ippool');

@@ -9,8 +9,9 @@ import { unwrappedText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import type { Lan } from '../support/programs/lan.ts';
 import { missingRealHost, RealHost } from './host.ts';
-import { buildLan, GUEST_IP, inGuest, lanFiles, startGuest } from './lan.ts';
+import { buildLan, GUEST_IP, inGuest, lanFiles, onLaptop, startGuest } from './lan.ts';
 import { commandsIn, complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
+import { nameFindings } from './resolvers.ts';
 
 const INSTALL = 'dpkg --no-triggers --install /srv/ippool.deb 2>&1';
 const NEW_VMS = Array.from({ length: 20 }, (_, index) => 10 + index);
@@ -32,6 +33,8 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
   let hv1: RealHost;
   let hv2: RealHost;
   let lan: Lan;
+  /** What the setups of both hosts have printed for the router. */
+  const routerLines = new Set<string>();
   const hostOf = (number: number) => (number % 2 === 0 ? hv1 : hv2);
   before(async () => {
     const deb = await sharedPackage();
@@ -52,6 +55,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
       }
       const output = await host.run(command.replace('SECRET', secret));
       if (command.startsWith('ippool host add')) secret = /--join (\S+)/.exec(output)![1]!;
+      for (const line of output.match(/^[a-z-]+=\S+$/gm) ?? []) routerLines.add(line);
       for (const line of expected) assert.ok(output.includes(line.replace('SECRET', secret)), `${command}\n${output}`);
     }
     assert.match(await hv1.run('virsh domstate db1'), /^running/);
@@ -91,7 +95,25 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     await startGuest(hv2, 'web1', mac(30));
     await hv1.until('ping -c 1 10.1.0.120', 3 * LIMIT_MS);
     await assertUndisturbed();
-    await hv2.run('virsh destroy web1; virsh undefine web1');
+  });
+
+  it("a laptop reaches a new guest by its short name, once the router has setup's lines", async () => {
+    await failure(hv2, onLaptop('getent hosts web1'));
+    await hv2.write('/run/lan/names.conf', [...routerLines].join('\n'));
+    await lan.stopDhcp();
+    await lan.startDhcp('--conf-file=/run/lan/names.conf', '--no-resolv', '--no-hosts', '--stop-dns-rebind');
+    assert.match(await hv2.run(onLaptop('busybox ping -c 1 -W 60 web1')), /bytes from 10\.1\.0\.120/);
+    // hv2 has inherited the setting. Without it, its dnsmasq would ask the router, which would ask back.
+    await hv2.run(`echo nameserver ${lan.routerIp} > /etc/resolv.conf`);
+    for (const server of ['10.1.0.11', '10.1.0.12'])
+      assert.match(await lan.run('laptop', `dig @${server} typo.vm.example.com`), /NXDOMAIN/);
+    assert.match(await nameFindings(hv2), /^ok: br0: this host resolves \w+\.vm\.example\.com to .* search domains$/);
+    assert.match(await nameFindings(hv1), /^unknown: br0: .* server=\/vm\.example\.com\/10\.1\.0\.11,/);
+    assert.match(
+      await failure(hv2, 'ippool setup libvirt --domain other.test'),
+      /This token cannot change 10\.1\.0\.0/,
+    );
+    await hv2.run(': > /etc/resolv.conf; virsh destroy web1; virsh undefine web1');
     for (const number of NEW_VMS) await hostOf(number).run(`virsh 'destroy vm${number}; undefine vm${number}'`);
   });
 

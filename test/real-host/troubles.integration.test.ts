@@ -6,6 +6,7 @@ import { SOURCE } from '../setup/checkout.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
+import { installResolved, nameFindings, resolves } from './resolvers.ts';
 
 const FOLDER = '/usr/local/lib/node_modules/ippool';
 const NVM = 'PATH=/root/.nvm:$PATH';
@@ -20,6 +21,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
       modules: `${SOURCE}/node_modules`,
       node: process.execPath,
       old: cached('nodejs-conda-18'),
+      resolvers: cached('real-host-resolvers'),
     });
     await host.run(`mkdir -p .nvm ${FOLDER}; cp /srv/node .nvm; cd /srv/checkout; cp -r --parents dist config package.json scripts src/bin.cjs ${FOLDER}
       mkdir ${FOLDER}/node_modules; mount --bind /srv/modules ${FOLDER}/node_modules; ln -s ${FOLDER}/src/bin.cjs /usr/local/bin/ippool`);
@@ -170,5 +172,54 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.equal(await lease(host, 4, 'virbr0'), '192.168.122.44');
     assert.match(await lease(host, 5, 'virbr0'), /^192\.168\.122\./);
     assert.equal(await host.run('cat /etc/apparmor.d/local/usr.sbin.dnsmasq'), '/opt/own r,\n');
+  });
+
+  it('setup names libnss-libvirt on a host without systemd-resolved, which then resolves a VM', async () => {
+    assert.match(await host.run(SETUP), /systemd-resolved is not running.* libnss-libvirt/);
+    await define(host, 6, 'network', 'ippool');
+    await host.run('virsh start --paused vm6');
+    assert.equal(await lease(host, 6, 'ippool0'), '10.20.0.2');
+    assert.match(await nameFindings(host), /^unknown: ippool: .* not resolve vm6\.vm\.internal .* libvirt_guest/);
+    assert.equal(await complaints(host), '');
+    await host.run(`cp -a /srv/resolvers/usr/lib/*-linux-gnu /usr/lib
+      sed -i.former '/^hosts:/s/files/& libvirt_guest/' /etc/nsswitch.conf`);
+    await host.until(resolves('vm6', '10.20.0.2'));
+    assert.equal(await nameFindings(host), 'ok: ippool: this host resolves vm6 to 10.20.0.2');
+    await host.run('mv /etc/nsswitch.conf.former /etc/nsswitch.conf');
+  });
+
+  it('setup tells systemd-resolved about a NAT network, and no query loops between the two', async () => {
+    await installResolved(host);
+    assert.match(await nameFindings(host), /^unknown: .* → run: ippool setup libvirt$/);
+    assert.match(await host.run(SETUP), /^1\. Tell systemd-resolved/);
+    await host.run(resolves('vm6', '10.20.0.2'));
+    await host.run(`systemctl restart systemd-resolved; ${resolves('vm6.vm.internal', '10.20.0.2')}`);
+    assert.match(await host.run('resolvectl default-route ippool0'), /: no$/m);
+    for (const query of ['typo.vm.internal', '-x 10.20.0.77']) assert.match(await host.run(`dig ${query}`), /NXDOMAIN/);
+    assert.match(await host.run(SETUP), /^Nothing to do/);
+  });
+
+  it("the host's resolver gets its domain from --domain, and never from the service", async () => {
+    await host.run(`ippool network update ippool --domain example.com; ${SETUP}`);
+    assert.match(await host.run('resolvectl domain ippool0'), /: vm\.internal$/m);
+    await host.run(`${SETUP} --domain lab.test --dedicated-domain`);
+    assert.match(await host.run('resolvectl domain ippool0'), /: lab\.test$/m);
+    await host.until(resolves('vm6', '10.20.0.2'));
+    assert.doesNotMatch(await host.run('virsh net-dumpxml ippool'), /vm\.internal/);
+    await host.run(`${SETUP} --no-dedicated-domain`);
+    assert.doesNotMatch(await host.run('resolvectl domain'), /lab\.test/);
+    assert.equal(await host.run('jq .version /etc/ippool/setup.json'), '1\n');
+  });
+
+  it("the host resolves an adopted network's names only after doctor's advice, and until the undo", async () => {
+    await host.run(`virsh destroy vm6; ${SETUP} --adopt default --domain old.test`);
+    assert.doesNotMatch(await host.run('resolvectl domain'), /old\.test/);
+    const findings = await nameFindings(host);
+    const [, advice = ''] = /^ok: default: .* → if old\.test .* run: (.*)/m.exec(findings) ?? assert.fail(findings);
+    await host.run(advice);
+    await host.until(resolves('vm3', '192.168.122.2'));
+    assert.match(await host.run('dig typo.old.test'), /NXDOMAIN/);
+    await host.run(`${SETUP} --undo --adopt default`);
+    assert.doesNotMatch(await host.run('resolvectl domain; ls /etc/ippool'), /old\.test|resolved/);
   });
 });

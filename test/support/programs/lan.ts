@@ -79,10 +79,11 @@ export class Lan {
     return result;
   }
 
-  /** @param flags further flags of dnsmasq, such as `--dhcp-host=52:54:00:*:*:*,ignore` */
+  /** @param flags further flags of dnsmasq, such as `--dhcp-host=52:54:00:*:*:*,ignore`. With `--no-resolv`, it also serves DNS */
   async startDhcp(...flags: string[]): Promise<void> {
+    const dns = flags.includes('--no-resolv') ? [] : ['--port=0'];
     const all = [
-      ...['--conf-file=/dev/null', '--port=0', '--user=root', `--pid-file=${FOLDER}/pid`, '--dhcp-authoritative'],
+      ...['--conf-file=/dev/null', ...dns, '--user=root', `--pid-file=${FOLDER}/pid`, '--dhcp-authoritative'],
       ...['--no-ping', `--dhcp-range=${this.#prefix}.20,${this.#prefix}.99,12h`, `--dhcp-leasefile=${FOLDER}/leases`],
       ...[`--log-facility=${LOG}`, ...flags],
     ];
