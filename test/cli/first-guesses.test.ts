@@ -162,6 +162,8 @@ describe('a first guess', () => {
       'network create lab 10.3.0.0/24': 'network add 10.3.0.0/24 --name lab',
       'network add lab2 --cidr 10.4.0.0/24': 'network add 10.4.0.0/24 --name=lab2',
       'create subnet lab3 10.5.0.0/24 -g last': 'network add 10.5.0.0/24 --name lab3 --gateway=last',
+      'network set lan --dns 10.0.0.53': 'network update lan --dns-servers=10.0.0.53',
+      'network resize lab /23': 'network resize lab --cidr /23',
       'reserve 10.1.0.99 printer': 'reservation add 10.1.0.99 --reason printer',
       'allocate app5 lan': 'allocate app5 --network lan',
       free: 'list --free',
@@ -182,7 +184,14 @@ describe('a first guess', () => {
         await output(line);
       });
 
-    it('gets a line that the parser accepts, for every known guess', async () => {
+    it('network resize takes a prefix length alone, and refuses an invalid one', async () => {
+      await output('network add 10.91.1.0/24 --name small --gateway first');
+      assert.match((await run('network resize small --cidr /33')).stderr, /\/33 is not a valid prefix length/);
+      await output('network resize small --cidr /23');
+      assert.equal((await json<{ cidr: string }>('network show small')).cidr, '10.91.0.0/23');
+    });
+
+    it('every known first guess is answered with a line that the parser accepts', async () => {
       const values: Record<string, string> = { IP: '10.1.0.7', RANGE: '10.1.0.7', CIDR: '10.6.0.0/24', FILE: 'a.csv' };
       const filled = (line: string) => line.replaceAll(/[A-Z]+/g, (word) => values[word] ?? word.toLowerCase() + '1');
       for (const [names, operands, ...meant] of GUESSES) {

@@ -141,7 +141,7 @@ function fill(
 ): string[] {
   const { command, operands: needed } = parseLine(template, commands);
   if (!command) return [];
-  const typed = parseLine(argv, [{ ...command, words, aliases }]);
+  const typed = parseLine(withFullFlags(argv, command), [{ ...command, words, aliases }]);
   const { operands } = typed;
   if (!typed.command || operands.length > placeholders.length) return [];
   if (operands.length < placeholders.length && !mayLack) return [];
@@ -156,6 +156,16 @@ function fill(
     .filter((word, at) => !isGiven(word) && !isGiven(template[at - 1]))
     .slice(command.words.split(' ').length);
   return [commandLine(command.words, { operands: args.map((word) => valueOf(word) ?? word), flags })];
+}
+
+/** Spells out each flag that is the first word of only one of the command's flags, as `--dns` is of `--dns-servers`. */
+function withFullFlags(argv: readonly string[], { flags }: Command): string[] {
+  return argv.map((word) =>
+    word.replace(/^--([a-z]+)(?==|$)/, (typed, start: string) => {
+      const [only, another] = flags.filter(({ name }) => name.split('-')[0] === start);
+      return only && !another ? `--${only.name}` : typed;
+    }),
+  );
 }
 
 /** Returns the flags of a line, or undefined if the command refuses that line. */

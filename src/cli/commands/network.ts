@@ -203,7 +203,8 @@ export const networkUpdate: Command = {
   run: async ({ input, out, client }: Context) => {
     const { operand: name = '' } = input;
     const change: NetworkChange = { ...defined({ cidr: input.text('cidr') }), ...settingsOf(input) };
-    if (Object.keys(change).length === 0) throw missingInputError('what to change', `network update ${name} --drain`);
+    if (Object.keys(change).length === 0)
+      throw missingInputError('what to change', `network update ${name} --description TEXT`);
     const where = { vrf: input.text('vrf'), ifMatch: ifMatchHeader(input) };
     const terms = defined({ keep_allocations: input.switch('keep-allocations') });
     const network = await (await client()).networks.update(name, { ...change, ...terms }, where);

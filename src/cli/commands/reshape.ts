@@ -1,12 +1,13 @@
 import { growthNotes } from '../../api/wording/growth-text.ts';
 import type { Growth } from '../../api/schemas/reshaping.ts';
 import type { Reshaped } from '../../client/client.ts';
+import { enclosingNetwork, formatCidr } from '../../net/cidr.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import { IF_MATCH_FLAG, ifMatchHeader } from '../flags/etag.ts';
 import { wrap } from '../help/wrap.ts';
 import type { Flag } from '../parse/flag.ts';
-import { defined, type Input, missingInputError } from '../parse/input.ts';
+import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 
 const GATEWAYS = ['first', 'last', 'none'] as const;
@@ -133,16 +134,27 @@ export const networkResize: Command = {
   operand: '<network>',
   operandCompletes: 'network',
   help: 'Grow or shrink a network while it is in use',
-  flags: [{ name: 'cidr', short: 'c', kind: 'text', help: 'The new CIDR' }, ...FLAGS],
+  flags: [{ name: 'cidr', short: 'c', kind: 'text', help: 'The new CIDR, or only its length, such as /23' }, ...FLAGS],
   examples: ['network resize web --cidr 10.0.0.0/23 --dry-run'],
   run: async (context) => {
     const { input, client } = context;
     const { operand = '' } = input;
-    const cidr = input.text('cidr');
-    if (cidr === undefined) throw missingInputError('a size', `network resize ${operand} --cidr 10.0.0.0/23`);
-    return show(context, await (await client()).networks.resize(operand, { cidr, ...commonOf(input) }, whereOf(input)));
+    const size = input.text('cidr');
+    if (size === undefined) throw missingInputError('a size', `network resize ${operand} --cidr 10.0.0.0/23`);
+    const { networks } = await client();
+    const cidr = size.startsWith('/')
+      ? withLength((await networks.get(operand, { vrf: input.text('vrf') })).cidr, size)
+      : size;
+    return show(context, await networks.resize(operand, { cidr, ...commonOf(input) }, whereOf(input)));
   },
 };
+
+/** Returns the network of a given length, such as `/23`, that contains the first address of `cidr`. */
+function withLength(cidr: string, length: string): string {
+  const resized = enclosingNetwork(cidr.replace(/\/\d+$/, () => length));
+  if (!resized) throw flagError('cidr', `${length} is not a valid prefix length for ${cidr}: use one such as /23`);
+  return formatCidr(resized);
+}
 
 export const networkMove: Command = {
   words: 'network move',
