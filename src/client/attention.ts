@@ -229,7 +229,8 @@ function guestAttention(hosts: readonly Host[]): Unrated[] {
 function leaseAttention({ wrong_leases = [] }: Host): Unrated[] {
   return wrong_leases.map(({ vm_id, text, command }) => ({
     kind: 'wrong_lease',
-    problem: text,
+    // The text ends with the command, which is shown on its own line.
+    problem: command === undefined ? text : text.replace(`: ${command}`, ''),
     command: command ?? `ippool why ${shellWord(vm_id)}`,
     subjects: [vm_id],
   }));

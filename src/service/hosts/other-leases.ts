@@ -16,7 +16,7 @@ export interface WrongLease extends OtherLease {
   readonly mac: string;
   /** The cause and the remedy. */
   readonly text: string;
-  /** The command that `text` ends by offering. */
+  /** The command with which `text` ends. Older clients read only `text`, so it must stay there too. */
   readonly command?: string;
 }
 
@@ -43,9 +43,18 @@ export function wrongLeasesOn(hosts: HostTable, host: string, networks: readonly
     const lease = wrongLeaseOf(address);
     const located = lease && networks.flatMap((network) => locate(network, address, host) ?? [])[0];
     if (!located) continue;
-    const { remedy, ...offered } = wrongLeaseAdvice(hosts, host, located, lease);
+    const { command: offer } = wrongLeaseAdvice(hosts, host, located, lease);
+    const remedy = wrongLeaseRemedy(hosts, host, located, lease);
     const text = `${describeWrongLease(describeVm(located.allocation), address.ip, lease)}. ${remedy}`;
-    if (found.push({ vm_id: located.allocation.vm_id, mac: address.mac, ...lease, text, ...offered }) === MAX_LISTED)
+    if (
+      found.push({
+        vm_id: located.allocation.vm_id,
+        mac: address.mac,
+        ...lease,
+        text,
+        ...(offer !== undefined && { command: offer }),
+      }) === MAX_LISTED
+    )
       break;
   }
   return found;

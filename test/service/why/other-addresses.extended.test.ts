@@ -141,7 +141,12 @@ describe('an address outside the range', () => {
     await tell({ ...OUTSIDE, guest: 'stopped', lease: undefined });
     await see(OUTSIDE.ip, macOf(9));
     await tell({ ...OUTSIDE, ...leased('10.1.0.38') });
-    assert.match(await run('status'), new RegExp(`→ ippool vm set ${UUID} --ip 10.1.0.38 --replace\n`));
+    const command = `ippool vm set ${UUID} --ip 10.1.0.38 --replace`;
+    const [lease] = (await admin.hosts.get('hv1')).wrong_leases ?? [];
+    // Older clients read only the text.
+    assert.ok(lease.text.endsWith(`Or record the new address: ${command}`), lease.text);
+    assert.equal(lease.command, command);
+    assert.match(await run('status'), new RegExp(`new\\s+address\\s+→ ${command}\n`));
     await follow(await run('status', 80), /→ ippool (vm set web1 .*)/);
     assert.equal((await admin.vms.get(UUID)).nics[0].addresses[0].ip, '10.1.0.38');
     assert.match(await run('status'), /Nothing needs attention/);
