@@ -225,7 +225,7 @@ describe('a first guess', () => {
         const allocate = `${line.replace('N', String(at))} -n bare${at}`;
         const { code, stderr } = await run(allocate);
         assert.deepEqual([code, await addressesOf(`vm${at}`)], [0, [`10.2${at}.0.1`]]);
-        for (const advised of /run ippool (.*) && ippool (.*), and/.exec(stderr)?.slice(1) ?? assert.fail(stderr))
+        for (const advised of /: ippool (.*) && ippool (.*)\n/.exec(stderr)?.slice(1) ?? assert.fail(stderr))
           await output(advised);
         assert.equal((await run(allocate)).stderr, '');
         assert.deepEqual(await addressesOf(`vm${at}`), [`10.2${at}.0.2`]);

@@ -41,7 +41,7 @@ export async function warnOfRouterAddresses(
     const release = commandLine('release', { operands: [ip, '--network', network_id], flags });
     const update = commandLine('network update', { operands: [network_id, '--gateway', 'first'], flags });
     out.warn(
-      `${ip} is usually a router's address, and ${network} has no gateway. If a router has it, run ${release} && ${update}, and allocate again`,
+      `${ip} is usually a router's address, and ${network} has no gateway. If a router has it, run this line and then allocate again: ${release} && ${update}`,
     );
   }
 }
