@@ -83,12 +83,28 @@ describe('a first guess', () => {
       assert.match(await output('address 10.1.0.8'), /is free/);
     });
 
-    it("offers no release if another tenant has a VM with that VM's ID", async () => {
-      await output('network add 10.7.0.0/24 --name acme --gateway first');
-      await output('tenant set acme --network acme');
-      await output('allocate -n lan --vm shared --hostname ours');
-      await output('allocate -n acme --vm shared --hostname theirs');
-      assert.match((await run('release ours')).stderr, /several VRFs or tenants: see ippool list --vm shared\n/);
+    it("takes a floating address's name as that address, and not as the VM that holds it", async () => {
+      await declare(7, 'lb1');
+      await output(`allocate -n lan --vm ${uuid(7)} --ip 10.1.0.80 --nic vip --floating --hostname vip`);
+      const changes = ['--ip 10.1.0.81 --replace', '-n lan --ip 10.1.0.81 --replace', '--hostname lb2', '--aliases a'];
+      for (const line of [...changes.map((flags) => `vm set vip ${flags}`), 'vm delete vip']) {
+        const { code, stderr } = await run(line);
+        assert.notEqual(code, 0, line);
+        assert.doesNotMatch(stderr, /run:|use that ID/, line);
+      }
+      assert.equal(await output('show vip'), await output('show 10.1.0.80'));
+      assert.match(await output('allocation edit vip -d Shop'), /^10\.1\.0\.80 updated/);
+      await output(await lineFor('release vip'));
+      assert.deepEqual(await addressesOf('lb1'), ['10.1.0.17']);
+    });
+
+    it('takes the name of a VM whose other address has a name of its own', async () => {
+      await declare(8, 'nas');
+      await output(`allocate --vm ${uuid(8)} --ip 10.50.0.98 --hostname nas-backup`);
+      await output('vm set nas --ip 10.1.0.38 --replace');
+      assert.equal(await lineFor('release nas'), `release --vm=${uuid(8)}`);
+      await output(await lineFor('release nas-backup'));
+      assert.deepEqual(await addressesOf('nas'), ['10.1.0.38']);
     });
 
     it('confirms a renumbering', async () => {
@@ -246,4 +262,52 @@ describe('a first guess', () => {
       );
     });
   });
+});
+
+describe('an ID that two tenants use', () => {
+  const site = served();
+  const tokens = { admin: '', operator: '' };
+  const runAs = (role: keyof typeof tokens, line: string) => site.run(...wordsOf(line), '--token', tokens[role]);
+  before(async () => {
+    for (const line of [
+      'network add 10.1.0.0/24 --name lan --gateway first',
+      'network add 10.7.0.0/24 --name acme --gateway first',
+      'tenant set acme --network acme',
+      'allocate -n lan --vm shared --hostname ours',
+      'allocate -n acme --vm shared --hostname theirs',
+      'allocate -n lan --vm common --hostname mine',
+      'allocate -n acme --vm common',
+    ])
+      await site.output(...wordsOf(line));
+    for (const role of ['admin', 'operator'] as const) {
+      const line = `token create ${role} --role ${role} --json${tokens.admin && ` --token ${tokens.admin}`}`;
+      tokens[role] = (JSON.parse((await site.run(...wordsOf(line))).stdout) as { secret: string }).secret;
+    }
+  });
+
+  for (const role of ['admin', 'operator'] as const) {
+    it(`does not lead an ${role} from one tenant's name to the other's VM`, async () => {
+      for (const name of ['ours', 'mine'])
+        for (const line of [
+          `release ${name} -n acme`,
+          `release --vm ${name} -n acme`,
+          `vm delete ${name} --all-vrfs`,
+          `allocation edit ${name} -n acme -d Taken`,
+          `vm set ${name} --ip 10.7.0.50 --replace`,
+        ]) {
+          const { code, stderr } = await runAs(role, line);
+          assert.notEqual(code, 0, line);
+          assert.doesNotMatch(stderr, /run:|use that ID/, line);
+        }
+    });
+
+    it(`offers an ${role} only the release of the address with the name`, async () => {
+      for (const [name, ip] of Object.entries({ ours: '10.1.0.2', theirs: '10.7.0.2', mine: '10.1.0.3' })) {
+        const { id } = JSON.parse((await runAs(role, `show ${ip} --json`)).stdout) as NetworkAllocation;
+        const { stderr } = await runAs(role, `release ${name}`);
+        assert.ok(stderr.includes(`run: ippool release ${id} --token=TOKEN`), stderr);
+      }
+      assert.match((await runAs(role, 'release shared')).stderr, /VRFs or tenants: see ippool list --vm shared\n/);
+    });
+  }
 });

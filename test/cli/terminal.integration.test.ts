@@ -81,6 +81,13 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
         assert.equal(await piped(`list --vm id-${at} -o name`), '');
       });
 
+    it("release shows and releases only the floating address with a name, and not its VM's other address", async () => {
+      await piped('allocate --vm lb1 -n acme --ip 10.73.0.70');
+      await piped('allocate --vm lb1 -n acme --ip 10.73.0.71 --nic vip --floating --hostname www');
+      assert.match(await typed('release www', 'y'), /VM: +lb1\s.*Addresses: +10\.73\.0\.71\s.*exit 0/s);
+      assert.match(await piped('release --vm lb1'), /^IP 10\.73\.0\.70 released successfully\.\n$/);
+    });
+
     it('asks nothing for an ID, a former ID, a shared name, or with --ignore-not-found', async () => {
       for (const [id, name] of Object.entries({ a: 'mail', b: 'twin', c: 'twin', d: 'old', old: 'other' }))
         await piped(`vm set ${id} -n acme --hostname ${name}`);

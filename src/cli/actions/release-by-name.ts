@@ -5,7 +5,7 @@ import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Context } from '../command.ts';
 import { allocationsNamed, isUnknownName, searchAreaOf } from '../find/find-allocation.ts';
-import { hostNameFact, withIdHint } from '../find/find-vm.ts';
+import { hostNameFact, mayBeSeveralVms, withIdHint } from '../find/find-vm.ts';
 import { canAsk, confirm } from '../input/confirm.ts';
 import { printable } from '../output/printable.ts';
 import { formatSpan } from '../views/allocation.ts';
@@ -14,8 +14,12 @@ interface NamedRelease {
   readonly name: string;
   /** The question, such as `Delete this VM?` */
   readonly question: string;
-  /** Builds the line that needs no name. Returns undefined if the command cannot release these allocations. */
-  readonly lineFor: (first: NetworkAllocation) => string | undefined;
+  /**
+   * Builds the line that needs no name. Returns undefined if the command cannot release these allocations.
+   *
+   * @param vm_id undefined if the name stands for the allocation `first` alone
+   */
+  readonly lineFor: (vm_id: string | undefined, first: NetworkAllocation) => string | undefined;
 }
 
 /**
@@ -31,46 +35,48 @@ export async function confirmByName(
   const { input, out, client } = context;
   if (!isUnknownName(error) || input.on('ignore-not-found')) throw error;
   const [service, nic] = [await client(), input.text('nic')];
-  const named = await allocationsNamed(service, name, searchAreaOf(input)).catch((refusal: unknown) => {
+  const place = searchAreaOf(input);
+  const { vm_id, allocations } = await allocationsNamed(service, name, place).catch((refusal: unknown) => {
     if (!(refusal instanceof PoolError)) throw refusal;
     error.message += `. ${refusal.message}`;
     throw error;
   });
-  const [first, ...others] = named.filter((each) => nic === undefined || each.nic === nic);
-  const line = first && lineFor(first);
+  const [first, ...others] = allocations.filter((each) => nic === undefined || each.nic === nic);
+  const line = first && lineFor(vm_id, first);
   if (!first || line === undefined) throw await withIdHint(context, error);
   const all: [NetworkAllocation, ...NetworkAllocation[]] = [first, ...others];
-  const tenantOf = await tenantsOf(service);
-  // Tenants choose IDs independently, so one ID may stand for several VMs, of which only one has the name.
-  if (new Set(all.map((each) => `${each.vrf} ${tenantOf(each)}`)).size > 1) {
-    error.message += `. VM ${first.vm_id} has addresses in several VRFs or tenants: see ippool list --vm ${first.vm_id}`;
+  const spansNetworks = others.some(({ network_id }) => network_id !== first.network_id);
+  // Tenants choose IDs independently, so one ID may stand for several VMs.
+  if (vm_id !== undefined && spansNetworks && (await mayBeSeveralVms(service, vm_id, place.vrf))) {
+    error.message += `. VM ${vm_id} may have addresses in several VRFs or tenants: see ippool list --vm ${vm_id}`;
     throw error;
   }
   if (!canAsk(out)) {
-    const fact = first.vm_id === null || first.vm_id === name ? '' : `${hostNameFact(name, [first.vm_id])}. `;
+    const fact = vm_id === undefined || vm_id === name ? '' : `${hostNameFact(name, [vm_id])}. `;
     error.message += `. ${fact}Only a terminal can confirm a name, so run: ${line}`;
     throw error;
   }
   const facts = [
-    ['ID', first.vm_id ?? first.id],
-    ['Tenant', tenantOf(first)],
+    ['ID', vm_id ?? first.id],
+    ['VM', vm_id === undefined ? first.vm_id : undefined],
+    ['Tenant', await tenantOf(service, first)],
     ['VRF', first.vrf === DEFAULT_VRF ? undefined : first.vrf],
     ['Host', first.host],
     ['Addresses', all.map(formatSpan).join(', ')],
   ] as const;
-  out.note(printable(first.vm_id === null ? `${name}:` : `VM ${name}:`));
+  out.note(printable(vm_id === undefined ? `${name}:` : `VM ${name}:`));
   for (const [title, text] of facts) if (text) out.note(`  ${`${title}:`.padEnd(12)} ${printable(text)}`);
   if (await confirm(out, question)) return all;
   throw new PoolError('allocation_not_found', `Nothing was released for ${name}`);
 }
 
-/** Returns a function that names the tenant of an allocation. It knows no tenant unless the token may list them. */
-async function tenantsOf(client: Client): Promise<(allocation: NetworkAllocation) => string | undefined> {
+/** Names the tenant of an allocation. It knows no tenant unless the token may list them. */
+async function tenantOf(client: Client, { vrf, network_id }: NetworkAllocation): Promise<string | undefined> {
   const tenants = await client.tokens.tenants().catch((error: unknown) => {
     if (error instanceof ApiError && error.status < 500) return [];
     throw error;
   });
-  return ({ vrf, network_id }) =>
-    (tenants.find(({ vrfs }) => vrfs.includes(vrf)) ?? tenants.find(({ networks }) => networks.includes(network_id)))
-      ?.name;
+  return (
+    tenants.find(({ vrfs }) => vrfs.includes(vrf)) ?? tenants.find(({ networks }) => networks.includes(network_id))
+  )?.name;
 }

@@ -2,7 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
-import { vmIdOf } from '../find/find-vm.ts';
+import { isOwnName, vmIdOf } from '../find/find-vm.ts';
 
 /** Replaces a UUID with a host name only if the suggested command would find the same VM by that name. */
 export class AdvisedNames {
@@ -20,7 +20,9 @@ export class AdvisedNames {
     for (const [advice, words = '', id = ''] of text.matchAll(commands)) {
       if (!this.#names.has(id)) this.#names.set(id, await this.#safeNameOf(id).catch(() => undefined));
       const name = this.#names.get(id);
-      if (name !== undefined && (words === 'why' || (await this.#seesAllVms())))
+      if (name === undefined) continue;
+      if (words === 'vm set' && !(await isOwnName(this.#client, id, name).catch(() => false))) continue;
+      if (words === 'why' || (await this.#seesAllVms()))
         result = result.replace(advice, () => `ippool ${words} ${shellWord(name)}`);
     }
     return result;

@@ -1,5 +1,6 @@
 import type { NetworkAllocation, Vm } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
+import { isSameHost } from '../../pool/owner/normalize.ts';
 import { allocationFactsOf, formatSpan } from '../views/allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { commandLine, connectionFlagsOf, lineInVrf } from '../advice/command-line.ts';
@@ -137,8 +138,14 @@ async function shownByName(context: Context, error: unknown): Promise<Vm | Netwo
   const [service, place, { operand: text = '' }] = [await client(), searchAreaOf(input), input];
   if (!isUnknownName(error) || parseAddress(text)) throw error;
   const id = await shownVmIdOf(service, text, place.vrf);
-  if (place.network === undefined && (await exists(service, id, place.vrf)))
-    return service.vms.get(id, { vrf: place.vrf });
+  if (await exists(service, id, place.vrf)) {
+    const vm = await service.vms.get(id, { vrf: place.vrf });
+    // An address has `hostname` only if its name differs from the VM's.
+    const names = vm.nics.flatMap(({ addresses }) => addresses.flatMap(({ hostname }) => hostname ?? []));
+    const isNameOfAddress = id !== text && names.some((name) => isSameHost(name, text));
+    if (isNameOfAddress && !isSameHost(vm.hostname ?? undefined, text)) return findByName(service, text, place);
+    if (place.network === undefined) return vm;
+  }
   return findByName(service, id, place).catch(async (refusal: unknown) => {
     const { withLineFor } = await import('../advice/mistaken-operand.ts');
     const flags = connectionFlagsOf(input);

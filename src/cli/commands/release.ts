@@ -42,8 +42,10 @@ export const release: Command = {
       remove: () => allocations.release(one.id),
     });
     const byName = (name: string) => async (error: unknown) => {
-      const lineFor = ({ id, vm_id: vm }: NetworkAllocation) =>
-        commandLine('release', { operands: vm === null ? [id] : [], flags: { ...input.flags, vm: vm ?? undefined } });
+      const lineFor = (vm: string | undefined, { id }: NetworkAllocation) =>
+        vm === undefined
+          ? commandLine('release', { operands: [id], flags: { ...input.flags, vm, nic: undefined } })
+          : commandLine('release', { operands: [], flags: { ...input.flags, vm } });
       const question = 'Release these addresses?';
       return (await confirmByName(context, error, { name, question, lineFor })).map(removalOf);
     };

@@ -1,5 +1,5 @@
 import type { Client, RenumberedAddress, Renumbering } from '../../client/client.ts';
-import { vmIdOf } from '../find/find-vm.ts';
+import { ownVmIdOf } from '../find/find-vm.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, missingInputError } from '../parse/input.ts';
@@ -134,7 +134,7 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
       const vms = input.list('vm-id');
       if (vms === undefined) throw missingInputError('a VM', `renumber confirm ${network} --vm-id vm-1`);
       const ids: string[] = [];
-      for (const vm of vms) ids.push(await vmIdOf(client, vm, vrf));
+      for (const vm of vms) ids.push(await ownVmIdOf(client, vm, vrf));
       return api.confirm(network, ids, vrf);
     },
   ),

@@ -1,5 +1,5 @@
 import { CONFIG_FORMATS } from '../../api/values/config-formats.ts';
-import type { DeclaredVm, NetworkAllocation } from '../../client/client.ts';
+import type { DeclaredVm } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
@@ -7,7 +7,7 @@ import { confirmByName } from '../actions/release-by-name.ts';
 import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { exitCodeOf } from '../exit.ts';
-import { formerVmIdOf, shownVmIdOf, vmIdOf } from '../find/find-vm.ts';
+import { formerVmIdOf, ownVmIdOf, shownVmIdOf, vmIdOf } from '../find/find-vm.ts';
 import { NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
 import { nicsOf } from '../flags/nic-flags.ts';
 import { sortColumnsOf, viewFlags } from '../output/view.ts';
@@ -92,7 +92,7 @@ async function declare(context: Context): Promise<DeclaredVm> {
   });
   const nics = nicsOf(input);
   const [service, options, { operand = '' }] = [await client(), optionsOf(input), input];
-  const id = request.replace ? await vmIdOf(service, operand, options.vrf) : operand;
+  const id = request.replace ? await ownVmIdOf(service, operand, options.vrf) : operand;
   // Check that the VM exists. Otherwise, a misspelled name would create a second VM.
   if (request.replace) await service.vms.get(id, { vrf: options.vrf });
   const vm = await service.vms.set(id, { ...request, nics }, options);
@@ -122,7 +122,7 @@ async function replaceAddresses({ input, client }: Context): Promise<DeclaredVm>
   if (second !== undefined) throw flagError('nic', 'can choose only one NIC for --ip');
   allowWithoutNics(input, ['ip', 'replace', 'nic']);
   const [service, options] = [await client(), optionsOf(input)];
-  const id = await vmIdOf(service, input.operand ?? '', options.vrf);
+  const id = await ownVmIdOf(service, input.operand ?? '', options.vrf);
   return service.vms.replaceAddresses(id, { ips, ...defined({ nic }) }, options);
 }
 
@@ -130,7 +130,7 @@ async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
   allowWithoutNics(input, NAMING_FLAGS);
   const [hostname, names, options] = [input.text('hostname'), readNameFlags(input), optionsOf(input)];
   const service = await client();
-  const id = await vmIdOf(service, input.operand ?? '', options.vrf);
+  const id = await ownVmIdOf(service, input.operand ?? '', options.vrf);
   const vm = await service.vms.update(id, { ...defined({ hostname }), ...names }, options).catch((error: unknown) => {
     if (hostname === undefined || !(error instanceof ApiError) || error.code !== 'allocation_not_found') throw error;
     throw new PoolError('usage', `${error.message}. To create the VM, list its NICs with --network or --nic`);
@@ -267,8 +267,8 @@ const vmDelete: Command = {
     const { vms } = await context.client();
     const remove = (name: string) =>
       vms.delete(name, options).catch(async (error: unknown) => {
-        const lineFor = ({ vm_id }: NetworkAllocation) =>
-          vm_id === null || vm_id === name
+        const lineFor = (vm_id: string | undefined) =>
+          vm_id === undefined || vm_id === name
             ? undefined
             : commandLine('vm delete', { operands: [vm_id], flags: input.flags });
         const question = 'Delete this VM, and release its addresses?';

@@ -3,7 +3,7 @@ import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { parseAddress } from '../../net/address.ts';
-import { idsNamed, refusalOf, vmIdOf, wasId } from './find-vm.ts';
+import { ownVmIdOf, refusalOf, wasId } from './find-vm.ts';
 import { formatSpan } from '../views/allocation.ts';
 import type { Input } from '../parse/input.ts';
 
@@ -60,32 +60,39 @@ export function isUnknownName(error: unknown): error is ApiError | PoolError {
   return (error instanceof ApiError || error instanceof PoolError) && codes.includes(error.code);
 }
 
+/** What a name stands for. */
+export interface NamedAllocations {
+  /** Absent if the name stands for one allocation, even if a VM holds it. */
+  readonly vm_id?: string;
+  readonly allocations: readonly NetworkAllocation[];
+}
+
 /**
- * Returns the allocations of the VM with an ID or host name, by the rules of {@link vmIdOf}. If no VM has had the text as either, it may be
- * the host name of one allocation without a VM, such as a printer.
+ * Returns the allocations of the VM with an ID or host name, by the rules of {@link ownVmIdOf}. If no VM has had the text as either, it may
+ * be the host name of one allocation, such as a printer or a floating address.
  *
  * @throws PoolError `allocation_not_found` if several owners have that name
  */
-export async function allocationsNamed(client: Client, text: string, place: SearchArea): Promise<NetworkAllocation[]> {
-  if (parseAddress(text)) return [];
+export async function allocationsNamed(client: Client, text: string, place: SearchArea): Promise<NamedAllocations> {
+  if (parseAddress(text)) return { allocations: [] };
   const matching = async (filter: { readonly vm_id: string } | { readonly hostname: string }) => {
     const found: NetworkAllocation[] = [];
     for await (const allocation of client.allocations.list({ ...place, ...filter })) found.push(allocation);
     return found;
   };
-  const ofVm = await matching({ vm_id: await vmIdOf(client, text, place.vrf) }).catch(refusalOf);
-  if (ofVm instanceof ApiError) return [];
-  if (ofVm.length > 0 || (await wasId(client, text)) || (await idsNamed(client, text, place.vrf)).length > 0)
-    return ofVm;
-  const devices = (await matching({ hostname: text })).filter(({ vm_id }) => vm_id === null);
-  if (devices.length > 1) throw severalAddressesError(text, devices);
-  return devices;
+  const vm_id = await ownVmIdOf(client, text, place.vrf);
+  const ofVm = await matching({ vm_id }).catch(refusalOf);
+  if (ofVm instanceof ApiError) return { allocations: [] };
+  if (vm_id !== text || ofVm.length > 0 || (await wasId(client, text))) return { vm_id, allocations: ofVm };
+  const allocations = await matching({ hostname: text });
+  if (allocations.length > 1) throw severalAddressesError(text, allocations);
+  return { allocations };
 }
 
 /** Like {@link findAllocation}, but also takes the name of an owner that has one address. */
 export function findByName(client: Client, text: string, place: SearchArea): Promise<NetworkAllocation> {
   return findAllocation(client, text, place).catch(async (error: unknown) => {
-    const found = isUnknownName(error) ? await allocationsNamed(client, text, place) : [];
+    const found = isUnknownName(error) ? (await allocationsNamed(client, text, place)).allocations : [];
     if (found.length > 1) throw severalAddressesError(text, found);
     if (!found[0]) throw error;
     return found[0];

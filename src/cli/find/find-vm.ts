@@ -2,6 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
+import { isSameHost } from '../../pool/owner/normalize.ts';
 import type { Context } from '../command.ts';
 
 /** The maximum number of VMs that an error message lists. */
@@ -21,6 +22,34 @@ export async function vmIdOf(client: Client, text: string, vrf?: string): Promis
   if (id === undefined || (await wasId(client, text))) return text;
   if (second === undefined) return id;
   throw ambiguousError(text, ids);
+}
+
+/** Like {@link vmIdOf}, but accepts only a VM's own name; see {@link isOwnName}. Use it to change a VM's addresses or names. */
+export async function ownVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
+  const id = await vmIdOf(client, text, vrf);
+  return id === text || (await isOwnName(client, id, text, vrf)) ? id : text;
+}
+
+/**
+ * Whether a host name stands for everything that has a VM's ID. It does not if it names only one address, such as a floating one, or if
+ * another tenant has a VM with the same ID but not that name.
+ */
+export async function isOwnName(client: Client, id: string, name: string, vrf?: string): Promise<boolean> {
+  const vm = await client.vms.get(id, { vrf }).catch(refusalOf);
+  if (vm instanceof ApiError || !isSameHost(vm.hostname ?? undefined, name)) return false;
+  const addresses = vm.nics.flatMap((nic) => nic.addresses);
+  // An address has `hostname` only if its name differs from the VM's.
+  const named = new Set(addresses.flatMap(({ hostname, network_id }) => (hostname === undefined ? network_id : [])));
+  return addresses.every(({ network_id }) => named.has(network_id)) || !(await mayBeSeveralVms(client, id, vrf));
+}
+
+/**
+ * Whether an ID may stand for VMs in several VRFs or of several tenants. Only an administrator may list the tenants, so this previews an
+ * empty change, which the service refuses for such an ID. Returns true if the token may not even do that.
+ */
+export async function mayBeSeveralVms(client: Client, id: string, vrf?: string): Promise<boolean> {
+  const preview = await client.vms.update(id, {}, { vrf, dry_run: true }).catch(refusalOf);
+  return preview instanceof ApiError && preview.code !== 'invalid_request';
 }
 
 /**
@@ -106,8 +135,14 @@ export async function withIdHint({ input, client }: Context, error: unknown): Pr
   if (!(error instanceof ApiError || error instanceof PoolError)) return error;
   const { vm_id } = error.details;
   if (error.code !== 'allocation_not_found' || typeof vm_id !== 'string') return error;
-  const ids = await idsNamed(await client(), vm_id, input.text('vrf')).catch((): string[] => []);
-  if (ids.length > 0 && !ids.includes(vm_id)) error.message += `. ${hintOf(vm_id, ids)}`;
+  const [service, vrf] = [await client(), input.text('vrf')];
+  const ids = await idsNamed(service, vm_id, vrf).catch((): string[] => []);
+  const [id, second] = ids;
+  if (id === undefined || ids.includes(vm_id)) return error;
+  const isPart = second === undefined && !(await isOwnName(service, id, vm_id, vrf).catch(() => false));
+  error.message += isPart
+    ? `. ${vm_id} names an address, and not all of VM ${id}: see ippool list --vm ${id}`
+    : `. ${hintOf(vm_id, ids)}`;
   return error;
 }
 
