@@ -8,7 +8,7 @@ import { isInRanges, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { additionalNicName } from '../../pool/owner/nic-name.ts';
 import type { Context } from '../command.ts';
-import { exists, idsNamed, refusalOf, shownVmIdOf } from '../find/find-vm.ts';
+import { exists, idsNamed, returnRefusal, shownVmIdOf } from '../find/find-vm.ts';
 import type { Input } from '../parse/input.ts';
 import { commandLine, didYouMeanLines } from './command-line.ts';
 
@@ -33,13 +33,13 @@ async function kindOf(client: Client, text: string, vrf: string | undefined): Pr
   if (parseRange(text)) return text.includes('/') ? 'cidr' : 'address';
   if (parseMac(text) !== undefined) return 'mac';
   if ((await exists(client, text)) || (await idsNamed(client, text, vrf)).length > 0) return 'vm';
-  if (!((await client.hosts.get(text).catch(refusalOf)) instanceof ApiError)) return 'agent';
-  const placed = await client.vms.page({ host: text, vrf }, { limit: 1 }).catch(refusalOf);
+  if (!((await client.hosts.get(text).catch(returnRefusal)) instanceof ApiError)) return 'agent';
+  const placed = await client.vms.page({ host: text, vrf }, { limit: 1 }).catch(returnRefusal);
   return placed instanceof ApiError || placed.rows.length === 0 ? undefined : 'host';
 }
 
 async function isNetwork(client: Client, text: string, vrf: string | undefined): Promise<boolean> {
-  const found = await client.networks.get(text, { vrf }).catch(refusalOf);
+  const found = await client.networks.get(text, { vrf }).catch(returnRefusal);
   return !(found instanceof ApiError) || ['ambiguous_vrf', 'ambiguous_network'].includes(found.code);
 }
 
@@ -134,7 +134,7 @@ function namesNetwork({ flags }: Input): boolean {
 
 /** Returns a name for each network of a VRF that contains `ip`, or for all of them if it is undefined. */
 async function networksFor(client: Client, ip: string | undefined, vrf = DEFAULT_VRF): Promise<string[]> {
-  const networks = await client.networks.list({ vrf }).catch(refusalOf);
+  const networks = await client.networks.list({ vrf }).catch(returnRefusal);
   return (networks instanceof ApiError ? [] : networks)
     .filter(({ cidr }) => ip === undefined || isInRanges([cidr], ip))
     .map(({ id, name }) => name || id);

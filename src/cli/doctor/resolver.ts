@@ -5,7 +5,7 @@ import { runProgram } from '../../linux/program.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { routerLinesOf } from '../setup/domain.ts';
 import { readTextIfExists } from '../setup/files.ts';
-import { hasResolved, isRegistered, NSS_ADVICE } from '../setup/libvirt/resolved.ts';
+import { hasResolved, isKnownToResolved, NSS_ADVICE } from '../setup/libvirt/resolved.ts';
 import type { Programs } from '../setup/programs.ts';
 import { bindingOf, type SetupSegment } from '../setup/record.ts';
 import { type Diagnosis, offer, ok, unknown } from './diagnosis.ts';
@@ -74,7 +74,7 @@ async function remedyFor(segment: SetupSegment, name: string, programs: Programs
     const [server = ''] = await routerLinesOf(segment, programs).catch(() => []);
     return `give your router the line ${server}, and let this host ask the router. For all lines, ${repair} --bridge ${bridge} --dedicated-domain`;
   }
-  return (await isRegistered(segment, programs))
+  return (await isKnownToResolved(segment, programs))
     ? 'let programs ask systemd-resolved: /etc/resolv.conf must be a link to /run/systemd/resolve/stub-resolv.conf'
     : repair;
 }

@@ -3,7 +3,7 @@ import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { parseAddress } from '../../net/address.ts';
-import { ownVmIdOf, refusalOf, wasId } from './find-vm.ts';
+import { ownVmIdOf, returnRefusal, wasId } from './find-vm.ts';
 import { formatSpan } from '../views/allocation.ts';
 import type { Input } from '../parse/input.ts';
 
@@ -81,7 +81,7 @@ export async function allocationsNamed(client: Client, text: string, place: Sear
     return found;
   };
   const vm_id = await ownVmIdOf(client, text, place.vrf);
-  const ofVm = await matching({ vm_id }).catch(refusalOf);
+  const ofVm = await matching({ vm_id }).catch(returnRefusal);
   if (ofVm instanceof ApiError) return { allocations: [] };
   if (vm_id !== text || ofVm.length > 0 || (await wasId(client, text))) return { vm_id, allocations: ofVm };
   const allocations = await matching({ hostname: text });

@@ -15,7 +15,7 @@ const MAX_NAMED = 5;
  * @throws PoolError `allocation_not_found` if several VMs have that name
  */
 export async function vmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
-  const lookup = await client.vms.get(text).catch(refusalOf);
+  const lookup = await client.vms.get(text).catch(returnRefusal);
   if (!(lookup instanceof ApiError) || lookup.code !== 'allocation_not_found') return text;
   const ids = await idsNamed(client, text, vrf);
   const [id, second] = ids;
@@ -35,7 +35,7 @@ export async function ownVmIdOf(client: Client, text: string, vrf?: string): Pro
  * another tenant has a VM with the same ID but not that name.
  */
 export async function isOwnName(client: Client, id: string, name: string, vrf?: string): Promise<boolean> {
-  const vm = await client.vms.get(id, { vrf }).catch(refusalOf);
+  const vm = await client.vms.get(id, { vrf }).catch(returnRefusal);
   if (vm instanceof ApiError || !isSameHost(vm.hostname ?? undefined, name)) return false;
   const addresses = vm.nics.flatMap((nic) => nic.addresses);
   // An address has `hostname` only if its name differs from the VM's.
@@ -48,7 +48,7 @@ export async function isOwnName(client: Client, id: string, name: string, vrf?: 
  * empty change, which the service refuses for such an ID. Returns true if the token may not even do that.
  */
 export async function mayBeSeveralVms(client: Client, id: string, vrf?: string): Promise<boolean> {
-  const preview = await client.vms.update(id, {}, { vrf, dry_run: true }).catch(refusalOf);
+  const preview = await client.vms.update(id, {}, { vrf, dry_run: true }).catch(returnRefusal);
   return preview instanceof ApiError && preview.code !== 'invalid_request';
 }
 
@@ -63,7 +63,7 @@ export async function shownVmIdOf(client: Client, text: string, vrf?: string): P
   if (id !== text) return id;
   if (!/^\d+$/.test(text)) return idKnownAs(client, text, vrf);
   if (await wasId(client, text)) return id;
-  const found = await client.vms.getByVmid(text, { vrf }).catch(refusalOf);
+  const found = await client.vms.getByVmid(text, { vrf }).catch(returnRefusal);
   if (!(found instanceof ApiError)) return found.vm_id;
   const { vm_ids } = found.details;
   if (vm_ids === undefined) return text;
@@ -105,7 +105,7 @@ export async function anyVmIdOf(client: Client, text: string, vrf?: string): Pro
  */
 export async function isVm(client: Client, text: string, vrf?: string): Promise<boolean> {
   const vm_id = await anyVmIdOf(client, text, vrf);
-  const page = await client.allocations.page({ vm_id, all: true }, { limit: 1 }).catch(refusalOf);
+  const page = await client.allocations.page({ vm_id, all: true }, { limit: 1 }).catch(returnRefusal);
   return !(page instanceof ApiError) && page.rows.length > 0;
 }
 
@@ -147,9 +147,9 @@ export async function withIdHint({ input, client }: Context, error: unknown): Pr
 }
 
 async function idKnownAs(client: Client, name: string, vrf?: string): Promise<string> {
-  const lookup = await client.vms.get(name).catch(refusalOf);
+  const lookup = await client.vms.get(name).catch(returnRefusal);
   if (!(lookup instanceof ApiError)) return name;
-  const page = await client.vms.page({ name, vrf }, { limit: MAX_NAMED + 1 }).catch(refusalOf);
+  const page = await client.vms.page({ name, vrf }, { limit: MAX_NAMED + 1 }).catch(returnRefusal);
   const ids = page instanceof ApiError ? [] : page.rows.map(({ vm_id }) => vm_id);
   const [id, second] = ids;
   // Status 400 means that the name, such as `Windows 11`, is not a valid ID, so no VM can have had it as its ID.
@@ -163,18 +163,18 @@ async function idKnownAs(client: Client, name: string, vrf?: string): Promise<st
  * still treated as an ID.
  */
 export async function wasId(client: Client, text: string): Promise<boolean> {
-  const page = await client.allocations.page({ vm_id: text, all: true }, { limit: 1 }).catch(refusalOf);
+  const page = await client.allocations.page({ vm_id: text, all: true }, { limit: 1 }).catch(returnRefusal);
   return page instanceof ApiError || page.rows.length > 0;
 }
 
 /** Whether a VM has this ID now. */
 export async function exists(client: Client, id: string, vrf?: string): Promise<boolean> {
-  return !((await client.vms.get(id, { vrf }).catch(refusalOf)) instanceof ApiError);
+  return !((await client.vms.get(id, { vrf }).catch(returnRefusal)) instanceof ApiError);
 }
 
 /** Returns the IDs of the first few VMs with a host name. */
 export async function idsNamed(client: Client, hostname: string, vrf?: string): Promise<string[]> {
-  const page = await client.vms.page({ hostname, vrf }, { limit: MAX_NAMED + 1 }).catch(refusalOf);
+  const page = await client.vms.page({ hostname, vrf }, { limit: MAX_NAMED + 1 }).catch(returnRefusal);
   return page instanceof ApiError ? [] : page.rows.map(({ vm_id }) => vm_id);
 }
 
@@ -195,7 +195,7 @@ export function hostNameFact(name: string, ids: readonly string[]): string {
  * Returns a 4xx error instead of throwing it, except for a rate limit. An older service may lack a lookup, and a token may lack the
  * permission for it; neither must stop a command that was given an ID.
  */
-export function refusalOf(error: unknown): ApiError {
+export function returnRefusal(error: unknown): ApiError {
   if (error instanceof ApiError && error.status < 500 && error.code !== 'rate_limited') return error;
   throw error;
 }

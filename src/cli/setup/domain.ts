@@ -10,7 +10,7 @@ import { guestSettings } from './bridge.ts';
 import { readHostInterfaces } from '../../linux/links.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
-import { bindingLabelOf, domainOf, type SetupSegment } from './record.ts';
+import { bindingLabelOf, recordedDomainOf, type SetupSegment } from './record.ts';
 import { ifPermitted } from './service.ts';
 import type { SetupStep, StepPlan } from './steps.ts';
 
@@ -46,7 +46,7 @@ export function planDomain(segment: SetupSegment, setup: DomainSetup): DomainPla
   const isNew = !recorded.some((each) => bindingLabelOf(each) === label);
   // Without a selection, --domain may repeat the domain of the first segment.
   const reference = selected ? segment : (recorded[0] ?? segment);
-  const isRenamed = given !== undefined && dnsName(given) !== domainOf(reference);
+  const isRenamed = given !== undefined && dnsName(given) !== recordedDomainOf(reference);
   if (!selected && recorded.length > 1 && (isRenamed || isWanted))
     throw flagError(
       isRenamed ? 'domain' : FLAG,
@@ -56,7 +56,7 @@ export function planDomain(segment: SetupSegment, setup: DomainSetup): DomainPla
   if (isNew && isWanted === undefined && segment.libvirt_network === undefined) return inheritDomain(segment, existing);
 
   const { dedicated_domain: former, ...rest } = isRenamed ? withDomain(segment, given) : segment;
-  const domain = domainOf(rest);
+  const domain = recordedDomainOf(rest);
   if (isWanted) requireDomain(domain, given === undefined ? existing : []);
   // A new domain may have other machines, so it is dedicated only on request.
   const isDedicated = isWanted ?? former === domain;
@@ -77,7 +77,8 @@ export function planDomain(segment: SetupSegment, setup: DomainSetup): DomainPla
 function inheritDomain(segment: SetupSegment, existing: readonly Network[]): DomainPlan {
   const marked = existing.find((network) => markOf(network, 'dedicatedDomain') === dnsName(network.domain ?? ''));
   const domain = dnsName(marked?.domain ?? '');
-  if (domain === undefined || (domainOf(segment) ?? domain) !== domain) return { segment, steps: [], notes: [] };
+  if (domain === undefined || (recordedDomainOf(segment) ?? domain) !== domain)
+    return { segment, steps: [], notes: [] };
   return {
     segment: { ...withDomain(segment, domain), dedicated_domain: domain },
     steps: [],

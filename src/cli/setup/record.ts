@@ -120,7 +120,7 @@ export function bindingLabelOf({ libvirt_network, bridge = '' }: Pick<Binding, '
 }
 
 /** Returns the DNS domain that setup has given a segment's networks, in lower case. The service may have another one by now. */
-export function domainOf({ networks }: Pick<SetupSegment, 'networks'>): string | undefined {
+export function recordedDomainOf({ networks }: Pick<SetupSegment, 'networks'>): string | undefined {
   return dnsName(networks[0]?.domain ?? '');
 }
 

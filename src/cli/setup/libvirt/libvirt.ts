@@ -20,7 +20,7 @@ import { readHostInterfaces, readRoutes, reattach } from '../../../linux/links.t
 import { readRecentNeighbors } from '../../../linux/neighbors.ts';
 import type { NewSegment } from '../networks.ts';
 import type { Programs } from '../programs.ts';
-import { bindingLabelOf, bindingOf, domainOf, readRecord, type SetupSegment } from '../record.ts';
+import { bindingLabelOf, bindingOf, recordedDomainOf, readRecord, type SetupSegment } from '../record.ts';
 import { setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
 import { refuseSwitchPort } from '../switch-port.ts';
 import { adoptedSegment, macsOn, usedAddresses } from './adoption.ts';
@@ -228,8 +228,10 @@ export class LibvirtSetup implements Hypervisor {
 /** Returns the domain that `--domain` gives a network that setup has created. A domain that the user has put into its XML stays. */
 function newDomainOf(xml: string, segment: SetupSegment): string | undefined {
   const recorded = readRecord().segments.find((each) => bindingLabelOf(each) === bindingLabelOf(segment));
-  if (!recorded || segment.former_dhcp || domainOf(recorded) === domainOf(segment)) return undefined;
-  return networkFactsOf(xml).domain?.toLowerCase() === domainOf(recorded) ? domainOf(segment) : undefined;
+  if (!recorded || segment.former_dhcp || recordedDomainOf(recorded) === recordedDomainOf(segment)) return undefined;
+  return networkFactsOf(xml).domain?.toLowerCase() === recordedDomainOf(recorded)
+    ? recordedDomainOf(segment)
+    : undefined;
 }
 
 function hasOptions(xml: string, segment: SetupSegment): boolean {

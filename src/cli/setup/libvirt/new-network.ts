@@ -2,7 +2,7 @@ import { formatCidr, parseCidr } from '../../../net/cidr.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { guestSettings } from '../bridge.ts';
 import { doCidrsOverlap, type NewSegment } from '../networks.ts';
-import { domainOf } from '../record.ts';
+import { recordedDomainOf } from '../record.ts';
 
 export const DEFAULT_NAME = 'ippool';
 /** ICANN reserves .internal for private use. */
@@ -45,7 +45,7 @@ export function newNetworkSegment(input: Input, { onHost, inService, bridges }: 
   }));
   const segment = { libvirt_network: name, bridge: `ippool${number}`, is_local: true, networks };
   // Any other domain may have real machines, which this host would no longer find.
-  return domainOf(segment) === DEFAULT_DOMAIN ? { ...segment, dedicated_domain: DEFAULT_DOMAIN } : segment;
+  return recordedDomainOf(segment) === DEFAULT_DOMAIN ? { ...segment, dedicated_domain: DEFAULT_DOMAIN } : segment;
 }
 
 function freeSubnet(taken: readonly string[]): string {

@@ -37,7 +37,7 @@ export async function resolvedSteps(
 ): Promise<SetupStep[]> {
   const { libvirt_network: name, bridge, dedicated_domain: domain } = segment;
   if (name === undefined || domain === undefined || !(await hasResolved(programs))) return [];
-  if (!isRestarted && (await isRegistered(segment, programs))) return [];
+  if (!isRestarted && (await isKnownToResolved(segment, programs))) return [];
   const run = () => programs.attempt('sh', NETWORK_HOOK_PATH, 'register', name);
   return [{ text: `Tell systemd-resolved to look up ${domain} on ${bridge}`, run }];
 }
@@ -48,7 +48,7 @@ export async function resolvedNotes(segment: SetupSegment, programs: Programs): 
   if (name === undefined || domain === undefined) return [];
   if (!(await hasResolved(programs)))
     return [`systemd-resolved is not running. To reach VMs by name from this host, ${NSS_ADVICE}.`];
-  if (await isRegistered(segment, programs)) return [`On this host, VMs resolve as NAME and as NAME.${domain}.`];
+  if (await isKnownToResolved(segment, programs)) return [`On this host, VMs resolve as NAME and as NAME.${domain}.`];
   return [
     `systemd-resolved has not accepted ${domain}. To see why, run: ${NETWORK_HOOK_PATH} register ${shellWord(name)}`,
   ];
@@ -59,7 +59,7 @@ export async function hasResolved(programs: Programs): Promise<boolean> {
 }
 
 /** Whether systemd-resolved sends the queries for a segment's dedicated domain to its dnsmasq. */
-export async function isRegistered(segment: SetupSegment, programs: Programs): Promise<boolean> {
+export async function isKnownToResolved(segment: SetupSegment, programs: Programs): Promise<boolean> {
   const has = async (setting: string, value = '') =>
     (await programs.attempt('resolvectl', setting, segment.bridge)).stdout.split(/\s+/).includes(value);
   return (await has('domain', segment.dedicated_domain)) && has('dns', ownAddressOf(segment));
