@@ -2,17 +2,17 @@
 import { isLeaseLabel } from '../../dnsmasq/lease-labels.ts';
 import { isInRanges } from '../../net/range.ts';
 import { runProgram } from '../../linux/program.ts';
-import { shellWord } from '../../base/shell-quote.ts';
 import { routerLinesOf } from '../setup/domain.ts';
 import { readTextIfExists } from '../setup/files.ts';
 import { hasResolved, isKnownToResolved, NSS_ADVICE } from '../setup/libvirt/resolved.ts';
 import type { Programs } from '../setup/programs.ts';
-import { bindingOf, type SetupSegment } from '../setup/record.ts';
+import { bindingOf, selectorOf, type SetupSegment } from '../setup/record.ts';
 import { type Diagnosis, offer, ok, unknown } from './diagnosis.ts';
 import { servedLines } from './served-lines.ts';
 
 const ABOUT = 'Names';
 const LOOKUP_MS = 5000;
+const DOMAIN_OPTION = /^(?:tag:[^,]+,)+option:domain-name,(.+)$/;
 
 interface NamedVm {
   readonly ip: string;
@@ -37,7 +37,7 @@ export async function checkResolver(segment: SetupSegment, programs: Programs, r
     return [offer(ABOUT, what, `to use ${short} alone, add ${name.slice(short.length + 1)} to its search domains`)];
   }
   const what = `${subject} does not resolve ${name} to ${ip}`;
-  const remedy = await remedyFor(segment, name, programs, repair);
+  const remedy = await remedyFor(segment, vm, programs, repair);
   return [dedicated_domain === undefined ? offer(ABOUT, what, remedy) : unknown(ABOUT, what, remedy)];
 }
 
@@ -62,13 +62,14 @@ async function lookUp(name: string, { environment }: Programs): Promise<string[]
   return stdout.match(/^\S+/gm) ?? [];
 }
 
-async function remedyFor(segment: SetupSegment, name: string, programs: Programs, repair: string): Promise<string> {
+async function remedyFor(segment: SetupSegment, vm: NamedVm, programs: Programs, repair: string): Promise<string> {
   const { libvirt_network, bridge, dedicated_domain } = segment;
   if (libvirt_network !== undefined && !(await hasResolved(programs))) return NSS_ADVICE;
-  const domain = /\.(.+)/.exec(name)?.[1] ?? (libvirt_network === undefined ? 'vm.example.com' : 'vm.internal');
-  if (dedicated_domain === undefined || !name.endsWith(`.${dedicated_domain}`)) {
-    const selector = libvirt_network === undefined ? `--bridge ${bridge}` : `--name ${shellWord(libvirt_network)}`;
-    return `if ${domain} contains only VMs, ${repair} ${selector} --domain ${domain} --dedicated-domain`;
+  if (dedicated_domain === undefined || !vm.name.endsWith(`.${dedicated_domain}`)) {
+    const [domain, command] = [domainToAdvise(segment, vm), `${repair} ${selectorOf(segment)}`];
+    return domain === undefined
+      ? `if its domain contains only VMs, ${command} --dedicated-domain`
+      : `if ${domain} contains only VMs, ${command} --domain ${domain} --dedicated-domain`;
   }
   if (libvirt_network === undefined) {
     const [server = ''] = await routerLinesOf(segment, programs).catch(() => []);
@@ -77,4 +78,16 @@ async function remedyFor(segment: SetupSegment, name: string, programs: Programs
   return (await isKnownToResolved(segment, programs))
     ? 'let programs ask systemd-resolved: /etc/resolv.conf must be a link to /run/systemd/resolve/stub-resolv.conf'
     : repair;
+}
+
+/**
+ * Returns the domain that a segment's guests get by DHCP, or an example if they get none. A VM's name does not show the domain, because
+ * its own part may have dots. A wrong domain would rename every VM, so the result is undefined for several domains, and for IPv6, which
+ * has no such option.
+ */
+function domainToAdvise(segment: SetupSegment, { ip }: NamedVm): string | undefined {
+  const options = servedLines(bindingOf(segment).dnsmasq, 'options');
+  const [domain, another] = new Set(options.flatMap((line) => DOMAIN_OPTION.exec(line)?.[1] ?? []));
+  if (ip.includes(':') || another !== undefined) return undefined;
+  return domain ?? (segment.libvirt_network === undefined ? 'vm.example.com' : 'vm.internal');
 }

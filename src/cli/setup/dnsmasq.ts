@@ -24,10 +24,12 @@ export async function dnsmasqSteps(segment: SetupSegment, programs: Programs): P
     const installs = [...upgrades, ...unit.installSteps()];
     return [...installs, ...(await unit.startSteps(installs.length > 0 || needsRestart(bindingOf(segment))))];
   }
-  if (isDnsmasqRunning(bindingOf(segment)))
-    return upgrades.length === 0 && !needsRestart(bindingOf(segment))
-      ? []
-      : [...upgrades, { text: `Restart the dnsmasq on ${segment.bridge}` }];
+  if (isDnsmasqRunning(bindingOf(segment))) {
+    // A step by hand changes the exit code, so a newer ippool.conf counts only if the segment has a dedicated domain, or is losing one.
+    const isAffected = segment.dedicated_domain !== undefined || !hasDedicatedDomain(bindingOf(segment));
+    const isOutdated = upgrades.length > 0 || (isAffected && needsRestart(bindingOf(segment)));
+    return isOutdated ? [...upgrades, { text: `Restart the dnsmasq on ${segment.bridge}` }] : [];
+  }
   const flags = `--conf-file=${folder}/ippool.conf --interface=${segment.bridge} --except-interface=lo --bind-dynamic`;
   return [{ text: `Have your service manager run this as root, at every boot and before VMs start: dnsmasq ${flags}` }];
 }

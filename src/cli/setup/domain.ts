@@ -10,7 +10,7 @@ import { guestSettings } from './bridge.ts';
 import { readHostInterfaces } from '../../linux/links.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
-import { bindingLabelOf, recordedDomainOf, type SetupSegment } from './record.ts';
+import { bindingLabelOf, recordedDomainOf, selectorOf, type SetupSegment } from './record.ts';
 import { ifPermitted } from './service.ts';
 import type { SetupStep, StepPlan } from './steps.ts';
 
@@ -50,7 +50,7 @@ export function planDomain(segment: SetupSegment, setup: DomainSetup): DomainPla
   if (!selected && recorded.length > 1 && (isRenamed || isWanted))
     throw flagError(
       isRenamed ? 'domain' : FLAG,
-      `needs --name or --bridge, because this host has ${recorded.map(bindingLabelOf).join(' and ')}`,
+      `needs ${recorded.map(selectorOf).join(' or ')}, because this host has several networks`,
     );
   const existing = networksOf(segment, setup.networks);
   if (isNew && isWanted === undefined && segment.libvirt_network === undefined) return inheritDomain(segment, existing);
@@ -58,13 +58,15 @@ export function planDomain(segment: SetupSegment, setup: DomainSetup): DomainPla
   const { dedicated_domain: former, ...rest } = isRenamed ? withDomain(segment, given) : segment;
   const domain = recordedDomainOf(rest);
   if (isWanted) requireDomain(domain, given === undefined ? existing : []);
+  const differing = existing.filter((network) => dnsName(network.domain ?? '') !== domain);
+  if (isNew && isWanted) refuseRenaming(differing, domain ?? '');
+  // Without the flag, a first setup leaves an existing network's domain alone, so the host would dedicate a domain that no VM has.
+  if (isNew && !isWanted && differing.length > 0) return { ...unchanged, segment: rest };
   // A new domain may have other machines, so it is dedicated only on request.
   const isDedicated = isWanted ?? former === domain;
-  // Repeating the first command must not undo a later `ippool network update`.
-  const updatesService = isRenamed || (isWanted === true && given !== undefined && !isNew);
-  const steps = existing
-    .filter((network) => updatesService && dnsName(network.domain ?? '') !== domain)
-    .map((network) => renameStep(network, given ?? '', client));
+  // Repeating the same --domain must not undo a later `ippool network update`.
+  const steps =
+    isRenamed || isWanted ? differing.map((network) => renameStep(network, given ?? domain ?? '', client)) : [];
   const note = `If ${domain ?? ''} contains only VMs, as ${former ?? ''} did, repeat this command with --${FLAG}.`;
   return {
     segment: isDedicated && domain !== undefined ? { ...rest, dedicated_domain: domain } : rest,
@@ -92,6 +94,16 @@ function requireDomain(domain: string | undefined, existing: readonly Network[])
   if (other)
     throw flagError(FLAG, `needs --domain. If it contains only VMs, pass that of ${other.cidr}: ${other.domain ?? ''}`);
   if (domain === undefined) throw flagError(FLAG, 'needs --domain, such as --domain vm.example.com');
+}
+
+/** Keeps the first setup of a host from renaming the VMs that a network has on other hosts. */
+function refuseRenaming(differing: readonly Network[], domain: string): void {
+  const named = differing.find((network) => network.domain);
+  if (!named) return;
+  throw flagError(
+    'domain',
+    `differs from ${named.domain ?? ''}, the DNS domain of ${named.cidr}. Pass that one if it contains only VMs, or first rename all the network's VMs with: ippool network update ${named.id} --domain ${domain}`,
+  );
 }
 
 function withDomain(segment: SetupSegment, domain: string): SetupSegment {

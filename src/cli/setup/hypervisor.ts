@@ -15,8 +15,10 @@ export interface Hypervisor {
   /**
    * Plans how to connect a segment to the agent's files, and returns the addresses that are already in use there as `used`. The steps run
    * after those addresses are recorded in ippool, and after the agent is ready.
+   *
+   * @param domain the value of `--domain`, if it applies to this segment
    */
-  planSegment(segment: SetupSegment): Promise<StepPlan & { readonly used: readonly UsedAddress[] }>;
+  planSegment(segment: SetupSegment, domain?: string): Promise<StepPlan & { readonly used: readonly UsedAddress[] }>;
   /** The VMs of this host that have a NIC on a plain bridge. */
   existingVms(segment: SetupSegment): Promise<ExistingVm[]>;
   /** @throws PoolError if a running VM would lose its address */

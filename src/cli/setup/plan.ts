@@ -152,7 +152,8 @@ export async function planSegments(
   const registrations: SetupStep[] = [];
   for (const segment of record.segments) {
     const filter = await filterOf(segment, former, setup);
-    const plan = await hypervisor.planSegment(segment);
+    const isSelected = bindingLabelOf(setup.selected ?? record.segments[0] ?? segment) === bindingLabelOf(segment);
+    const plan = await hypervisor.planSegment(segment, isSelected ? setup.input.text('domain') : undefined);
     const current = withCurrentCidrs(segment, site.networks);
     adoptions.push(...(await adoptionSteps(current, plan.used, site)));
     // When --all-guests is turned on, guests without the hookscript have not been served so far, so adopt them as on a new bridge.

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Binding } from '../../agent/settings.ts';
 import type { NetworkRequest } from '../../api/schemas/networks.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { readSettingsText } from '../../config/input-file.ts';
 import { PoolError } from '../../errors.ts';
 import { dnsName } from '../../net/host-name.ts';
@@ -117,6 +118,11 @@ export function recordRemovalSteps(record: SetupRecord): SetupStep[] {
 /** Returns a label such as `the libvirt network default` or `the bridge br0`, which is used in messages and as the segment's key. */
 export function bindingLabelOf({ libvirt_network, bridge = '' }: Pick<Binding, 'libvirt_network' | 'bridge'>): string {
   return libvirt_network === undefined ? `the bridge ${bridge}` : `the libvirt network ${libvirt_network}`;
+}
+
+/** Returns the flag with which a repeated setup selects a segment. */
+export function selectorOf({ libvirt_network, bridge }: SetupSegment): string {
+  return libvirt_network === undefined ? `--bridge ${bridge}` : `--name ${shellWord(libvirt_network)}`;
 }
 
 /** Returns the DNS domain that setup has given a segment's networks, in lower case. The service may have another one by now. */

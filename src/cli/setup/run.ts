@@ -109,7 +109,8 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
     for (const text of warnings) out.warn(text);
   }
   if (plan.steps.length > 0 && !input.on('dry-run'))
-    for (const segment of plan.named) progress.note(await resolvedNotes(segment, setup.programs));
+    for (const segment of plan.segments)
+      progress.note(await resolvedNotes(segment, setup.programs, plan.named.includes(segment)));
   const lines = (await Promise.all(plan.named.map((segment) => routerLinesOf(segment, setup.programs)))).flat();
   const summary = [...plan.segments.map(summaryOf), ...(lines.length > 0 ? [ROUTER_ADVICE, ...lines] : [])];
   return progress.finish(summary, { vms: setup.adoption.rows, ...(lines.length > 0 && { router_lines: lines }) });

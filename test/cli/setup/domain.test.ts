@@ -1,8 +1,20 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { checkResolver } from '../../../src/cli/doctor/resolver.ts';
 import { Input } from '../../../src/cli/parse/input.ts';
+import { dnsmasqSteps } from '../../../src/cli/setup/dnsmasq.ts';
 import { planDomain } from '../../../src/cli/setup/domain.ts';
+import { LibvirtSetup } from '../../../src/cli/setup/libvirt/libvirt.ts';
+import { Libvirtd } from '../../../src/cli/setup/libvirt/libvirtd.ts';
+import { newXml } from '../../../src/cli/setup/libvirt/network-xml.ts';
 import { newNetworkSegment } from '../../../src/cli/setup/libvirt/new-network.ts';
+import { resolvedNotes } from '../../../src/cli/setup/libvirt/resolved.ts';
+import { optionLines } from '../../../src/dnsmasq/options.ts';
+import { parseCidr } from '../../../src/net/cidr.ts';
 
 const bridge = (domain?: string, more = {}) => ({
   ...{ bridge: 'br0', is_local: false, vrf: 'default', created: [] },
@@ -21,6 +33,31 @@ function plan(segment: object, flags: object, existing: object, more = {}) {
   const setup = { input: new Input(flags, []), recorded: [segment], networks: [existing], ...more };
   const { segment: result, steps, notes } = planDomain(segment, setup);
   return [result.networks[0].domain, result.dedicated_domain, [...steps.map(({ text }) => text), ...notes].join('\n')];
+}
+
+const FOLDER = '/var/lib/ippool-dnsmasq/bridge-br0';
+const DNSMASQ_PROCESS = { '/proc/42/stat': '42 (dnsmasq) S 1' };
+
+/** Makes setup and doctor read these files instead of the host's. Each file is newer than the one before it. */
+function useHostFiles(t: TestContext, files: Record<string, string>): void {
+  const root = fs.mkdtempSync(join(tmpdir(), 'host-files-'));
+  for (const [index, [path, text]] of Object.entries(files).entries()) {
+    fs.mkdirSync(dirname(root + path), { recursive: true });
+    fs.writeFileSync(root + path, text);
+    fs.utimesSync(root + path, index + 1, index + 1);
+  }
+  const isMoved = (path: string) =>
+    /^\/(?:etc\/ippool|var\/lib\/ippool|run\/(?:systemd|libvirt)|proc\/42\/)/.test(path);
+  for (const name of ['existsSync', 'readFileSync', 'readdirSync', 'statSync'] as const) {
+    const real = fs[name];
+    t.mock.method(fs, name, (path, ...rest) => real(isMoved(path) ? root + path : path, ...rest));
+  }
+  syncBuiltinESMExports();
+  t.after(() => {
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+    fs.rmSync(root, { recursive: true });
+  });
 }
 
 describe('the DNS domain of a setup', () => {
@@ -47,6 +84,38 @@ describe('the DNS domain of a setup', () => {
     assert.match(plan(DEDICATED, { domain: 'a.test', ...FLAG }, network('com'))[2], /a\.test instead of com$/);
   });
 
+  it('a first setup with --dedicated-domain gives an existing network its first DNS domain, but refuses to replace one', () => {
+    const first = (flags: object, existing: object) => plan(bridge('a.test'), flags, existing, { recorded: [] });
+    const flags = { domain: 'a.test', ...FLAG };
+    for (const given of [flags, FLAG])
+      assert.deepEqual(first(given, network()), [
+        'a.test',
+        'a.test',
+        'Give the ippool network 10.1.0.0/24 the DNS domain a.test',
+      ]);
+    assert.deepEqual(first(flags, network('A.test')), ['a.test', 'a.test', '']);
+    assert.throws(
+      () => first(flags, network('b.test')),
+      /--domain differs from b\.test.*: ippool network update lan --domain a\.test$/,
+    );
+  });
+
+  it("a first setup without --dedicated-domain neither changes an existing network's DNS domain nor dedicates another one", () => {
+    const nat = { ...DEDICATED, libvirt_network: 'ippool' };
+    const first = (segment: object, existing: object) =>
+      plan(segment, { domain: 'a.test' }, existing, { recorded: [] });
+    for (const existing of [network(), network('b.test')])
+      for (const segment of [bridge('a.test'), nat])
+        assert.deepEqual(first(segment, existing), ['a.test', undefined, '']);
+    assert.deepEqual(first(nat, network('a.test')), ['a.test', 'a.test', '']);
+  });
+
+  it('setup with --name and --dedicated-domain dedicates the recorded DNS domain of a NAT network', () => {
+    const selected = { libvirt_network: 'ippool' };
+    const result = plan(bridge('vm.internal', selected), FLAG, network('vm.internal'), { selected });
+    assert.deepEqual(result, ['vm.internal', 'vm.internal', '']);
+  });
+
   it('setup stops treating a DNS domain as used only by ippool when --domain changes, or with --no-dedicated-domain', () => {
     const [, dedicated, text] = plan(DEDICATED, { domain: 'b.test' }, network('a.test'));
     assert.equal(dedicated, undefined);
@@ -63,7 +132,8 @@ describe('the DNS domain of a setup', () => {
     const recorded = [bridge('vm.internal', { libvirt_network: 'ippool' }), DEDICATED];
     const change = (flags: object, selected?: object) =>
       plan(DEDICATED, flags, network('a.test'), { recorded, selected });
-    for (const flags of [{ domain: 'b.test' }, FLAG]) assert.throws(() => change(flags), /needs --name or --bridge/);
+    for (const flags of [{ domain: 'b.test' }, FLAG])
+      assert.throws(() => change(flags), /needs --name ippool or --bridge br0,/);
     assert.deepEqual(change({ domain: 'vm.internal' }), ['a.test', 'a.test', '']);
     assert.deepEqual(change({ domain: 'b.test' }, { libvirt_network: 'ippool' }), ['a.test', 'a.test', '']);
     assert.equal(change({ domain: 'b.test' }, { bridge: 'br0' })[0], 'b.test');
@@ -82,4 +152,71 @@ describe('the DNS domain of a setup', () => {
     ])
       assert.equal(dedicated, undefined);
   });
+});
+
+describe('the repair of a DNS domain', () => {
+  const nat = (domain: string, more = {}) => bridge(domain, { libvirt_network: 'ippool', ...more });
+
+  it('repeating an interrupted setup with --domain puts the DNS domain into the XML of a libvirt network that is not adopted', async (t) => {
+    useHostFiles(t, { '/run/libvirt/network/ippool.pid': '42', ...DNSMASQ_PROCESS });
+    const networks = t.mock.method(Libvirtd.prototype, 'networks');
+    t.mock.method(Libvirtd.prototype, 'change', async () => {});
+    const define = t.mock.method(Libvirtd.prototype, 'define', async () => {});
+    const setup = new LibvirtSetup({ require: String, run: async () => '[]' });
+    /** Returns the domains with which setup defines the network. */
+    const defined = async (stored: string, live: string, given?: string, segment = nat('b.test')) => {
+      const xml = { stored: newXml(nat(stored)), live: newXml(nat(live)) };
+      networks.mock.mockImplementation(async () => [{ name: 'ippool', isAutostarted: true, ...xml }]);
+      define.mock.resetCalls();
+      for (const step of (await setup.planSegment(segment, given)).steps) await step.run();
+      return define.mock.calls.map((call) => /<domain name="(.*?)"/.exec(call.arguments[0])[1]);
+    };
+    assert.deepEqual(await defined('a.test', 'a.test', 'b.test'), ['b.test']);
+    assert.deepEqual(await defined('b.test', 'a.test', 'b.test'), ['b.test']);
+    assert.deepEqual(await defined('B.test', 'B.test', 'b.test'), []);
+    assert.deepEqual(await defined('a.test', 'a.test'), []);
+    assert.deepEqual(await defined('a.test', 'a.test', 'b.test', nat('b.test', { former_dhcp: {} })), []);
+  });
+
+  it('a repair reports that systemd-resolved has not accepted a DNS domain, and is otherwise silent about it', async () => {
+    const segment = nat('a.test', {
+      dedicated_domain: 'a.test',
+      networks: [{ cidr: '10.1.0.0/24', gateway: 'first' }],
+    });
+    const notes = (stdout: string, isSuccess = true) =>
+      resolvedNotes(segment, { find: String, attempt: async () => ({ isSuccess, stdout }) }, false);
+    assert.match((await notes('')).join(), /^systemd-resolved has not accepted a\.test/);
+    assert.deepEqual([await notes('a.test 10.1.0.1'), await notes('', false)], [[], []]);
+  });
+
+  for (const [outcome, situation, segment, config] of [
+    ['does not ask', 'without a dedicated DNS domain', bridge(), ''],
+    ['asks', 'with a dedicated DNS domain', DEDICATED, 'local=/a.test/\n'],
+    ['asks', 'whose DNS domain stops being dedicated', bridge('a.test'), 'local=/a.test/\n'],
+  ] as const)
+    it(`without systemd, setup ${outcome} for a restart of an outdated dnsmasq on a bridge ${situation}`, async (t) => {
+      useHostFiles(t, { ...DNSMASQ_PROCESS, [`${FOLDER}/pid`]: '42', [`${FOLDER}/ippool.conf`]: config });
+      const steps = await dnsmasqSteps(segment, {});
+      assert.deepEqual(steps, outcome === 'asks' ? [{ text: 'Restart the dnsmasq on br0' }] : []);
+    });
+
+  for (const [situation, cidr, domain, hosts, flags] of [
+    ["the network's own DNS domain", '10.1.0.0/24', 'a.test', '10.1.0.2 db.prod.a.test', ' --domain a.test'],
+    [
+      'an example if the network has no DNS domain',
+      '10.1.0.0/24',
+      undefined,
+      '10.1.0.2 db.prod',
+      ' --domain vm.example.com',
+    ],
+    ['no DNS domain for an IPv6 network', 'fd00::/64', 'a.test', 'fd00::2 db.prod.a.test', ''],
+  ] as const)
+    it(`for a VM with a dot in its name, doctor advises ${situation}`, async (t) => {
+      const options = optionLines({ cidr: parseCidr(cidr), domain });
+      useHostFiles(t, { [`${FOLDER}/hosts/vm`]: hosts, [`${FOLDER}/options/subnet`]: options });
+      // Without getent, no name resolves.
+      const programs = { environment: { PATH: '/nonexistent' } };
+      const [{ remedy }] = await checkResolver(bridge(undefined, { networks: [{ cidr }] }), programs, 'run: setup');
+      assert.equal(remedy.split('run: ')[1], `setup --bridge br0${flags} --dedicated-domain`);
+    });
 });

@@ -20,7 +20,7 @@ import { readHostInterfaces, readRoutes, reattach } from '../../../linux/links.t
 import { readRecentNeighbors } from '../../../linux/neighbors.ts';
 import type { NewSegment } from '../networks.ts';
 import type { Programs } from '../programs.ts';
-import { bindingLabelOf, bindingOf, recordedDomainOf, readRecord, type SetupSegment } from '../record.ts';
+import { bindingLabelOf, bindingOf, readRecord, type SetupSegment } from '../record.ts';
 import { setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
 import { refuseSwitchPort } from '../switch-port.ts';
 import { adoptedSegment, macsOn, usedAddresses } from './adoption.ts';
@@ -91,7 +91,7 @@ export class LibvirtSetup implements Hypervisor {
     });
   }
 
-  async planSegment(segment: SetupSegment): ReturnType<Hypervisor['planSegment']> {
+  async planSegment(segment: SetupSegment, domain?: string): ReturnType<Hypervisor['planSegment']> {
     const { libvirt_network: name, bridge, former_dhcp } = segment;
     if (name === undefined) return { steps: [], used: [], notes: bridgeNotes(segment) };
 
@@ -107,9 +107,10 @@ export class LibvirtSetup implements Hypervisor {
     const { live, stored, isAutostarted } = network;
     const last = isAutostarted || former_dhcp ? [] : [autostart];
     const isServed = isBound(stored, segment) && isBound(live ?? stored, segment);
-    const domain = newDomainOf(stored, segment);
-    const isCurrent =
-      isServed && domain === undefined && hasOptions(stored, segment) && hasOptions(live ?? stored, segment);
+    // An adopted network keeps the domain in its XML.
+    const isRenamed =
+      domain !== undefined && !former_dhcp && [stored, live ?? stored].some((xml) => hasOtherDomain(xml, domain));
+    const isCurrent = isServed && !isRenamed && hasOptions(stored, segment) && hasOptions(live ?? stored, segment);
     if (isCurrent && live === undefined) {
       const isUsed = (await this.#vmsOn(segment)).some(({ isRunning }) => isRunning);
       const note = `Running VMs were detached when ${name} stopped. Restart them, or libvirtd, which attaches them again.`;
@@ -120,7 +121,7 @@ export class LibvirtSetup implements Hypervisor {
       return { steps: last, used: [], notes: [] };
 
     const text = `Let ippool serve DHCP in the libvirt network ${name}`;
-    const xml = boundXml(domain === undefined ? stored : xmlWithDomain(stored, domain), segment);
+    const xml = boundXml(isRenamed ? xmlWithDomain(stored, domain) : stored, segment);
     const steps = [...upgrades, await this.#redefineStep(text, network, xml, bridge)];
     steps.push(...(live === undefined ? [start] : []), ...last);
     if (isServed) return { steps, used: [], notes: [] };
@@ -225,13 +226,9 @@ export class LibvirtSetup implements Hypervisor {
   }
 }
 
-/** Returns the domain that `--domain` gives a network that setup has created. A domain that the user has put into its XML stays. */
-function newDomainOf(xml: string, segment: SetupSegment): string | undefined {
-  const recorded = readRecord().segments.find((each) => bindingLabelOf(each) === bindingLabelOf(segment));
-  if (!recorded || segment.former_dhcp || recordedDomainOf(recorded) === recordedDomainOf(segment)) return undefined;
-  return networkFactsOf(xml).domain?.toLowerCase() === recordedDomainOf(recorded)
-    ? recordedDomainOf(segment)
-    : undefined;
+/** Whether a network's XML names another domain. It does not if the user has removed the element. */
+function hasOtherDomain(xml: string, domain: string): boolean {
+  return (networkFactsOf(xml).domain ?? domain).toLowerCase() !== domain.toLowerCase();
 }
 
 function hasOptions(xml: string, segment: SetupSegment): boolean {

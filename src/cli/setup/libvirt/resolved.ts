@@ -42,13 +42,18 @@ export async function resolvedSteps(
   return [{ text: `Tell systemd-resolved to look up ${domain} on ${bridge}`, run }];
 }
 
-/** Says whether this host can resolve the short names of a segment's VMs, once the steps have run. */
-export async function resolvedNotes(segment: SetupSegment, programs: Programs): Promise<string[]> {
+/**
+ * Says whether this host can resolve the short names of a segment's VMs, once the steps have run.
+ *
+ * @param isAskedFor whether this setup has dedicated the domain. Otherwise, only a failed registration is reported.
+ */
+export async function resolvedNotes(segment: SetupSegment, programs: Programs, isAskedFor: boolean): Promise<string[]> {
   const { libvirt_network: name, dedicated_domain: domain } = segment;
   if (name === undefined || domain === undefined) return [];
   if (!(await hasResolved(programs)))
-    return [`systemd-resolved is not running. To reach VMs by name from this host, ${NSS_ADVICE}.`];
-  if (await isKnownToResolved(segment, programs)) return [`On this host, VMs resolve as NAME and as NAME.${domain}.`];
+    return isAskedFor ? [`systemd-resolved is not running. To reach VMs by name from this host, ${NSS_ADVICE}.`] : [];
+  if (await isKnownToResolved(segment, programs))
+    return isAskedFor ? [`On this host, VMs resolve as NAME and as NAME.${domain}.`] : [];
   return [
     `systemd-resolved has not accepted ${domain}. To see why, run: ${NETWORK_HOOK_PATH} register ${shellWord(name)}`,
   ];
