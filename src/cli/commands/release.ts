@@ -43,9 +43,10 @@ export const release: Command = {
     });
     const byName = (name: string) => async (error: unknown) => {
       const lineFor = (vm: string | undefined, { id }: NetworkAllocation) =>
-        vm === undefined
-          ? commandLine('release', { operands: [id], flags: { ...input.flags, vm, nic: undefined } })
-          : commandLine('release', { operands: [], flags: { ...input.flags, vm } });
+        commandLine('release', {
+          operands: vm === undefined ? [id] : [],
+          flags: { ...input.flags, vm, nic: vm === undefined ? undefined : nic },
+        });
       const question = 'Release these addresses?';
       return (await confirmByName(context, error, { name, question, lineFor })).map(removalOf);
     };
