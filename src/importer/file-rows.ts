@@ -1,3 +1,4 @@
+import type { RouterAllocation } from '../base/remedy.ts';
 import type { OtherAddress } from '../input/hosts/other-addresses.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import type { Range } from '../net/range.ts';
@@ -34,9 +35,8 @@ export interface NetworkOfImport {
   readonly ranges?: readonly Range[];
 }
 
-/** An address of the file that may be the router of a network whose gateway is missing or different. */
-export interface PossibleRouter {
-  readonly ip: string;
+/** A row of the file that may be the router of a network whose gateway is missing or different. */
+export interface PossibleRouter extends RouterAllocation {
   readonly cidr: string;
   readonly vrf: string;
   /** The warning that has been given about it. */

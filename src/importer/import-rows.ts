@@ -68,7 +68,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
   } finally {
     progress.stop();
   }
-  await networks.checkGateways(warn);
+  await networks.checkGateways(totals, warn);
   await networks.suggestMissing();
   if (totals.refused.length === 0) await noteFormerAddresses(rows, client);
   return totals;

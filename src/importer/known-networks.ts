@@ -13,6 +13,7 @@ import { type GatewayGap, warnOfGateways } from './gateways.ts';
 import type { ImportClient } from './import-run.ts';
 import { suggestNetworks } from './missing-networks.ts';
 import { requestedRangeOf } from './overlapping-rows.ts';
+import type { Totals } from './totals.ts';
 import { assignVlans } from './vlans.ts';
 
 /** The networks in the service and in a file. The service is queried at most once, and only if the file needs it. */
@@ -90,14 +91,14 @@ export class KnownNetworks {
    * Warns about each new network without a gateway, and about each gateway in the file that is not the gateway of the network around it,
    * and so could be allocated. Call it after the rows have been checked, because the advice depends on the rows that remain.
    */
-  async checkGateways(warn: Warn): Promise<void> {
+  async checkGateways(checked: Totals, warn: Warn): Promise<void> {
     const known = this.#rows.gateways.size === 0 ? [] : await this.#all();
     for (const gateway of this.#rows.gateways) {
       const address = parseAddress(gateway);
       const around = known.filter(({ cidr }) => address && contains(cidr, address));
       if (around[0] && around.every((each) => each.gateway !== gateway)) this.#addGap(around[0], gateway);
     }
-    warnOfGateways(this.#rows, this.#gaps, warn);
+    warnOfGateways(this.#rows, this.#gaps, checked, warn);
   }
 
   #addGap({ cidr, vrf }: NetworkOfImport, gateway: string): void {

@@ -58,6 +58,20 @@ describe('the import page', () => {
     );
   });
 
+  it("the import page does not release a VM that has taken the address of the sheet's firewall", async (t) => {
+    const { client, choose, shows, importButton, press, form } = await start(t);
+    await choose('lan.csv', 'IP Address,Netmask,Name\n10.7.0.1,/24,firewall');
+    await shows('you can make it the gateway here after the import');
+    await importButton.click();
+    await shows('Imported 1 network');
+    const [firewall] = await take(client.allocations.list({}));
+    await client.allocations.release(firewall?.id ?? '');
+    const { id } = await client.allocations.create({ network: '10.7.0.0/24', ip: '10.7.0.1', vm_id: 'db1' });
+    await press('Make 10.7.0.1 the gateway');
+    assert.match(await form.refusal('Make it the gateway', {}), /the VM db1/);
+    assert.equal((await client.allocations.get(id)).status, 'allocated');
+  });
+
   it("the console's import page asks which of two columns has the address, and skips the irrelevant sheets of an RVTools export", async (t) => {
     const { page, choose, meaningOf, shows } = await start(t);
     await choose('vms.csv', 'VM,Front,Back\nweb1,10.6.0.10,10.6.0.11');

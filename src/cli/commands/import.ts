@@ -53,11 +53,13 @@ export const importing: Command = {
 async function importFile(context: Context, choices: ReadChoices, warned: readonly string[] = []): Promise<number> {
   const { input, out, client } = context;
   const { operand: file = '' } = input;
-  const [{ openImportFile }, { acceptsNetworks, reportImport }, { checkRows, importRows }] = await Promise.all([
-    import('../exchange/open-file.ts'),
-    import('../exchange/import-summary.ts'),
-    import('../../importer/import-rows.ts'),
-  ]);
+  const [{ openImportFile }, { acceptsNetworks, reportImport }, { checkRows, importRows }, { adviseOnRouters }] =
+    await Promise.all([
+      import('../exchange/open-file.ts'),
+      import('../exchange/import-summary.ts'),
+      import('../../importer/import-rows.ts'),
+      import('../../importer/gateways.ts'),
+    ]);
   const warnings: string[] = [];
   const warn = (text: string) => {
     warnings.push(text);
@@ -85,6 +87,7 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
   if (!isDry && !choices.networks && (await acceptsNetworks(out, file, source)))
     return importFile(context, { ...choices, networks: source.suggestedNetworks }, warnings);
   const totals = isDry || checked.refused.length > 0 ? checked : await importRows(source, options);
+  if (!isDry && totals.refused.length === 0) await adviseOnRouters(source, options.client, warn);
   return reportImport(out, { file, totals, rows: source, isDry });
 }
 

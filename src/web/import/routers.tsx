@@ -1,9 +1,10 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import type { PossibleRouter } from '../../importer/file-rows.ts';
+import { allocationOfRouter } from '../../importer/gateways.ts';
 import { allocationNameOf } from '../allocations/name.tsx';
 import { useLoaded } from '../live.ts';
-import { reserveForRouter, singleAllocationAt } from '../network/gateway.ts';
+import { reserveForRouter } from '../network/gateway.ts';
 import { Dialog, Pending } from '../parts.tsx';
 
 interface OfferProps {
@@ -43,7 +44,8 @@ function MakeGateway(props: OfferProps & { readonly onDone: () => void; readonly
   const { ip, cidr, vrf } = router;
   const load = async (): Promise<{ id: string; allocation: NetworkAllocation | undefined }> => {
     const { id } = await client.networks.get(cidr, { vrf });
-    return { id, allocation: await singleAllocationAt(client, id, ip) };
+    // Any other allocation is kept. The service then refuses the gateway, and names the owner.
+    return { id, allocation: await allocationOfRouter(client, id, router) };
   };
   const { value, error } = useLoaded(undefined, load, [client, router]);
   const submit = async () => {

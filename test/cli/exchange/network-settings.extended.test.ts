@@ -63,6 +63,36 @@ describe('a sheet that lists the router', () => {
     assert.deepEqual(await gatewayOf(site, '10.6.0.0/24'), ['10.6.0.9', 'edge']);
   });
 
+  const ROWS = {
+    'is refused': 'ip,vm_id,gateway\n10.7.0.1,fw,10.7.0.1',
+    'names no VM': 'ip,gateway\n10.7.0.1,10.7.0.1',
+    'has expired': 'ip,vm_id,gateway,expires_at\n10.7.0.1,fw,10.7.0.1,2001-01-01T00:00:00Z\n10.7.0.5,nas,10.7.0.1,',
+    'is in another VRF': 'ip,vm_id,gateway,network\n10.7.0.1,fw,10.7.0.1,other',
+  };
+  for (const [problem, sheet] of Object.entries(ROWS)) {
+    it(`the import does not advise releasing another VM's address if the router's row ${problem}`, async (t) => {
+      const site = await startSite(t);
+      const { id: network } = await site.client.networks.add({ cidr: '10.7.0.0/24' });
+      if (problem.includes('VRF')) await site.client.networks.add({ cidr: '10.7.0.0/24', vrf: 'red', name: 'other' });
+      await site.client.allocations.create({ network, ip: '10.7.0.1', vm_id: 'db1' });
+      const { stderr } = await site.tryImport(sheet);
+      assert.doesNotMatch(stderr, /ippool release/);
+      assert.match(stderr, /set it with ippool network update 10.7.0.0\/24 --gateway 10.7.0.1$/m);
+      assert.match((await site.run('network', 'update', network, '--gateway', '10.7.0.1')).stderr, /the VM db1/);
+    });
+  }
+
+  it('the import advises no release after a dry run, or if another row stops it', async (t) => {
+    const site = await startSite(t);
+    const sheet = 'ip,netmask,vm_id\n10.7.0.1,/24,fw';
+    const refused = await site.tryImport(`${sheet}\n10.7.0.5,/24,a\n10.7.0.5,/24,b`, '--strict');
+    assert.notEqual(refused.code, 0);
+    for (const output of [await site.import(sheet, '--dry-run'), refused.stderr]) {
+      assert.doesNotMatch(output, /ippool release/);
+      assert.match(output, /ippool network update 10.7.0.0\/24 --gateway ADDRESS/);
+    }
+  });
+
   it('no command is printed that releases an ordinary VM or a range', async (t) => {
     const site = await startSite(t);
     const output = await site.import('ip,netmask,vm_id\n10.7.0.1,/24,web1\n10.8.0.1-10.8.0.4,/24,');
