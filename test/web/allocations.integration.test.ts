@@ -78,6 +78,29 @@ describe('the allocations in the console', () => {
     assert.deepEqual(await stored(), { 'ippool/nic': '0' });
   });
 
+  it('saving an allocation keeps what somebody else has changed since the dialog was opened', async () => {
+    const { id: network } = await site.client.networks.add({ cidr: '10.75.0.0/24' });
+    const labels = { mine: '1', theirs: '1', dropped: '1', gone: '1' };
+    const { id } = await site.client.allocations.create({ network, vm_id: 'shared', labels, tags: ['a', 'b'] });
+    const { page } = await site.open(`#/allocations/${id}`);
+    const { form, press } = allocationsPage(page);
+    await press('Edit');
+    await form.fill({ Labels: 'mine=2\ntheirs=1\ngone=1\nadded=1', Tags: 'a, c', Name: 'my-name' });
+    await site.client.allocations.update(id, {
+      labels: { mine: '1', theirs: '2', dropped: '1', backup: 'daily' },
+      tags: ['a', 'b', 'd'],
+      description: 'their text',
+    });
+    await form.submit('Save', {});
+    const saved = await site.client.allocations.get(id);
+    assert.deepEqual(saved.labels, { mine: '2', theirs: '2', backup: 'daily', added: '1' });
+    assert.deepEqual(saved.tags.toSorted(), ['a', 'c', 'd']);
+    assert.deepEqual([saved.hostname, saved.description], ['my-name', 'their text']);
+    await press('Edit');
+    await form.submit('Save', {});
+    assert.deepEqual((await site.client.allocations.get(id)).labels, saved.labels);
+  });
+
   it('the console edits, reassigns, renews, and releases an allocation, and shows its timeline', async () => {
     const { id } = await site.client.allocations.create({ network: 'hosts', ip: '10.7.0.9', vm_id: 'old', ttl: 600 });
     const { page, problems } = await site.open('#/allocations?text=10.7.0.9');

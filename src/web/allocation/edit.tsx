@@ -14,34 +14,55 @@ interface FormProps {
   readonly onClose: () => void;
 }
 
+const tagsIn = (text: string): string[] => text.split(',').flatMap((tag) => tag.trim() || []);
+const labelsIn = (labels = ''): Map<string, string> =>
+  new Map(Object.entries((updateBodyOf([LABELS], { labels }).labels ?? {}) as Record<string, string>));
+
+/** The dialog that edits an allocation. It saves only what the user has changed, so that it does not undo the changes of others. */
 export function EditAllocation({ client, allocation, onClose }: FormProps) {
   const { id } = allocation;
-  const [hostname, setHostname] = useState(allocation.hostname);
-  const [mac, setMac] = useState(allocation.mac ?? '');
-  const [description, setDescription] = useState(allocation.description);
-  const [tags, setTags] = useState(allocation.tags.join(', '));
-  const before = textsOf([LABELS], { labels: userLabelsOf(allocation) }).labels;
-  const [labels, setLabels] = useState<string>();
-  const list = tags.split(',').map((tag) => tag.trim());
-  const body = {
-    hostname,
-    mac: mac.trim(),
-    description,
-    tags: list.filter((tag) => tag !== ''),
-    // Labels are replaced as a whole, so they are sent only if the user has edited them. The service keeps its own marks among them.
-    ...updateBodyOf([LABELS], { labels }),
-  };
-  const save = () => client.allocations.update(id, body);
+  const [before] = useState({
+    hostname: allocation.hostname,
+    mac: allocation.mac ?? '',
+    description: allocation.description,
+    tags: allocation.tags.join(', '),
+    labels: textsOf([LABELS], { labels: userLabelsOf(allocation) }).labels ?? '',
+  });
+  const [hostname, setHostname] = useState(before.hostname);
+  const [mac, setMac] = useState(before.mac);
+  const [description, setDescription] = useState(before.description);
+  const [tags, setTags] = useState(before.tags);
+  const [labels, setLabels] = useState(before.labels);
+  const changeOf = (current: NetworkAllocation) => ({
+    ...(hostname !== before.hostname && { hostname }),
+    ...(mac !== before.mac && { mac: mac.trim() }),
+    ...(description !== before.description && { description }),
+    ...(tags !== before.tags && { tags: editedTags(current, tagsIn(before.tags), tagsIn(tags)) }),
+    ...(labels !== before.labels && { labels: editedLabels(current, labelsIn(before.labels), labelsIn(labels)) }),
+  });
+  // The service replaces tags and labels as a whole, so the edits are applied to the latest ones.
+  const save = async () => client.allocations.update(id, changeOf(await client.allocations.get(id)));
   return (
     <Dialog title={`Edit ${formatAllocation(allocation)}`} action="Save" onClose={onClose} onSubmit={save}>
       <Field label="Name" value={hostname} onInput={setHostname} placeholder="web-1.example.net" />
       <Field label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:12:34:56" />
       <Field label="Description" value={description} onInput={setDescription} />
       <Field label="Tags" value={tags} onInput={setTags} placeholder="web, rack-7" />
-      <SettingField setting={LABELS} text={labels ?? before} onInput={setLabels} />
-      <CurlCommand method="PATCH" path={`/api/v1/allocations/${id}`} body={body} />
+      <SettingField setting={LABELS} text={labels} onInput={setLabels} />
+      <CurlCommand method="PATCH" path={`/api/v1/allocations/${id}`} body={changeOf(allocation)} />
     </Dialog>
   );
+}
+
+function editedTags({ tags }: NetworkAllocation, before: string[], after: string[]): string[] {
+  const kept = after.filter((tag) => tags.includes(tag) || !before.includes(tag));
+  return [...new Set([...kept, ...tags.filter((tag) => !before.includes(tag))])];
+}
+
+/** Returns only the labels of users, because the service keeps its own marks. */
+function editedLabels(current: NetworkAllocation, before: Map<string, string>, after: Map<string, string>) {
+  const kept = Object.entries(userLabelsOf(current)).filter(([key]) => after.has(key) || !before.has(key));
+  return Object.fromEntries([...kept, ...[...after].filter(([key, value]) => value !== before.get(key))]);
 }
 
 /** The dialog that assigns an allocation to a VM. Taking it from another VM requires the user's confirmation. */
