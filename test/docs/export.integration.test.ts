@@ -5,11 +5,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
+import { startSite } from '../cli/exchange/site.ts';
 import { automationVariables, currentNetboxVariables, missingAutomation } from '../support/programs/automation.ts';
 import { missingPrometheus, prometheusProgram } from '../support/programs/prometheus.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { until } from '../support/until.ts';
 import { scriptOf } from './guide-script.ts';
+import { pageText } from '../support/page.ts';
 import { openTerminal } from './terminal.ts';
 
 const PAGE = scriptOf('docs/guides/export.md');
@@ -132,4 +134,13 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
       assert.deepEqual(found.sort(), expected.sort());
     });
   }
+});
+
+describe('the example of a JSON export', () => {
+  it('the import accepts the example', async (t) => {
+    const [, example = ''] = /```json\n(.*?)```/s.exec(pageText('docs/guides/export.md')) ?? assert.fail('no example');
+    const site = await startSite(t);
+    await site.import(example);
+    assert.deepEqual(await site.held('vm_id'), ['10.1.0.2 vm-1']);
+  });
 });
