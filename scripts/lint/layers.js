@@ -264,6 +264,7 @@ export const LAYERS = {
         'dnsmasq/tags.ts',
         'pool/owner/uuid.ts',
         'pool/owner/nic-name.ts',
+        'pool/owner/normalize.ts',
         'pool/network/pins.ts',
         'pool/network/ranges.ts',
         'pool/reservation/reservation-kind.ts',
