@@ -26,7 +26,7 @@ describe('exit code 2 means a wrong command line:', () => {
     ['network add', /network add 10/],
     ['network add 10.1.0.0/16 --colour red', /--colour/],
     ['network add 10.1.0.0/16 --cooldown soon', /--cooldown/],
-    ['network update default', /--drain/],
+    ['network update default', /--description TEXT/],
     ['allocate -k none', /--count/],
     ['allocate -k -1', /--count .*-1/],
     ['allocate --hostname a --hostname b', /--hostname/],
