@@ -19,6 +19,8 @@ export interface Command {
   readonly operandChoices?: readonly string[];
   /** The error for a surplus operand, if users probably mean another command. */
   readonly surplusOperandError?: string;
+  /** What to do instead, by a flag that users try but that the command lacks. */
+  readonly unknownFlagHints?: Readonly<Record<string, string>>;
   /** Hides the command from the help text. Such a command is called only by ippool's own scripts and units. */
   readonly isHidden?: true;
   /** A one-line description that begins with a verb. */

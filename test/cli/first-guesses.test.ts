@@ -180,6 +180,7 @@ describe('a first guess', () => {
       'create subnet lab3 10.5.0.0/24 -g last': 'network add 10.5.0.0/24 --name lab3 --gateway=last',
       'network set lan --dns 10.0.0.53': 'network update lan --dns-servers=10.0.0.53',
       'network resize lab /23': 'network resize lab --cidr /23',
+      'history 10.1.0.11 --since 7d': 'audit --resource 10.1.0.11 --since=7d',
       'reserve 10.1.0.99 printer': 'reservation add 10.1.0.99 --reason printer',
       'allocate app5 lan': 'allocate app5 --network lan',
       free: 'list --free',
@@ -216,7 +217,7 @@ describe('a first guess', () => {
           canonicalArguments(parsed, parsed.command!);
         }
         for (const guess of names.split(', ').map((name) => filled(`${name} ${operands}`).trim()))
-          if (!guess.startsWith('vm set'))
+          if (!/^(?:vm set|history) /.test(guess))
             assert.ok((await run(guess)).stderr.includes(`mean: ippool ${filled(meant[0]!)}`), guess);
       }
     });
@@ -230,6 +231,15 @@ describe('a first guess', () => {
     it("gets the command's first example otherwise", async () => {
       assert.match((await run('vm show a b')).stderr, /Unexpected argument b: .*Example: ippool vm show web1\n$/);
       assert.match((await run('allocate --name a')).stderr, /Did you mean --hostname\?/);
+      assert.match((await run('allocate a --interface eth1')).stderr, /Did you mean --nic\?/);
+    });
+
+    it('vm move with --network explains how a VM changes its network, with a preview that changes nothing', async () => {
+      const { code, stderr } = await run('vm move web1 --network lab');
+      const line = /with: ippool (.*)\n$/.exec(stderr)?.[1] ?? assert.fail(stderr);
+      const before = await addressesOf(uuid(1));
+      assert.match(await output(line.replace('ID', uuid(1)).replace('NETWORK', 'lab')), /10\.3\.0\./);
+      assert.deepEqual([code, await addressesOf(uuid(1))], [2, before]);
     });
   });
 

@@ -29,6 +29,7 @@ export const GUESSES: readonly (readonly [names: string, operands: string, ...li
   ['lookup, info, ip, vm info', 'VM', 'vm show VM'],
   ['status, doctor, vm status, vm why', 'VM', 'why VM'],
   ['vm history', 'VM', 'history VM'],
+  ['history', 'IP', 'audit --resource IP'],
   ['vms', '', 'vm list'],
   ['vm list', 'NAME', 'vm list --host NAME', 'vm list --network NAME'],
   ['move, migrate, vm move, vm migrate', 'VM HOST', 'vm move VM --to HOST'],

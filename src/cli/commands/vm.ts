@@ -156,6 +156,11 @@ const vmMove: Command = {
   group: 'Addresses',
   operand: '[vm]',
   help: 'Assign a VM, or all VMs of a hypervisor, to another hypervisor',
+  unknownFlagHints: {
+    '--network':
+      'vm move changes only the hypervisor. If an agent serves the VM, connect its NIC to the other network in libvirt or Proxmox, and ' +
+      'start it again. Otherwise, see the effect first with: ippool vm set ID --network NETWORK --dry-run',
+  },
   flags: [
     { name: 'to', kind: 'text', help: 'Hypervisor that gets the VMs' },
     { name: 'from', kind: 'text', help: 'Move all VMs of this hypervisor, or the given VM only if it is there' },

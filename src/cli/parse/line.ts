@@ -14,6 +14,8 @@ const FLAG_SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['--hypervisor', ['--host', '--to']],
   ['--host', ['--to']],
   ['--available', ['--free']],
+  ['--interface', ['--nic']],
+  ['--iface', ['--nic']],
 ]);
 
 type Token =
@@ -182,6 +184,7 @@ function helpFor({ words, examples: [example] = [] }: Command): string {
 function unknownFlagError(name: string, command: Command): PoolError {
   const known = flagsOf(command).map((flag) => `--${flag.name}`);
   const synonym = known.find((flag) => FLAG_SYNONYMS.get(name)?.includes(flag));
-  const hint = didYouMean(synonym ?? name, known) || `: ${helpFor(command)}`;
+  const own = command.unknownFlagHints?.[name];
+  const hint = own === undefined ? didYouMean(synonym ?? name, known) || `: ${helpFor(command)}` : `: ${own}`;
   return new PoolError('usage', `Unknown flag ${name}${hint}`, { field: name });
 }
