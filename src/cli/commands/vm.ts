@@ -159,7 +159,7 @@ const vmMove: Command = {
   unknownFlagHints: {
     '--network':
       'vm move changes only the hypervisor. If an agent serves the VM, connect its NIC to the other network in libvirt or Proxmox, and ' +
-      'start it again. Otherwise, see the effect first with: ippool vm set ID --network NETWORK --dry-run',
+      'start it again. Otherwise, get its ID from ippool vm show, and see the effect first with: ippool vm set ID --network NETWORK --dry-run',
   },
   flags: [
     { name: 'to', kind: 'text', help: 'Hypervisor that gets the VMs' },
