@@ -79,7 +79,7 @@ describe('the allocations in the console', () => {
   });
 
   it('saving an allocation keeps what somebody else has changed since the dialog was opened', async () => {
-    const { id: network } = await site.client.networks.add({ cidr: '10.75.0.0/24' });
+    const { id: network } = await site.client.networks.add({ cidr: '10.175.0.0/24' });
     const labels = { mine: '1', theirs: '1', dropped: '1', gone: '1' };
     const { id } = await site.client.allocations.create({ network, vm_id: 'shared', labels, tags: ['a', 'b'] });
     const { page } = await site.open(`#/allocations/${id}`);
