@@ -8,6 +8,7 @@ const { O_APPEND, O_CREAT, O_DSYNC, O_NOFOLLOW, O_RDWR, O_TRUNC } = constants;
  * ippool overwrite another file of this user.
  */
 export const REPLACING = O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW;
+export const UPDATING = O_RDWR | O_NOFOLLOW;
 export const LOCKING = O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW;
 
 interface Identity {
@@ -46,7 +47,7 @@ export class AppendFile {
   static open(path: string, position: number): Promise<AppendFile> {
     return new Promise((resolve, reject) => {
       // Not O_APPEND: after a failed write, the next one starts where the failed one started.
-      const flags = O_DSYNC | (position === 0 ? REPLACING : O_RDWR | O_NOFOLLOW);
+      const flags = O_DSYNC | (position === 0 ? REPLACING : UPDATING);
       open(path, flags, 0o600, (error, fd) => {
         if (error) reject(error);
         else resolve(new AppendFile(path, fd, position));

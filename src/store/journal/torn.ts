@@ -1,7 +1,7 @@
 import { open, unlink } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import type { CompactionOptions } from './compaction.ts';
-import { REPLACING } from './file.ts';
+import { REPLACING, UPDATING } from './file.ts';
 import { ioError, syncDataFolder } from './folder.ts';
 import type { Tail } from './recover.ts';
 
@@ -11,7 +11,7 @@ import type { Tail } from './recover.ts';
  */
 export async function truncateTornTail({ path, end, length }: Tail, time: string): Promise<string> {
   const copy = `${path}.torn-${time.replaceAll(':', '-')}`;
-  const journal = await open(path, 'r+');
+  const journal = await open(path, UPDATING);
   try {
     const { buffer } = await journal.read(Buffer.alloc(length - end), 0, length - end, end);
     const file = await open(copy, REPLACING, 0o600);

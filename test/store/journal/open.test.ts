@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chmod, readdir, readFile, rename, stat, symlink, writeFile } from 'node:fs/promises';
+import { appendFile, chmod, readdir, readFile, rename, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../src/errors.ts';
@@ -59,6 +59,18 @@ describe('journal.open', () => {
     await symlink(other, place.path('new.tmp'));
     await assert.rejects(AppendFile.open(place.path('new.tmp'), 0), { code: 'ELOOP' });
     assert.equal(await readFile(other, 'utf8'), 'of somebody else');
+  });
+
+  it('a journal file that is a symbolic link is not truncated, even if it ends in an unfinished write', async (t) => {
+    const place = await Place.make(t);
+    await (await place.open()).close();
+    const [link, other] = [place.path('journal-0.jsonl'), join(dirname(place.dir), 'other')];
+    await rename(link, other);
+    await symlink(other, link);
+    await appendFile(other, '{"seq":1,');
+    const before = await readFile(other, 'utf8');
+    await assert.rejects(place.open(), (error: PoolError) => error.code.startsWith('data_'));
+    assert.equal(await readFile(other, 'utf8'), before);
   });
 
   it('the journal refuses to open a data folder that is in use, and does not disturb the process that uses it', async (t) => {
