@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import {
   chmodSync,
@@ -74,6 +74,21 @@ describe('ippool backup', () => {
     assert.match(fromPipe, /pipe is sound/);
     assert.equal((JSON.parse(output.toString()) as { allocations: number }).allocations, 7);
     assert.equal(readFileSync(join(dir, 'tee.gz'))[0], 0x1f);
+  });
+
+  it('restoring a piped backup advises setting TMPDIR if the temporary folder is not writable', () => {
+    const db = join(dir, 'without-tmp');
+    const restore = (TMPDIR: string) =>
+      spawnSync(process.execPath, [MAIN, 'restore', '-', '--db', db], {
+        input: readFileSync(FIXTURE),
+        env: { ...process.env, TMPDIR },
+        encoding: 'utf8',
+      });
+    const { status, stderr } = restore('/dev/null');
+    assert.equal(status, 1);
+    assert.match(stderr, /^ippool: Cannot copy the piped backup to \/dev\/null .* set TMPDIR .*\n$/);
+    assert.ok(!existsSync(db));
+    assert.equal(restore(dir).status, 0);
   });
 });
 

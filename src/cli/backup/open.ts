@@ -28,13 +28,20 @@ export async function withFile<T>(named: string, work: (name: string, path: stri
     () => false,
   );
   if (!isPipe && !isStandardInput(named)) return work(named, named);
-  const folder = await mkdtemp(join(tmpdir(), 'ippool-restore-'));
+  const folder = await mkdtemp(join(tmpdir(), 'ippool-restore-')).catch(failCopy);
   try {
     const path = join(folder, 'backup');
     const input = isStandardInput(named) ? process.stdin : createReadStream(named);
-    await pipeline(input, createWriteStream(path, { mode: 0o600 }));
+    await pipeline(input, createWriteStream(path, { mode: 0o600 })).catch(failCopy);
     return await work(isStandardInput(named) ? 'Standard input' : named, path);
   } finally {
     await rm(folder, { recursive: true });
   }
+}
+
+function failCopy(cause: unknown): never {
+  const text =
+    `Cannot copy the piped backup to ${tmpdir()} (${(cause as Error).message}). ` +
+    'Specify a backup file instead, or set TMPDIR to a writable folder with enough space';
+  throw new PoolError('internal', text, {}, cause);
 }
