@@ -54,7 +54,7 @@ export const audit: Command = {
   help: 'Show who changed what and when, newest first',
   flags: [
     { name: 'since', kind: 'text', help: 'Only from this time on: RFC 3339, a date, or 12h for 12 hours ago' },
-    { name: 'until', kind: 'text', help: 'Only before this time, written like --since' },
+    { name: 'until', kind: 'text', help: 'Only up to this time, written like --since' },
     { name: 'user', kind: 'text', help: 'Only changes that this user or token made' },
     { name: 'action', kind: 'text', help: 'Only this action, such as ip_allocated, ip_released, network_added' },
     { name: 'resource', kind: 'text', help: 'Only changes to this address or network' },
