@@ -159,7 +159,9 @@ function requestOf(
     },
     ttl: ttlOf(item),
     expires_at: expires_at ? timeField('expires_at', expires_at) : undefined,
-    ...block,
+    ip: block.ip,
+    count: block.count,
+    prefixLength: block.prefixLength,
     // A body with `migrating_to` is an earlier response, read during a live migration, that the client has sent back. Treating its `host`
     // as the hypervisor's report would end the migration.
     report: item.migrating_to ? undefined : hostReportOf(item),

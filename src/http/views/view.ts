@@ -111,7 +111,8 @@ export class Views {
       meta,
     } = attributes;
     const ip = network.ipAt(offset);
-    return {
+    // The metadata is added afterwards, because V8 adds the members that follow a spread one by one, which is much slower.
+    const view: Serializable<NetworkAllocation> = {
       id: this.#ids.of(located),
       network_id: network.id,
       vrf: network.vrf,
@@ -125,7 +126,6 @@ export class Views {
       subnet: network.subnetAt(offset),
       index: network.indexAt(offset),
       gateway: network.gatewayAt(offset) ?? null,
-      ...(network.settings.meta && guestMetadataOf(network.settings.meta)),
       vm_id: vm_id === '' ? null : vm_id,
       nic,
       hostname,
@@ -134,7 +134,6 @@ export class Views {
       description,
       tags: [...tags],
       lifetime: attributes.lifetime,
-      ...meta,
       host,
       migrating_to,
       linked_uuid: attributes.linked_uuid,
@@ -147,6 +146,7 @@ export class Views {
       last_seen: this.lastSeen(network, offset),
       missing_since: missing_since === undefined ? undefined : this.#times.format(missing_since),
     };
+    return Object.assign(view, network.settings.meta && guestMetadataOf(network.settings.meta), meta);
   };
 
   readonly past = ({ event, network }: PastAllocation): Serializable<NetworkAllocation> => {
