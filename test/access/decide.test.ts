@@ -94,7 +94,7 @@ describe('access.decideRotateToken', () => {
 });
 
 describe('access.resolveToken', () => {
-  it('resolveToken finds a token by its ID or name, and no other token', () => {
+  it('a token can be looked up by its ID or its name, and an unknown name fails with token_not_found', () => {
     const { tokens } = start({});
     assert.equal(resolveToken(tokens, 'root'), resolveToken(tokens, 'id-root'));
     assert.throws(() => resolveToken(tokens, 'nobody'), { code: 'token_not_found' });
