@@ -21,7 +21,7 @@ async function start(t: TestContext) {
 }
 
 describe('an agent', () => {
-  it("while the service is down, an agent starts VMs from its cache and repairs dnsmasq's files, and sends its changes once the service is back", async (t) => {
+  it('an agent starts cached VMs during a service outage, and sends its pending changes when the service returns', async (t) => {
     const { admin, hv } = await start(t);
     await hv.boot(2);
     await hv.stop();
@@ -42,7 +42,7 @@ describe('an agent', () => {
     assert.equal(await hv.boot(3), '10.9.0.3');
   });
 
-  it('an agent starts a cached VM that has a lease, but never with a floating address (rule 1)', async (t) => {
+  it('while the service is down, an agent starts a cached VM whose address is a lease, but not a VM with a floating address', async (t) => {
     const { admin, hv, serves } = await start(t);
     await admin.vms.set('vm1', { ttl: 3600, nics: [{ name: 'eth0', networks: ['lan'] }] });
     await admin.allocations.create({

@@ -50,7 +50,7 @@ describe('a VM that may be running on another host (rule 3)', () => {
     assert.equal(await hv1.boot(1), IP);
   });
 
-  it('a deleted VM whose address is still blocked for its old host may migrate to another host, but not start there', async (t) => {
+  it('if a VM is deleted in ippool while its guest may still use the address, another host can receive it by migration but cannot boot it', async (t) => {
     const { admin, hv2 } = await start(t);
     await admin.vms.delete('vm1');
     await assert.rejects(hv2.boot(1), { code: 'host_mismatch', message: /hv1/ });

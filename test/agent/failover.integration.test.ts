@@ -203,7 +203,7 @@ describe('an agent with one node', () => {
     },
   );
 
-  it('during a database outage, an agent retries a VM start only briefly, and only if the hook would otherwise refuse the start', async (t) => {
+  it('during a database outage, an agent briefly retries a VM start before refusing it, but does not retry a forced start or a NIC hot-plug', async (t) => {
     const { app, url, tokenOf } = await startLan(t);
     const host = await new LibvirtHost(t, 'hv1', url, await tokenOf('hv1')).startAgent();
     const { handler } = app;

@@ -198,7 +198,7 @@ describe('a node without a quorum', () => {
   const body = JSON.stringify({ code: 'store_unavailable', details: { lost_quorum: { reached: 1, total: 3 } } });
   const isAlone: Behavior = () => Promise.resolve(responseOf(503, new PassThrough().end(body)));
 
-  it('if the only responding node has no quorum, an agent sends its next request there, and only probes the other nodes', async (t) => {
+  it('if the only reachable cluster node has no quorum, an agent still sends requests to it, and only health checks to the other nodes', async (t) => {
     const { asked, request } = clusterOf(t, { [FIRST]: isDown, [SECOND]: isAlone, [THIRD]: isDown });
     assert.match(await (await request()).text(), /reaches only 1 of 3/);
     assert.deepEqual(asked.splice(0), [FIRST, SECOND, `${THIRD}/readyz`]);

@@ -55,7 +55,7 @@ describe('a known VM', () => {
     assert.equal(await hv.boot(1), IP);
   });
 
-  it('if the service refuses a VM start until another host has reported, the agent retries instead of starting the VM from its cache', async (t) => {
+  it('if the service refuses a VM start because it is waiting to hear from another host, the agent retries instead of using its cache', async (t) => {
     const { app, hv } = await start(t);
     const { handler } = app;
     app.handler = (request, response) => {

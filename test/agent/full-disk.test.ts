@@ -145,7 +145,7 @@ describe('a host with a full disk', () => {
     assert.deepEqual(fs.readdirSync(`${hv.settings.state_dir}/vms`), ['vm1.json']);
   });
 
-  it('an agent does not conclude from an outdated migration record that a VM last ran on its host', () => {
+  it("an agent that has marked a VM's cache entry as outdated no longer trusts the entry's claim that the VM migrated to this host", () => {
     for (const arrival of [{ state: 'incoming' }, { state: 'running', news: { hasArrived: true } }] as const) {
       const record = { ...newRecord('vm1'), ...arrival };
       assert.deepEqual([ranHereLast(record, 'hv1'), ranHereLast(asOutdated(record), 'hv1')], [true, false]);

@@ -37,7 +37,7 @@ async function start(t: TestContext, prepare?: (site: Awaited<ReturnType<typeof 
 }
 
 describe('the address of a guest that is not running', () => {
-  it("a stopped VM's released address stays blocked until the agent has checked for saved state, and longer if there is any", async (t) => {
+  it("a stopped VM's released address is not reused until the agent has confirmed that the VM has no saved memory state", async (t) => {
     const { admin, hv, keptBy, nextAddress } = await start(t);
     await hv.agent.vms.stopped('vm1');
     await admin.vms.delete('vm1');
@@ -50,7 +50,7 @@ describe('the address of a guest that is not running', () => {
     await keptBy([]);
   });
 
-  it('a released address stays blocked while a snapshot contains it, or a running guest may have reverted to that snapshot', async (t) => {
+  it('a released address is not reused while a VM snapshot contains it, or while a guest that may have reverted to the snapshot runs', async (t) => {
     const { admin, hv, keptBy } = await start(t);
     await hv.inspect({ vm1: [SNAPSHOT] });
     await hv.agent.vms.stopped('vm1');

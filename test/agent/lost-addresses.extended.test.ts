@@ -51,7 +51,7 @@ async function start(t: TestContext) {
 }
 
 describe('a VM whose host returns after it was declared dead', () => {
-  it('a VM that lost its address while its host was declared dead is reported for a day, even across agent restarts', async (t) => {
+  it('if a VM loses its address while its host is declared dead, ippool warns of the loss for one day, even across agent restarts', async (t) => {
     const { admin, hv1, clock, loseAddress, messages } = await start(t);
     await hv1.agent.vms.stopped('vm1');
     await loseAddress();
@@ -79,7 +79,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     for (const text of await messages()) assert.match(text, RENUMBERED);
   });
 
-  it('a VM that has lost its address is not reported as still using it if the guest stopped while an older agent was running', async (t) => {
+  it('an agent does not warn that a stopped guest may still use a lost address, even if an outdated state file says so', async (t) => {
     const { hv1, loseAddress, messages } = await start(t);
     await loseAddress();
     await hv1.start();
@@ -116,7 +116,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     for (const text of await messages()) assert.match(text, RENUMBERED);
   });
 
-  it("an agent's report gives the number of further VMs that have lost addresses if it has no room for their names", async (t) => {
+  it("if too many VMs have lost their addresses to list them all, the agent's report ends with a count of the remaining VMs", async (t) => {
     const { hv1 } = await start(t);
     const { records } = hv1.agent;
     const [entry] = records.find('vm1')!.dhcp;
@@ -126,7 +126,7 @@ describe('a VM whose host returns after it was declared dead', () => {
   });
 
   for (const fate of ['is still free', 'has moved with it'])
-    it(`a VM of a host that was declared dead is not reported as having lost its address if the address ${fate}`, async (t) => {
+    it(`when a host that was declared dead returns, ippool does not warn that its VM has lost an address if the address ${fate}`, async (t) => {
       const { admin, hv1, hv2, die, messages } = await start(t);
       await hv1.agent.vms.stopped('vm1');
       await die();

@@ -40,7 +40,7 @@ describe('the marks of a machine', () => {
     assert.deepEqual(marksOf(t), []);
   });
 
-  it("a machine's identity omits a management controller's USB interface, unless it is the only NIC", (t) => {
+  it("a host's hardware fingerprint omits the USB network interface of its BMC, unless the host has no other NIC", (t) => {
     const usb = nic('usb1/x', '00:07');
     const marks = (...parts: Files[]) => {
       const sys = sysOf(t, usb, ...parts);

@@ -53,7 +53,7 @@ describe('a host that has joined after the backup', () => {
 });
 
 describe('a host whose hardware was replaced after the backup', () => {
-  it("if a restored backup knows only a host's old hardware, the new machine starts known VMs unless the old machine reports too", async (t) => {
+  it('a host whose hardware was replaced after the restored backup was taken can start its cached VMs, unless the old machine also connects', async (t) => {
     const { app, url, admin, tokenOf } = await startLan(t);
     const token = await tokenOf('hv1');
     const machineOf = (mark: string) =>

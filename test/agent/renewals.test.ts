@@ -15,7 +15,7 @@ const recordOf = (...retired: object[]) =>
 const leases = (...expiries: string[]) => new Map(expiries.map((expiry, index) => [`default 10.0.1.${index}`, expiry]));
 
 describe('a retired address', () => {
-  it("a guest's replaced address is freed only after its NIC has renewed its DHCP lease since the guest last started or reverted", () => {
+  it("after a running VM's address changes, the old address is freed only when the agent sees the NIC renew its DHCP lease", () => {
     const renewals = new Renewals();
     const record = recordOf(OLD);
     for (const each of [leases(), leases('1', '1'), leases(), leases('1', '2')])
@@ -24,14 +24,14 @@ describe('a retired address', () => {
     assert.deepEqual(renewals.givenUp(record, leases('2')), [OLD]);
   });
 
-  it("a guest's replaced address is not freed if its MAC is unknown and the guest has a NIC that ippool does not serve", () => {
+  it("a guest's old address is not freed if the agent cannot tell which NIC had it, and ippool does not manage all of the guest's NICs", () => {
     const renewals = new Renewals();
     const record = recordOf(OLD, { vrf: 'default', ip: '10.0.0.3' });
     renewals.givenUp(record, leases('1', '1'), true);
     assert.deepEqual(renewals.givenUp(record, leases('2', '2'), true), [OLD]);
   });
 
-  it("a guest's replaced address whose MAC is unknown is freed only after every NIC has renewed its DHCP lease", () => {
+  it("if the agent cannot tell which NIC had a guest's old address, it frees the address only after every NIC has renewed its DHCP lease", () => {
     const renewals = new Renewals();
     const record = recordOf({ ...OLD, mac: undefined });
     const counts = [leases('1', '1'), leases('2', '1'), leases('2', '2')].map(
@@ -40,7 +40,7 @@ describe('a retired address', () => {
     assert.deepEqual(counts, [0, 0, 1]);
   });
 
-  it("a guest's replaced address is freed once its NIC renews one of two current addresses, because dnsmasq offers only one", () => {
+  it("if a NIC has two current addresses, a DHCP renewal of just one of them is enough to free the NIC's old address", () => {
     const renewals = new Renewals();
     const record = recordOf(OLD);
     const twice = { ...record, dhcp: record.dhcp.map((entry) => ({ ...entry, mac: 'a' })) };

@@ -29,7 +29,7 @@ describe('a network that an agent serves', () => {
     }
   });
 
-  it("a resized network's options also apply to its former CIDR, which dnsmasq uses until it restarts", async (t) => {
+  it('after a network is resized, the agent also writes its DHCP options for the old CIDR, which dnsmasq uses until it restarts', async (t) => {
     const { admin, hv } = await start(t, 'lan');
     await admin.networks.update('lan', { cidr: '10.9.0.0/24', mtu: 1400, domain: 'vm.test' });
     await eventually(() => {

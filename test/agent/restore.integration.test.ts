@@ -39,7 +39,7 @@ function forgetEpoch(hv: Hypervisor): void {
 }
 
 describe('a VM that is newer than a restored backup, and that two hosts remember', () => {
-  it('after a restore, a VM stays with the host that registered it, not a host where it is stopped', async (t) => {
+  it('after a restore from backup, a VM stays assigned to its current host when its former host reconnects with an outdated cache', async (t) => {
     const { stale, current, recovered, holder } = await start(t);
     await current.start();
     await recovered('current');
@@ -72,7 +72,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     assert.deepEqual([await holder(), current.lines('dhcp'), stale.lines('dhcp')], ['current', SERVED, []]);
   });
 
-  it("after a restore, an address that a VM's former host served stays blocked, because the guest may have leased it", async (t) => {
+  it("after a restore from backup, an old address in the cache of a VM's former host is not reused, because the guest may still have it", async (t) => {
     const { admin, stale, current, recovered } = await start(t);
     editCache(stale, (text) => text.replaceAll('10.9.0.2', '10.9.0.7'));
     await current.start();
@@ -87,7 +87,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     );
   });
 
-  it('after a restore, if two hosts report one VM and the order of its starts is unknown, an operator decides, and the guest keeps its address', async (t) => {
+  it('if two hosts claim a VM after a restore and neither is known to have started it last, the guest keeps its address until an operator decides', async (t) => {
     const { admin, stale, current, recovered, holder } = await start(t);
     for (const hv of [stale, current]) forgetEpoch(hv);
     await stale.start();
@@ -131,7 +131,7 @@ describe('an address that a restored backup gives to a deleted VM', () => {
     assert.equal(await hv2.boot(3), '10.9.0.2');
   });
 
-  it('after a restore, an address that a guest uses but another owner has leased is blocked once that lease expires, even after a cache loss', async (t) => {
+  it("if a restored backup shows a running guest's address as leased to another VM, the address is held for the guest when that lease expires", async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1'), hasHypervisor: true }).start();
     await hv.boot(1);
@@ -164,7 +164,7 @@ describe('an address that a restored backup gives to a deleted VM', () => {
 });
 
 describe('a replaced address that a restored backup gives to another VM', () => {
-  it("if a restored backup gives a running guest's old address to another VM, the agent reports it, and blocks the address once it is released", async (t) => {
+  it("if a restored backup assigns a running guest's old address to another VM, the address is held for the guest once that VM is deleted", async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -183,7 +183,7 @@ describe('a replaced address that a restored backup gives to another VM', () => 
 });
 
 describe('a lost address that is held for another running guest of the host', () => {
-  it('after a restore, a VM gets its address back once the other guest that may still use the address stops, as the agent advises', async (t) => {
+  it("if a VM's address is held for another guest after a restore, the agent advises restarting that guest, which resolves the conflict", async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -204,7 +204,7 @@ describe('a lost address that is held for another running guest of the host', ()
 });
 
 describe('a released address that another host has taken for itself', () => {
-  it("a restore finishes although a running guest's released address has become another hypervisor's own, and the address stays blocked", async (t) => {
+  it('recovery from a backup finishes even if an address that is held for a running guest is also configured on another hypervisor', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -239,7 +239,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
   }
 
   for (const ip of ['10.9.0.2', '10.9.0.5']) {
-    it(`after a restore, a NIC that the agent has cached under two VM IDs is registered only under its libvirt UUID, and keeps ${ip} from others`, async (t) => {
+    it(`if an agent has cached a NIC under two VM IDs, it drops the duplicate after a restore, and keeps other VMs from getting ${ip}`, async (t) => {
       const { admin, hv, restore, recovered } = await remembering(t, ip);
       await restore();
       await recovered();
@@ -248,7 +248,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
     });
   }
 
-  it("after a restore, an agent drops a NIC's duplicate record under a user's VM ID, even if the record predates a resize of the network", async (t) => {
+  it('if an agent has cached a NIC under two VM IDs, it drops the duplicate after a restore, even if the network was resized in between', async (t) => {
     const { hv, restore, recovered } = await remembering(t, '10.9.0.2');
     editCache(hv, (text) => text.replaceAll('10.9.0.0/29', '10.9.0.0/30'), 'entered');
     await restore();

@@ -24,7 +24,7 @@ describe('a guest that was saved to a file before the agent had inspected it', (
     await assert.rejects(resume({ hasKeptAll: false }), { code: 'address_mismatch' });
   });
 
-  it("a saved guest whose addresses the agent never recorded is refused if one of its VM's released addresses is about to be freed", async () => {
+  it("the agent refuses to resume a saved guest with unknown addresses if one of the VM's former addresses is about to be freed", async () => {
     const held = [hold, { ...hold, id: 'res-2', ip: '10.9.0.3' }];
     await assert.rejects(resume({ held }), { code: 'address_mismatch' });
   });

@@ -87,7 +87,7 @@ for (const [name, skip, nodes, makeStore] of STORES) {
       const held = async (host: string) => (await admin.hosts.get(host)).held_addresses;
 
       await t.test(
-        'each agent gives dnsmasq DHCP entries only for the VMs of its own host, but DNS names for the whole network (rule 6)',
+        'each agent gives dnsmasq DHCP entries only for the VMs of its own host, but DNS names for the whole network',
         async () => {
           assert.deepEqual([await hv1.boot(1), await hv2.boot(2)], ['10.9.0.2', '10.9.0.3']);
           assert.deepEqual([hv1.lines('dhcp'), hv2.lines('dhcp')], [[line(1, '10.9.0.2')], [line(2, '10.9.0.3')]]);
@@ -98,7 +98,7 @@ for (const [name, skip, nodes, makeStore] of STORES) {
       );
 
       await t.test(
-        'the target host of a migration needs only its own token to begin and complete the migration (rule 9)',
+        'the target host of a migration needs only its own token to begin and complete the migration',
         async () => {
           await assert.rejects(hv2.boot(1), { code: 'host_mismatch' });
           await hv2.agent.starts.receive(hv2.vm(1));
@@ -122,7 +122,7 @@ for (const [name, skip, nodes, makeStore] of STORES) {
       );
 
       await t.test(
-        'a released address stays blocked while its agent is offline, even after kill -9 of the service (rule 1)',
+        'a released address is not reused while the agent that served it is offline, even after kill -9 of the service',
         async () => {
           await hv2.agent.vms.stopped('vm2');
           await hv2.cutOff();
@@ -141,7 +141,7 @@ for (const [name, skip, nodes, makeStore] of STORES) {
       );
 
       await t.test(
-        'after a restore, nothing is allocated until all agents have registered again (rule 8)',
+        'after a restore from backup, nothing is allocated until all agents have registered again',
         async () => {
           const backup = join(dir, 'backup.gz');
           await cli('backup', backup);
@@ -168,7 +168,7 @@ for (const [name, skip, nodes, makeStore] of STORES) {
       );
 
       await t.test(
-        'declaring a host dead frees the addresses that were blocked for it, and lets other hosts start its VMs (rule 1)',
+        'declaring a host dead frees the addresses that were held for its guests, and lets other hosts start its VMs',
         async () => {
           await hv2.stop();
           await admin.vms.delete('vm6');

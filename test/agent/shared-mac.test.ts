@@ -10,7 +10,7 @@ const entryIn = (prefix: string) =>
 const [A, B] = [entryIn('10.1.0'), entryIn('10.2.0')];
 
 describe('a MAC in two networks', () => {
-  it("the agent keeps serving both addresses of a running guest's MAC when the service loses one of the two", () => {
+  it('if a running guest has two addresses on one MAC and the service lists only one, the agent keeps both DHCP entries', () => {
     const { view, ...empty } = newRecord('vm');
     const vm = { ...view.vm, nics: [{ addresses: [A] }] };
     const record = { ...empty, state: 'running', dhcp: [A, B], view: { ...view, vm, dhcp: [A] } };

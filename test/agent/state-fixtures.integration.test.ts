@@ -77,7 +77,7 @@ for (const { version, vms } of FIXTURES) {
       }
     });
 
-    it("an agent with an earlier release's state folder keeps a guest's replaced address blocked until the guest stops without saved state", async (t) => {
+    it("an agent that loads an earlier release's state folder holds a running guest's old address until the guest stops", async (t) => {
       const hv = await open(t, version);
       await hv.inspect();
       assert.deepEqual(await keepersOfRetired(hv), ['running']);
@@ -119,7 +119,7 @@ describe('a saved guest in a state folder', () => {
     assert.equal((await start(hv, 2, true)).isCached, true);
   });
 
-  it('a saved guest resumes from a version 2 state folder, but only on the machine that wrote it', async (t) => {
+  it('an agent resumes a saved guest offline from a state folder of format version 2, unless another machine wrote the folder', async (t) => {
     const hv = await open(t, 2);
     const images = hv.agent.vms.get(uuidOf(4))?.images.map(({ kind, addresses }) => `${kind} ${addresses[0]?.ip}`);
     assert.deepEqual(images, ['saved 10.9.0.5', 'snapshot 10.9.0.5']);

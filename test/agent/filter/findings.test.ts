@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { FilterFindings } from '../../../src/agent/filter/findings.ts';
 
-it('the port filter marks a violation as past 90 seconds after its last packet, and as current again at the next packet', () => {
+it('the port filter shows a violation as "past" after 90 seconds without an offending packet, and as current if another arrives', () => {
   const use = { port: 'vnet1', kind: 'server', mac: '52:54:00:00:00:01' } as const;
   const rules = {
     zones: new Map([['zone', { id: 'zone', vrf: 'default', isEnforced: false, ranges: [], routerIps: new Set() }]]),

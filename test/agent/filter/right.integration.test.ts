@@ -186,7 +186,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.drops(1, arp('10.10.0.6'));
   });
 
-  it('the port filter lets a guest use its replaced address until the guest stops, even after a migration', async (t) => {
+  it('after a VM gets a new address, the port filter allows the old address until the guest stops, even across a migration', async (t) => {
     const lab = await startLab(t);
     const { host, wire, admin, boot } = lab;
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.4'] });
@@ -264,7 +264,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.passes(['vnet1', macOf(4)], FREE);
   });
 
-  it("while the agent is down, the libvirt hook lifts a port's filter rules, and the returning agent filters a force-started guest again", async (t) => {
+  it('a guest that is force-started while the agent is down bypasses the port filter until the agent reconnects to the service', async (t) => {
     const lab = await startLab(t);
     const { host, wire } = lab;
     await host.stopAgent();

@@ -10,7 +10,7 @@ import { startLan } from '../service.ts';
 const JOURNAL = new URL('../../store/journal/fixture-v9-filter/journal-0.jsonl', import.meta.url);
 
 describe('the service and port filters', () => {
-  it('the service tells port filters which addresses to protect: the gateway and the ranges, without exclusions and allocated ranges', async (t) => {
+  it("the service tells port filters to protect a network's gateway and allocatable addresses, except ranges that are allocated as a whole", async (t) => {
     const { admin } = await startLan(t);
     const network = 'office';
     const shape = {

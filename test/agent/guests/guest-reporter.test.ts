@@ -68,7 +68,7 @@ describe('the reports about guests', () => {
     assert.ok(service.calls >= 10 && service.calls < 30, `${service.calls} calls`);
   });
 
-  it("an agent reports that a router's DHCP serves a guest's address, unless an older service refuses that field", async (t) => {
+  it("an agent's report says which guest addresses the router's DHCP serves, and omits that field if an older service refuses it", async (t) => {
     const { book, records, service, round } = startReporter(t, 1);
     book.userOf = () => ({ ...records.all[0], view: { vm: { nics: [] } } });
     Object.assign(book.segments[0], { isLeftToRouter: () => true, nameFaultAt: () => undefined });

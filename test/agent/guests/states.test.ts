@@ -16,7 +16,7 @@ function watch() {
 }
 
 describe('the state of a guest', () => {
-  it('the agent reports a just started guest without a DHCP lease as booting, and a lease as gone only after two readings have missed it', () => {
+  it('the agent reports a new guest without a DHCP lease as booting, and reports a lease as lost only if it is missing twice in a row', () => {
     const { states, read } = watch();
     states.started(record, false, 0);
     assert.deepEqual([read(undefined, 1), read()], ['booting', 'never']);
@@ -30,7 +30,7 @@ describe('the state of a guest', () => {
     assert.deepEqual([read('100'), read('200')], ['earlier', 'current']);
   });
 
-  it('the agent watches for the DHCP lease of a guest that it finds running, but only for as long as a boot may take', () => {
+  it('when the agent discovers a running guest, it expects a DHCP lease to appear only until the boot timeout has passed', () => {
     const { states, read } = watch();
     const expects = (now: number, expiry?: string) => {
       read(expiry, now);

@@ -90,7 +90,7 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('web11', undefined, /^VM linked:.*ok +DNS name +web11\.vm\.test/s);
   });
 
-  it('ippool why names the lease that a guest has declined', async () => {
+  it('ippool why reports that a guest probably declined its DHCP lease, and shows the MAC of the device that uses the address', async () => {
     await plug(99, PRINTER);
     await configure(99, '10.88.0.13/24');
     await host.machine.start(inGuest(DECLINING, 'busybox udhcpc -i eth0 -f -a -s /bin/true'), 'udhcpc.log');
@@ -151,12 +151,12 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('apart', 'Host', /No agent on hv1 serves 10.89.0.0\/24/);
   });
 
-  it('ippool why names a host name that DNS cannot serve', async () => {
+  it("ippool why reports a VM's host name that is not a valid DNS name", async () => {
     await declare(21, { hostname: 'my_vm' });
     await assertWhy(idOf(21), 'DNS name', /"my_vm"/);
   });
 
-  it('ippool why names a host name or alias that another VM uses, until the name is free', async () => {
+  it("ippool why reports that a VM's host name or alias conflicts with another VM's, until the other VM is renamed", async () => {
     await declare(22, { aliases: ['www', 'web23'] });
     await declare(23);
     await until(idOf(22), 'is taken');
@@ -173,7 +173,7 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('linked', 'dnsmasq', /not running.*\n.*Start it with/);
   });
 
-  it('ippool why names a start that the agent has refused, until the VM has started', async () => {
+  it("ippool why reports a VM's refused start as the problem until the VM starts successfully", async () => {
     assert.match(await hook('prepare', SILENT), /not running/);
     await hook('release', SILENT);
     await host.run(`grep 'Refused the start of VM ${idOf(SILENT)}' hv1.log; ${DNSMASQ}`);
@@ -183,7 +183,7 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy('web12', undefined, /Latest refused start/);
   });
 
-  it('ippool why blames dnsmasq only for the VM whose address is taken by a static host', async () => {
+  it("if a static dhcp-host entry in dnsmasq takes a VM's address, ippool why reports the conflict for that VM and no other", async () => {
     await stopDnsmasq();
     await host.run(`${DNSMASQ} --dhcp-host=${PRINTER},10.88.0.14`);
     await until(idOf(STATIC), 'static host');
@@ -208,7 +208,7 @@ describe('ippool why, with serve --dnsmasq', { skip: missingHost() }, () => {
   before(makeHost);
   after(() => host.machine.stop());
 
-  it('with serve --dnsmasq, ippool why needs no host and reads the leases itself', async () => {
+  it("if the server manages dnsmasq itself (serve --dnsmasq), ippool why checks a VM's DHCP lease without an agent", async () => {
     await plug(HEALTHY);
     await host.serve('ippool serve --db data --dnsmasq /var/lib/hv1');
     await api('POST', 'networks', { name: 'lan', cidr: '10.88.0.0/24', unique_mac: true });

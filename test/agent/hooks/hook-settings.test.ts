@@ -29,7 +29,7 @@ describe('an installed hook.conf', () => {
     assert.match(hookSettings(settingsOf('lan'), installed), /\nIPPOOL_HOOK_WAIT=0\n$/);
   });
 
-  it('a hook.conf that lists other networks counts as outdated, even if their names begin with # like comments', () => {
+  it('hook.conf is detected as outdated if a network name in it has changed, even a name that begins with #', () => {
     const text = hookSettings(settingsOf('lan', '#1', 'dmz'));
     assert.equal(matchesHookSettings(text, settingsOf('lan', '#2', 'dmz')), false);
   });

@@ -49,7 +49,7 @@ const servedBy = ({ hv }: LibvirtHost) => hv.lines('dhcp').map((line) => line.sp
 
 describe('a permit that the hook has used while the agent was paused', () => {
   for (const when of ['before', 'after'] as const) {
-    it(`ippool force allows no second start of a VM ${when} the agent has learned that the hook allowed the first`, async (t) => {
+    it(`ippool force permits only one start: a second start fails ${when} the agent reads the hook's record of the first`, async (t) => {
       const { hv1, hv2 } = await start(t);
       await hv2.hook('force', uuidOf(1));
       await hv1.start(1);
@@ -69,7 +69,7 @@ describe('a permit that the hook has used while the agent was paused', () => {
 });
 
 describe('a forced start without the service', () => {
-  it("a forced start without the service gets the VM's recorded address, once", async (t) => {
+  it("while the service is down, ippool force lets a VM start once with the address in the agent's cache", async (t) => {
     const { hv1 } = await start(t);
     await hv1.startAgent('unreachable');
     await hv1.hv.agent.vms.explain(uuidOf(1), 'migrated');
@@ -80,7 +80,7 @@ describe('a forced start without the service', () => {
     await assert.rejects(hv1.start(1), /ippool force/);
   });
 
-  it('ippool force allows only one start of a libvirt domain whose last NIC is in an unmanaged network', async (t) => {
+  it('ippool force permits only one start of a libvirt VM, even if one of its NICs is in a network that ippool does not manage', async (t) => {
     const { hv2 } = await start(t);
     await hv2.startAgent('unreachable');
     await forceStart(hv2, 1);
@@ -105,7 +105,7 @@ describe('a forced start without the service', () => {
     ['floating', { floating: true, ip: '10.9.0.3', nic: 'vip' }],
     ['expired', { ttl: 600 }],
   ] as const) {
-    it(`a forced start without the service gets no ${kind} address`, async (t) => {
+    it(`a VM that is force-started while the agent cannot use the service does not get its ${kind} address`, async (t) => {
       const { admin, hv2 } = await start(t);
       await admin.allocations.create({ network: 'lan', vm_id: uuidOf(2), mac: macOf(2), host: 'hv2', ...attributes });
       await hv2.hv.caughtUp();
@@ -145,7 +145,7 @@ describe('a forced start', () => {
     assert.equal(await forceStart(hv2, 6), undefined);
   });
 
-  it('a force-started guest keeps its address from going to other VMs, even if the address was released while the agent was down', async (t) => {
+  it('no other VM gets the address of a force-started guest, even if the address was released while the agent was down', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.stopAgent();
     await admin.vms.delete(uuidOf(1));
@@ -164,7 +164,7 @@ describe('a forced start', () => {
 
 describe('a guest that was forced without the service', { concurrency: true }, () => {
   for (const former of ['has returned', 'is still off']) {
-    it(`a guest force-started during a service outage gets its VM's address afterwards if the former host ${former}`, async (t) => {
+    it(`a VM that is force-started on a new host during a service outage gets its address after the outage if its old host ${former}`, async (t) => {
       const { app, hv1, hv2, audited } = await start(t);
       await hv1.start(1);
       await hv1.hv.agent.guests.reportNow();
@@ -200,7 +200,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
   });
 
-  it('after a restore, a force-started VM is assigned to its new host once no third host may use its address, even if the old host is off', async (t) => {
+  it('after a restore from backup, a running VM is not reassigned to its new host while a third host may still be using its address', async (t) => {
     const { app, admin, hv1, hv2 } = await start(t);
     for (const host of [hv1, hv2]) await host.stopAgent();
     app.pass(LATER_MS);
@@ -219,7 +219,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     assert.equal((await claim()).vm.host, 'hv2');
   });
 
-  it('a VM that is force-started on a second host during a service outage stays assigned to the first if the second loses power', async (t) => {
+  it('a VM stays assigned to its original host if it is force-started elsewhere during a service outage and stops before the outage ends', async (t) => {
     const { app, admin, hv2, audited } = await start(t);
     app.pass(LATER_MS);
     await hv2.startAgent('unreachable');
@@ -232,7 +232,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
 });
 
 describe('a forced start whose hook has stopped waiting', () => {
-  it('a paused agent that receives a forced start after the hook has timed out does not take the VM from the host that runs it', async (t) => {
+  it('a forced start that reaches the agent only after the hook has timed out does not reassign a VM that runs on another host', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start(1);
     const path = join(hv2.hv.settings.state_dir, 'agent.sock');
@@ -251,7 +251,7 @@ describe('a forced start whose hook has stopped waiting', () => {
     assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
   });
 
-  it('an agent that stalls in a forced start until the hook has timed out does not take the VM from the host that runs it', async (t) => {
+  it('a forced start that stalls in the agent until the hook has timed out does not reassign a VM that runs on another host', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start(1);
     const { now } = Date;
@@ -285,7 +285,7 @@ describe('after a restore, a guest that has started without the service', { conc
     [false, 'hv1'],
     [false, 'hv2'],
   ] as const) {
-    it(`a moved VM that started during an outage keeps its new host after a restore, if the backup ${hasVm ? 'has' : 'lacks'} the VM and ${first} reports first`, async (t) => {
+    it(`a VM that was moved to hv2 and started offline keeps that host after a restore (the backup ${hasVm ? 'has' : 'lacks'} the VM, ${first} reconnects first)`, async (t) => {
       const site = await start(t);
       const { admin, hv1, hv2 } = site;
       await hv1.stopAgent();
@@ -321,7 +321,7 @@ describe('after a restore, a guest that has started without the service', { conc
     await assert.rejects(hv2.start(1), /belong to host hv1/);
   });
 
-  it('a guest that started without the service keeps a restore unfinished until its agent can query libvirt', async (t) => {
+  it("after a restore from backup, the service keeps waiting for a host that started a VM offline until that host's agent can query libvirt", async (t) => {
     const { app, admin, hv1 } = await start(t);
     await hv1.startAgent('unreachable');
     await hv1.start(1);
@@ -388,7 +388,7 @@ describe('the report of a forced start', () => {
 });
 
 describe('a host whose only network card was replaced', () => {
-  it('a host with a new network card starts a cached VM right after ippool host replace, even while the restored service waits for its hosts', async (t) => {
+  it("once ippool host replace accepts a host's new hardware, the host can start cached VMs, even during recovery from a backup", async (t) => {
     const { app, url, admin, tokenOf } = await startLan(t);
     const token = await tokenOf('hv1');
     const before = await new Hypervisor(t, 'hv1', url, { token, machine: ['mac:aaaaaaaa'] }).start();

@@ -49,7 +49,7 @@ describe('an agent that has lost its cache', () => {
     assert.deepEqual([hv1.hv.agent.vms.list().length, hv1.hv.lines('dhcp')], [1, SERVED]);
   });
 
-  it('an agent without its cache resumes a managed save, even if the VM once had another address', async (t) => {
+  it("an agent that has lost its cache lets a guest resume from a libvirt managed save, even if the VM's address changed before the save", async (t) => {
     const { admin, hv1, loseCache, keptBy } = await start(t);
     await hv1.destroy(1);
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
@@ -63,7 +63,7 @@ describe('an agent that has lost its cache', () => {
     assert.equal(await hv1.start(1), '10.9.0.3');
   });
 
-  it('an agent without its cache resumes a managed save of a VM that was deleted and restored', async (t) => {
+  it('an agent that has lost its cache lets a guest resume from a libvirt managed save, even if the VM was once deleted and restored', async (t) => {
     const { admin, hv1, loseCache } = await start(t);
     await admin.vms.delete(uuidOf(1));
     await admin.vms.restore(uuidOf(1));
@@ -74,7 +74,7 @@ describe('an agent that has lost its cache', () => {
     assert.equal(await hv1.start(1), IP);
   });
 
-  it('an agent that has lost its cache refuses to resume a VM that a user entered and that no agent has ever started', async (t) => {
+  it('an agent that has lost its cache refuses to resume a saved guest whose VM was created through the API and never started by an agent', async (t) => {
     const { admin, hv1, loseCache } = await start(t);
     await admin.vms.set(uuidOf(2), { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
     await loseCache();
@@ -116,13 +116,13 @@ describe('a save file that the agent has never seen', () => {
     return site;
   }
 
-  it('a guest resumes from a save file that the agent does not know if the VM has kept its address', async (t) => {
+  it("if a VM's address is unchanged, its guest may resume from a save file of which the agent has no record", async (t) => {
     const { hv1 } = await save(t);
     await hv1.hook('restore', xmlOf(1));
     assert.equal(await hv1.start(1), IP);
   });
 
-  it('a save file that the agent does not know is refused if the VM now has another address', async (t) => {
+  it("if a VM's address has changed, the agent refuses to resume its guest from a save file of which it has no record", async (t) => {
     const { admin, hv1, hv2, keptBy } = await save(t);
     await admin.vms.delete(uuidOf(1));
     await keptBy();
@@ -154,7 +154,7 @@ describe('a save file that the agent has never seen', () => {
   });
 
   for (const fate of ['allocated', 'held'])
-    it(`an agent that has lost its cache refuses to resume a save file that may be older than the VM's ${fate} address`, async (t) => {
+    it(`an agent that has lost its cache refuses to resume a guest that may have been saved before the VM got its ${fate} address`, async (t) => {
       const { admin, hv1, hv2, loseCache, keptBy } = await save(t);
       await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
       await keptBy();
@@ -200,7 +200,7 @@ describe('an Undefined event that arrives several passes after its domain has go
     await eventually(() => assert.deepEqual(hv1.hv.lines('dhcp'), []));
   });
 
-  it('a late Undefined event does not release the VM if another domain has since had that name', async (t) => {
+  it('a delayed libvirt Undefined event does not release a VM whose name was reused by another libvirt domain in the meantime', async (t) => {
     const hv1 = await vanish(t);
     hv1.domains.set(2, { xml: xmlOf(2).replace('vm2', 'vm1'), state: 'unknown', snapshots: [] });
     await hv1.reconciled();
@@ -212,7 +212,7 @@ describe('an Undefined event that arrives several passes after its domain has go
 });
 
 describe('a NIC that returns while the agent is down', () => {
-  it('an agent serves an unplugged NIC again after a restart, because the NIC may have been plugged back in meanwhile', async (t) => {
+  it('an agent that restarts without reaching libvirt restores the DHCP entry of an unplugged NIC, in case the NIC was plugged back in', async (t) => {
     const { hv1 } = await start(t, xmlOf(1, [1, 101]));
     await hv1.startAgent('unreachable');
     hv1.domain(1).xml = xmlOf(1);
@@ -255,7 +255,7 @@ describe('a Defined event between the two hooks of a migration', () => {
     assert.match(await hv2.hook('prepare', incoming), new RegExp(`VM_NIC0_IP='${IP}'`));
   });
 
-  it('the agent treats an incoming migration as offline if a libvirt Defined event arrives and the definition has changed', async (t) => {
+  it('if libvirt redefines a VM during an incoming migration, the agent assumes an offline migration and does not let the VM start', async (t) => {
     const { hv2, incoming } = await announce(t, 'first', 'second');
     await assert.rejects(hv2.start(1, incoming), /belong to host hv1/);
   });
@@ -267,7 +267,7 @@ describe('a Defined event between the two hooks of a migration', () => {
 });
 
 describe('a managed save of a new VM, before any event has reached the agent', () => {
-  it("a new VM's managed save resumes even if the service cannot tell the history of its addresses", async (t) => {
+  it('a new VM resumes from a libvirt managed save even if the service rejects requests for address history', async (t) => {
     const { app, hv2 } = await start(t);
     const { handler } = app;
     t.mock.method(app, 'handler', (request, response) =>
@@ -282,7 +282,7 @@ describe('a managed save of a new VM, before any event has reached the agent', (
 });
 
 describe('a hold that only a restored backup has', () => {
-  it("an agent frees a blocked address that only a restored backup knows about, although the address's former VM is running", async (t) => {
+  it('after a restore from backup, an agent frees a held address that it has no record of, even if the VM that had the address is running', async (t) => {
     const { app, admin, hv1, keptBy } = await start(t);
     await hv1.stopAgent();
     // The agent never sees this address, just as it no longer remembers a hold that it has confirmed.
@@ -356,7 +356,7 @@ describe('a transient domain that vanishes while the agent is down', () => {
     return { ...site, missing };
   }
 
-  it('a transient domain that vanishes in a power cut is released, unless it was saved', async (t) => {
+  it('after a host loses power, the agent releases the addresses of its transient libvirt domains, except those with saved state', async (t) => {
     const { hv2, missing, keptBy } = await vanish(t, 'second');
     await missing(1, 2);
     await keptBy();

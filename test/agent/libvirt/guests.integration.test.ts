@@ -40,7 +40,7 @@ async function start(t: TestContext, xml = xmlOf(1)) {
 }
 
 describe('a saved guest', () => {
-  it('a saved guest resumes with its address although its VM was deleted in the pool', async (t) => {
+  it('a saved guest resumes with its address even if its VM was deleted in ippool', async (t) => {
     const { admin, hv1, hv2, keptBy } = await start(t);
     await hv1.managedSave(1);
     await admin.vms.delete(uuidOf(1));
@@ -50,7 +50,7 @@ describe('a saved guest', () => {
     await keptBy();
   });
 
-  it('a saved guest resumes with its address although reconciliation has released it', async (t) => {
+  it('a saved guest resumes with its address even if reconcile has released that address as leaked', async (t) => {
     const { admin, hv1, hv2, keptBy, ipsOf } = await start(t);
     await hv1.managedSave(1);
     for (let round = 0; round < 2; round++)
@@ -214,7 +214,7 @@ describe('an agent of libvirt', () => {
     await eventually(async () => assert.equal((await admin.vms.get(uuidOf(1))).host, 'hv2'));
   });
 
-  it('the agent starts a VM from its cache after a host crash, but not after a stop that it missed', async (t) => {
+  it('while the service is down, an agent starts a VM that a host crash stopped, but not a VM that was stopped while the agent was down', async (t) => {
     const { hv1 } = await start(t);
     await hv1.start(2);
     await hv1.stopAgent();

@@ -16,7 +16,7 @@ describe('the calls of a hook without tickets for an incoming migration', () => 
     [29_000, ['receive', 'receive']],
     [30_000, ['receive', 'stopped', 'start']],
   ] as const) {
-    it(`the agent matches libvirt's prepare hook to an incoming migration by the ${pauseMs} ms pause between the calls, not counting waits for dnsmasq`, async (t) => {
+    it(`a VM start counts as part of an incoming migration only if it comes less than 30 seconds after libvirt's migrate hook (${pauseMs} ms)`, async (t) => {
       t.mock.timers.enable({ apis: ['setTimeout'] });
       const calls: string[] = [];
       const slow = (name: string) => async () => {

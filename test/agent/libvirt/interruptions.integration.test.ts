@@ -20,7 +20,7 @@ async function start(t: TestContext) {
 
 describe('a new transient domain whose start gets no answer', () => {
   for (const when of ['at once', 'after a restart'] as const) {
-    it(`if the service never answers the start of a transient libvirt domain, the agent releases the address and MAC ${when}`, async (t) => {
+    it(`if a transient libvirt domain fails to start because the service's response is lost, the agent releases its address and MAC ${when}`, async (t) => {
       const { app, admin, hv1 } = await start(t);
       const { handler } = app;
       app.handler = (request, response) => {
@@ -60,7 +60,7 @@ describe('a new transient domain whose start gets no answer', () => {
     assert.deepEqual(readdirSync(`${hv1.hv.settings.state_dir}/vms`), [`${uuidOf(1)}.json`]);
   });
 
-  it('the agent gives up a VM start that the service never answered only after a minute with a working connection', () => {
+  it('the agent abandons an unanswered request to start a VM only after it has been connected to the service for a full minute', () => {
     const attempts = new UnansweredStarts();
     const pass = (rounds: number, isConnected: boolean) =>
       Array.from({ length: rounds }, () => attempts.countRound(isConnected)).flat();
@@ -71,7 +71,7 @@ describe('a new transient domain whose start gets no answer', () => {
 });
 
 describe('a host whose libvirt is down', () => {
-  it("while a host's libvirt is down, its fenced failover group may take over a VM after the host reboots, but not after its agent restarts", async (t) => {
+  it("while libvirt is down, a host reboot lets the host's VM fail over to another host, but an agent restart leaves the VM marked as running", async (t) => {
     const { admin, hv1, hostOf } = await start(t);
     const hv2 = await hostOf('hv2');
     await hv1.start(1);

@@ -217,7 +217,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv1, 24);
   });
 
-  it('a domain keeps its address over an offline migration, which does not allow a second start', async () => {
+  it('a libvirt VM keeps its address in an offline migration, and cannot start on the target while it still runs on the source', async () => {
     const ips = await boot(23);
     await hv1.run(`virsh migrate --offline --persistent vm23 ${TARGET}`);
     await reconciled(hv2);

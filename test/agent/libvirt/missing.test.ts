@@ -6,7 +6,7 @@ import { MissingDomains } from '../../../src/agent/libvirt/missing.ts';
 const vmOf = (id: string, ...images: object[]) => ({ id, images, needsCheck: false, vm: {} }) as unknown as KnownVm;
 
 describe('a missing domain', () => {
-  it('a vanished libvirt domain is released after ten minutes, unless it has saved state or most domains have vanished', (t) => {
+  it('the agent releases a VM that has been missing from libvirt for ten minutes, unless it has saved state or most VMs are missing', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const missing = new MissingDomains('boot');
     const [plain, saved, flaky] = [vmOf('plain'), vmOf('saved', { kind: 'file' }), vmOf('flaky')];
@@ -20,7 +20,7 @@ describe('a missing domain', () => {
     assert.deepEqual(missing.judge([plain, saved, flaky], 5).due, []);
   });
 
-  it("for a vanished libvirt domain whose VM a user entered, the agent advises ippool forget, because vm delete would remove the user's data", (t) => {
+  it("if a manually created VM disappears from libvirt, the agent advises ippool forget instead of deleting the VM's record", (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const linked = { ...vmOf('uuid'), vm: { linked_uuid: 'uuid' } } as KnownVm;
     assert.match(new MissingDomains('boot').judge([linked], 6).kept[0]!.remedy, /ippool forget uuid$/);

@@ -29,7 +29,7 @@ describe('a libvirt NIC in a VLAN of a bound bridge', () => {
     assert.ok(isStillDefined(nic, domainWith(VLAN), [binding]));
   });
 
-  it('setup does not adopt a libvirt NIC with a VLAN tag', async () => {
+  it('ippool setup skips NICs with a VLAN tag when it looks for existing libvirt VMs', async () => {
     const groups = `<portgroup name='a' default='yes'>${VLAN}</portgroup><portgroup name='b'/>`;
     const stored = `<network><name>trunk</name><bridge name='br0'/>${groups}</network>`;
     const count = async (domain) =>

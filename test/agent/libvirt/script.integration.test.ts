@@ -134,13 +134,13 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.deepEqual(await call('migrate', xml), { ...SILENT, stdout: `${xml}<!-- 2 -->` });
   });
 
-  it('the libvirt hook lets a guest resume with an older agent, which does not know `restore`', async () => {
+  it('the libvirt hook lets a saved guest resume if the agent is too old to support the restore call', async () => {
     await serve(() => 'text', ['prepare']);
     for (const xml of [BOUND, UNBOUND]) assert.deepEqual(await call('restore', xml), SILENT);
     assert.equal((await call('migrate', BOUND)).code, 1);
   });
 
-  it("the libvirt hook fails with the agent's reason, even for a network missing from its settings", async () => {
+  it("if the agent rejects a VM start, the libvirt hook fails with the agent's message, even if hook.conf does not list the VM's network", async () => {
     await serve(() => {
       throw new Error('lan is full: 100%s');
     });
@@ -240,7 +240,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.equal(await codeOf('prepare'), 1);
     });
 
-    it('the permission from ippool force is used up by a failed start, but not by the stop of an earlier guest', async () => {
+    it('a failed start uses up the single start that ippool force permits, but a stop event before that start does not', async () => {
       await force();
       await call('release', BOUND);
       assert.equal(await codeOf('prepare'), 0);
@@ -248,7 +248,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.equal(await codeOf('prepare'), 1);
     });
 
-    it("ippool force removes the hook's record of an earlier stop, so that the agent does not take the forced guest for stopped", async () => {
+    it("a forced start clears the libvirt hook's record that the VM had stopped, so that the agent does not treat the guest as stopped", async () => {
       await call('release', BOUND);
       await force();
       await call('prepare', BOUND);
@@ -299,7 +299,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.match((await call('prepare', BOUND)).stderr, /has a syntax error.*ippool force/);
     });
 
-    it('ippool force tells the agent that the libvirt hook itself keeps the permission for the forced start', async () => {
+    it('the libvirt hook marks its force request to the agent, to say that the hook keeps track of the one permitted start', async () => {
       await serve((_name, _version, isForced) => String(isForced), ['force']);
       assert.equal((await force()).stdout, 'true');
       await call('started', BOUND);

@@ -30,7 +30,7 @@ describe('a VM that was started by force while it runs on another host', () => {
 });
 
 describe('a host that returns without a transient domain that now runs on another host', () => {
-  it("if a failed host returns and its transient domain now runs elsewhere, the advised ippool forget leaves the VM's address allocated", async (t) => {
+  it('running ippool forget on a recovered host does not release the address of a transient VM that now runs on another host', async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const hostOf = async (name: string) => new LibvirtHost(t, name, url, await tokenOf(name)).startAgent();
     const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];

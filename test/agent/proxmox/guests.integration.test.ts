@@ -177,7 +177,7 @@ describe('with the hookscript alone', () => {
     assert.equal(await problems(), '');
   });
 
-  it('the Proxmox agent still reports static addresses to an older service that rejects the field for skipped guests', async (t) => {
+  it('the Proxmox agent still reports guests\' static addresses if an older service rejects the "skipped" field of its report', async (t) => {
     const { admin, pve1 } = await start(t, { all_guests: false });
     const { report } = HostsClient.prototype;
     t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
@@ -306,7 +306,7 @@ describe('a guest without the hookscript', () => {
     }
   });
 
-  it("the addresses of Proxmox guests that are all destroyed at once are released, but only after another VM's restore has ended", async (t) => {
+  it('if all Proxmox guests are destroyed at once, their addresses are released only when no VM is being created or restored', async (t) => {
     const { pve1, count } = await start(t);
     for (const number of [1, 2, 3]) pve1.root.define(100 + number, vm(number));
     await pve1.pass();
@@ -382,7 +382,7 @@ describe('a guest without the hookscript', () => {
     assert.equal((await get(200)).host, 'pve2');
   });
 
-  it('a Proxmox node takes a guest from a host outside its cluster only by force, and retries the refused request only occasionally', async (t) => {
+  it('a Proxmox node is refused a VM that belongs to a host outside its cluster, and retries only occasionally until ippool force is run', async (t) => {
     const { pve1, pve2, get } = await start(t);
     pve1.root.define(100, vm(1));
     await pve1.pass();
@@ -463,7 +463,7 @@ describe('a container', () => {
     assert.equal(await count(), 2);
   });
 
-  it('a Proxmox container keeps its ID in ippool as long as one of its MACs is unchanged, and its static address even with a new MAC', async (t) => {
+  it('a Proxmox container gets a new ID in ippool only if all its MACs change, and keeps its static address even then', async (t) => {
     const { pve1, get, ips } = await start(t);
     const ids: string[] = [];
     const second = veth(2, 'ip=10.9.0.5/29', 'net1');

@@ -224,7 +224,7 @@ describe('a Proxmox VM whose file is blank', () => {
     ['a restore over it has failed', 'memory: 128\n'],
     ['an editor is writing it', ''],
   ] as const) {
-    it(`a Proxmox VM with a blank file keeps its address when ${cause}`, async (t) => {
+    it(`a Proxmox VM keeps its address if its configuration file is blank because ${cause}`, async (t) => {
       const { pve1, addresses } = await start(t);
       pve1.root.define(100, text);
       assert.match((await pve1.pass()).join(), /VM 100/);
@@ -242,7 +242,7 @@ describe('a Proxmox VM whose file is blank', () => {
 });
 
 describe('a Proxmox VM with a new UUID', () => {
-  it('a Proxmox VM whose UUID has changed gets no address for its MAC while one of its snapshots has the old UUID', async (t) => {
+  it('a Proxmox VM with a new UUID cannot take over its former address until the snapshot with its old UUID is deleted', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(100, `${configOf({ uuid: 2 })}\n[before]\n${configOf()}`);
     await pve1.pass();

@@ -148,7 +148,7 @@ describe('a Proxmox node without the service', () => {
     });
   }
 
-  it("a Proxmox VM's failover during a service outage keeps a copy of the VM from starting on the original node", async (t) => {
+  it('after a Proxmox VM fails over during a service outage, its original node refuses to start a copy with the same UUID', async (t) => {
     const { pve1, pve2, fail, place } = await startCluster(t);
     await fail();
     await pve2.start();
@@ -189,7 +189,7 @@ describe('a Proxmox node without the service', () => {
     await assert.rejects(pve2.start(), NEEDS_SERVICE);
   });
 
-  it("a Proxmox VM does not fail over if its original node removes the VM's failover file at the last moment", async (t) => {
+  it("a Proxmox VM's offline failover is aborted if the original node withdraws the VM's addresses from /etc/pve at the same moment", async (t) => {
     const { pve2, fail } = await startCluster(t);
     await fail();
     const { shared } = pve2.root.files;
@@ -213,7 +213,7 @@ describe('a Proxmox VM with a restored copy', () => {
     assert.deepEqual([(await admin.vms.get(UUID)).host, await pve2.has('claim')], ['pve2', false]);
   });
 
-  it("after a Proxmox VM has moved, its former node keeps a copy of the VM from starting from the agent's outdated cache", async (t) => {
+  it('after a Proxmox VM has moved, its former node refuses to start a copy with the same UUID, even while cut off from the service', async (t) => {
     const { pve1, pve2, place } = await startCluster(t);
     pve1.root.stop(100);
     await pve1.restart('cutOff');
@@ -331,7 +331,7 @@ describe('an offered address', () => {
     await takeAddress();
   });
 
-  it("the advised host declare-dead frees a deleted Proxmox VM's address if the node that it failed over to is off for good", async (t) => {
+  it('if a deleted Proxmox VM had failed over to a node that is now off, declaring that node dead, as the agent advises, frees the address', async (t) => {
     const { app, url, pve1, pve2, admin, fail, takeAddress } = await startCluster(t);
     await fail();
     await pve2.start();

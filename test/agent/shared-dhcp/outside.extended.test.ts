@@ -38,7 +38,7 @@ async function startOffice(t: TestContext) {
 }
 
 describe('an address outside the range', () => {
-  it("port filters protect a VM's address outside ippool's range only while the guest runs if keep_dhcp is set, and otherwise always", async (t) => {
+  it("the port filter stops protecting a stopped VM's address outside ippool's range only on hosts that share the LAN with a router's DHCP", async (t) => {
     const { addHost } = await startOffice(t);
     const kept = { filter: 'enforce', keep_dhcp: true } as const;
     const hosts = [await addHost('hv1', kept), await addHost('hv2', kept), await addHost('hv3', { filter: 'enforce' })];
@@ -69,7 +69,7 @@ describe('an address outside the range', () => {
     assert.deepEqual(hv.lines('dhcp'), [`${macOf(1)},id:*,10.1.0.100`]);
   });
 
-  it("with keep_dhcp, an agent serves every address and advises an upgrade if the service does not send the network's range", () => {
+  it("beside a router's DHCP server, an agent serves all VM addresses and advises an upgrade if the service is too old to send ippool's range", () => {
     const segment = new Segment({ keep_dhcp: true }, {}, {});
     segment.setNetworks({ networks: [{ cidr: OFFICE.cidr, gateway: null }], problems: [] });
     const entry = { vrf: 'default', ip: '10.1.0.37', mac: macOf(1) };
@@ -80,7 +80,7 @@ describe('an address outside the range', () => {
 });
 
 describe('doctor and keep_dhcp', () => {
-  it('doctor names the remaining steps for keep_dhcp on Open vSwitch', async () => {
+  it("doctor explains that keep_dhcp (running beside a router's DHCP server) cannot work on Open vSwitch, and lists the alternatives", async () => {
     const links = JSON.stringify([{ ifname: 'br0', linkinfo: { info_kind: 'openvswitch' }, addr_info: [] }]);
     const programs = { find: () => 'nft', run: async () => links };
     const [found] = await checkKeepDhcp({ bridge: 'br0', keep_dhcp: true }, undefined, programs, 'run: setup');

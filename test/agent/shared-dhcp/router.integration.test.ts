@@ -38,14 +38,14 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.equal(await site.lan.lease('laptop'), site.lan.laptopIp);
   });
 
-  it("the agent drops the router's NAK when a guest asks for its address again", async () => {
+  it("the agent drops the router's DHCPNAK when a guest requests the address that it already got from ippool", async () => {
     await site.dhclient(1, 'bound to');
     const log = await site.whileSlow('DHCPNAK', () => site.dhclient(1, 'bound to'));
     assert.match(log, /DHCPACK of 10\.1\.0\.100 from 10\.1\.0\.11/);
     assert.doesNotMatch(log, /DHCPNAK|DHCPDISCOVER/);
   });
 
-  it("the agent drops only the router's untagged DHCP replies that give or refuse a guest an address", async () => {
+  it("the agent drops the router's DHCP offers, ACKs, and NAKs for a guest's address, but passes other replies and those with a VLAN tag", async () => {
     const reply = (offered: string, options: string, more = {}) => dhcpReply(macOf(1), offered, options, more);
     const dropped = [
       ...[offerTo(1), inVlan(0, offerTo(1)), reply('10.1.0.90', ACK), reply('10.1.0.100', ACK)],
@@ -124,7 +124,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     });
   });
 
-  it('a guest does not get its out-of-range address back if a laptop leased it while the guest was off', async () => {
+  it("a guest with an address from the router's DHCP pool gets a new one if the router leased the old one to a laptop while the guest was off", async () => {
     await site.dhclient(ADOPTED, 'bound to 10.1.0.37');
     await site.lan.stopDhcp();
     await site.host.run(`sed -i /${macOf(ADOPTED)}/d /run/lan/leases`);
@@ -183,7 +183,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     await untilOffers('are dropped', 1);
   });
 
-  it('the router may answer DHCP requests while dnsmasq is down, so its own guests still start', async () => {
+  it("while dnsmasq is down, the agent stops blocking the router's DHCP offers, and guests that the router serves still start", async () => {
     await site.stopDnsmasq();
     await untilOffers('pass', 1);
     await site.hook(9, 'release', 'prepare');
@@ -191,13 +191,13 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     await untilOffers('are dropped', 1);
   });
 
-  it('the router may answer DHCP requests once the agent stops renewing its blocking rule', async () => {
+  it("after the agent is killed, its block on the router's DHCP offers expires, and a guest gets an address from the router", async () => {
     await site.stopAgent('KILL');
     await untilOffers('pass', 1);
     assert.match(await site.lease(1), /^10\.1\.0\.\d\d$/);
   });
 
-  it('without keep_dhcp, the agent removes its nftables table and serves all addresses again', async () => {
+  it("when keep_dhcp is turned off, the agent stops blocking the router's DHCP replies, and serves all VM addresses itself", async () => {
     await site.startAgent({});
     assert.equal(await site.host.run('nft list tables'), '');
     await site.host.machine.until(`grep -r ${macOf(9)},id:.,10.1.0.39 /var/lib/br0/dhcp`);

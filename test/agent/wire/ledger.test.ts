@@ -22,7 +22,7 @@ function play(ages: readonly (number | undefined)[], check: readonly Device[] = 
 }
 
 describe('the ledger of an observer', () => {
-  it('the agent reports a device that it keeps seeing on the network again every 15 minutes', () => {
+  it('while the agent keeps seeing a device on the network, it reports the device every 15 minutes', () => {
     assert.deepEqual(
       play(Array(61).fill(1)).flatMap((did, round) => (did === '' ? [] : round)),
       [0, 30, 60],
