@@ -4,7 +4,7 @@ import { describeLostQuorum } from '../../src/api/wording/lost-quorum.ts';
 import { withKnownNames } from '../../src/client/known-nodes.ts';
 
 describe('a lost quorum', () => {
-  it('the error for a lost quorum says how many of which nodes must start', () => {
+  it('the error for a lost quorum lists the missing nodes, and says how many of them must be started', () => {
     for (const [reached, total, missing, expected] of [
       [1, 2, ['b'], /Start b, or repair .* if it is off/],
       [2, 5, ['c', 'd', 'e'], /Start c, d, or e, or repair .* if all of them are off/],

@@ -9,7 +9,7 @@ import { finish } from '../../src/collections/steps.ts';
 import { parsedBody } from '../../src/http/requests/plain-body.ts';
 
 describe('the cost of odd bodies', () => {
-  it('validation does not normalize all known field names again for each unknown field', (t) => {
+  it('validating a row with many unknown fields takes only a few case conversions for each field', (t) => {
     const check = rowChecker('allocation row', AllocationRow, NetworkAllocation);
     const row = (count: number) => ({
       vm_id: 'a',

@@ -29,7 +29,7 @@ describe('the loss of a node', () => {
       assert.deepEqual([describeSurvival(survival), survival.isPair === true], [text, states === 'uu']);
     });
 
-  it('a cluster does not claim to survive the loss of a node if broken links would then prevent a quorum', () => {
+  it('the cluster status does not claim to survive a node failure if the remaining nodes could not reach each other to form a quorum', () => {
     const withCut = (states: string) => {
       const cluster = clusterOf(states);
       cluster.members[1].cannot_reach = ['hv3'];

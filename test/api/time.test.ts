@@ -19,7 +19,8 @@ describe('parseTime', () => {
     ['2028-02-29', Date.UTC(2028, 1, 29)],
     ['9999-12-31T23:59:59.999Z', 253_402_300_799_999],
   ];
-  for (const [text, at] of times) it(`parseTime reads ${text}`, () => assert.equal(parseTime(text), at));
+  for (const [text, at] of times)
+    it(`the timestamp ${text} is parsed to the correct instant`, () => assert.equal(parseTime(text), at));
 
   const problems: readonly (readonly [text: string, message: RegExp])[] = [
     ['2026-02-30', /2026-02-30 does not exist/],
@@ -66,7 +67,7 @@ describe('parseRelativeTime', () => {
     ['2026-01-31T13:00:00Z', 1, 1],
   ];
   for (const [text, past, future] of times) {
-    it(`parseRelativeTime reads ${text}`, () => {
+    it(`the relative time "${text}" is parsed correctly, whether a past or a future time is expected`, () => {
       const found = [parseRelativeTime(text, NOON, 'past'), parseRelativeTime(text, NOON, 'future')];
       assert.deepEqual(found, [NOON + past * HOUR, NOON + future * HOUR]);
     });
