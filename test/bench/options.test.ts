@@ -30,7 +30,7 @@ describe('bench options', () => {
 
   it('the benchmark sets no default connection count', () => assert.equal(parsed('').connections, undefined));
 
-  it('the benchmark measures the start of a cluster at two sizes, unless a size is given', () => {
+  it('the cluster startup benchmark uses 200,000 and 1,000,000 allocations, unless --allocations is given', () => {
     assert.deepEqual([parsed('').held, parsed('--allocations 500').held], [[200_000, 1_000_000], [500]]);
   });
 

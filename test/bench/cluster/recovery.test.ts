@@ -15,7 +15,7 @@ describe('bench.longestGap', () => {
     ['allows for acknowledgements at both ends of the period', [100, 140, 200], 60],
   ];
   for (const [what, acknowledged, expected] of table) {
-    it(`the benchmark's longest gap between acknowledgements ${what}`, () =>
+    it(`the longest pause between acknowledged requests in a benchmark period ${what}`, () =>
       assert.equal(longestGap(acknowledged, 100, 200), expected));
   }
 });

@@ -19,7 +19,7 @@ describe('bench.Answers', () => {
     assert.deepEqual(figures(reported(['.2', 'a'], ['.2', 'a'], ['.2', 'a'])), { count: 1, duplicates: 0, moved: 0 });
   });
 
-  it("the benchmark's response check counts an address that two owners got", () => {
+  it('the cluster benchmark counts a duplicate if two owners were given the same address', () => {
     assert.deepEqual(figures(reported(['.2', 'a'], ['.2', 'b'])), { count: 2, duplicates: 1, moved: 0 });
   });
 
@@ -37,7 +37,7 @@ describe('bench.Answers', () => {
     assert.equal(reported(['.2', 'a'], ['.3', 'a'], ['.3', 'b']).duplicates, 1);
   });
 
-  it("the benchmark counts both a move and a duplicate if an owner's second address belongs to another owner", () => {
+  it("if an owner is later given another owner's address, the cluster benchmark counts both an address change and a duplicate", () => {
     assert.deepEqual(figures(reported(['.2', 'a'], ['.3', 'b'], ['.2', 'b'])), { count: 2, duplicates: 1, moved: 1 });
   });
 

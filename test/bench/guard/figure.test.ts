@@ -29,7 +29,7 @@ const VERDICTS: readonly [string, readonly Attempt[], number, boolean, number][]
 
 describe('bench.guard', () => {
   for (const [what, attempts, made, within, ratio] of VERDICTS) {
-    it(`a benchmark's check against a cost limit ${what}`, async () => {
+    it(`the performance regression check, which limits the ratio of a cost to its baseline, ${what}`, async () => {
       const result = await after(...attempts);
       assert.equal(result.made, made);
       assert.deepEqual(result.figures.map(isWithin), [within]);
@@ -37,7 +37,7 @@ describe('bench.guard', () => {
     });
   }
 
-  it('a benchmark measures again while any cost is above its limit, and judges each cost separately', async () => {
+  it('the performance regression check repeats its measurements while any is above its limit, and passes or fails each separately', async () => {
     const disturbed = [
       [1.6, 1],
       [4, 1],

@@ -78,7 +78,7 @@ describe('plot.draw', () => {
     assert.equal(floor - Number(high), 4 * (floor - Number(low))); // 100 and 25
   });
 
-  it('a plot puts equal factors at equal distances on logarithmic axes', () => {
+  it('a benchmark plot with logarithmic axes spaces points evenly if their values grow by a constant factor', () => {
     const [first, second, third] = elements(draw(LINES), 'circle').map(({ cx, cy }) => [Number(cx), Number(cy)]);
     for (const i of [0, 1]) {
       const steps = [second![i]! - first![i]!, third![i]! - second![i]!];
