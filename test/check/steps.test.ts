@@ -68,7 +68,7 @@ describe('the tests of npm run check', () => {
     });
   }
 
-  it('npm run check runs an extended test if it has changed, or if its folder has no quick test', (t) => {
+  it('npm run check runs a slow (.extended) test file only if that file has changed, or if the affected folder has no quick tests', (t) => {
     const files = ['test/a/x.test.ts', 'test/a/y.extended.test.ts', 'test/b/z.extended.test.ts'];
     const { root } = makeRepository(t, Object.fromEntries(files.map((file) => [file, ''])));
     assert.deepEqual(quickTestsOf(root, ['src/a/x.ts', 'src/b/z.ts']), [files[0], files[2]]);
