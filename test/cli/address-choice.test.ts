@@ -163,7 +163,7 @@ describe('a reservation that does not take effect by itself', () => {
 describe('an address that is entered for a MAC without a VM', () => {
   const ENTER = `allocate --ip 10.0.1.50 --mac ${MAC} --hostname alder`;
 
-  it('if an address was manually recorded for a MAC, allocating another address for that MAC prints a command that switches the VM to the first', async (t) => {
+  it('if a VM gets a new address although its MAC has a manually recorded one, a warning gives the command to switch to the recorded address', async (t) => {
     const { allocate, follow, listed } = await start(t, [ENTER]);
     await follow((await allocate({ vm_id: 'alder', mac: MAC })).warning);
     assert.deepEqual(await listed('alder'), ['10.0.1.50']);
@@ -205,7 +205,7 @@ describe('the wish for a MAC', () => {
 });
 
 describe('an address with a prefix length', () => {
-  it('an address given with a prefix length gets the advice to omit the length', async (t) => {
+  it('the CLI and the API advise omitting the prefix length if an address is given as 10.0.1.50/24', async (t) => {
     const { attempt, allocate } = await start(t, ['allocate --vm birch']);
     const expected = /prefix length: omit it, and write 10.0.1.50\b/;
     for (const line of [

@@ -146,7 +146,7 @@ describe('the advice in messages', () => {
     );
   });
 
-  it('the scan of error messages for advice detects invalid commands, destructive commands, and flags without a command', () => {
+  it('the checker for commands suggested in error messages detects invalid commands, destructive commands, and flags without a command', () => {
     for (const line of [
       'ippool serve --gateway-on-link',
       'ippool network grow a',

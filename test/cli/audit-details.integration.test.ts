@@ -5,7 +5,7 @@ import { startServer } from '../support/server.ts';
 import { ippool } from './in-process.ts';
 
 describe('ippool audit in a pipe', () => {
-  it('in a pipe, ippool audit names the changed fields of a network only with --json', async (t) => {
+  it('ippool audit lists which fields of a network changed in its JSON output, but not in its piped text output', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const { networks } = new Client({ server: server.url });

@@ -29,7 +29,7 @@ describe('ippool serve --cluster', () => {
     }
   });
 
-  it('serve --cluster names an invalid go-ipam environment variable', async () => {
+  it("the server exits with 2 and shows the value if go-ipam's IPAM_CLUSTER_MODE or IPAM_CONFIG_FILE variable is invalid", async () => {
     const start = (env: Record<string, string>) => runCli(['server', '--port', '0'], { cwd, env });
     const missing = await start({ IPAM_CLUSTER_MODE: '1', IPAM_CONFIG_FILE: 'nowhere.json' });
     assert.deepEqual([missing.code, /nowhere\.json/.test(missing.stderr)], [2, true], missing.stderr);

@@ -43,14 +43,14 @@ describe('a first guess', () => {
   });
 
   describe('with a name', () => {
-    it('shows a VM or a device', async () => {
+    it('ippool show finds a VM by its host name, alias, or ID, and a device by its host name', async () => {
       for (const name of ['web1', 'www', uuid(1)])
         assert.equal(await output(`show ${name}`), await output(`vm show ${uuid(1)}`));
       assert.equal(await output('show web1 -n lan'), await output('show 10.1.0.11'));
       assert.equal(await output('show printer'), await output('show 10.1.0.9'));
     });
 
-    it('edits and renews the only address of a VM, and refuses to choose among several', async () => {
+    it('allocation edit and renew accept the host name of a VM with one address, and edit refuses to choose among several addresses', async () => {
       await declare(2, 'db1.vm.test');
       assert.match(await output('allocation edit db1.vm.test -d Shop'), /^10\.1\.0\.12 updated/);
       assert.match(await output('renew db1.vm.test --ttl 1d'), /^10\.1\.0\.12 renewed/);
@@ -59,7 +59,7 @@ describe('a first guess', () => {
       assert.match(await output('allocation edit db1.vm.test -n default -d Backup'), /^10\.50\.0\.99 updated/);
     });
 
-    it("changes an address, but not through a deleted VM's ID", async () => {
+    it('vm set changes the address of a VM given by its host name, unless that name is also the ID of a deleted VM', async () => {
       await declare(3, 'mail');
       await output('vm set mail --ip 10.1.0.33 --replace');
       await output('vm set mail -n lan --ip 10.1.0.34 --replace --hostname mail');
@@ -72,7 +72,7 @@ describe('a first guess', () => {
       assert.deepEqual(await addressesOf(uuid(3)), ['10.1.0.34']);
     });
 
-    it('releases nothing in a script, and prints the line that does', async () => {
+    it('in a script, release and vm delete change nothing if given a host name, and print the exact command to run instead', async () => {
       for (const guess of ['release gone', 'release --vm gone', 'vm delete gone']) {
         await declare(4, 'gone');
         await output(await lineFor(guess));
@@ -83,7 +83,7 @@ describe('a first guess', () => {
       assert.match(await output('address 10.1.0.8'), /is free/);
     });
 
-    it("takes a floating address's name as that address, and not as the VM that holds it", async () => {
+    it('the CLI resolves the host name of a floating address to that address, not to the VM that currently has it', async () => {
       await declare(7, 'lb1');
       await output(`allocate -n lan --vm ${uuid(7)} --ip 10.1.0.80 --nic vip --floating --hostname vip`);
       const changes = ['--ip 10.1.0.81 --replace', '-n lan --ip 10.1.0.81 --replace', '--hostname lb2', '--aliases a'];
@@ -98,7 +98,7 @@ describe('a first guess', () => {
       assert.deepEqual(await addressesOf('lb1'), ['10.1.0.17']);
     });
 
-    it('takes the name of a VM whose other address has a name of its own', async () => {
+    it("the CLI resolves a VM's host name to the whole VM, and the separate host name of its second address to that address only", async () => {
       await declare(8, 'nas');
       await output(`allocate --vm ${uuid(8)} --ip 10.50.0.98 --hostname nas-backup`);
       await output('vm set nas --ip 10.1.0.38 --replace');
@@ -107,7 +107,7 @@ describe('a first guess', () => {
       assert.deepEqual(await addressesOf('nas'), ['10.1.0.38']);
     });
 
-    it('confirms a renumbering', async () => {
+    it("renumber confirm accepts a VM's host name in place of its ID", async () => {
       await output('network add 10.8.0.0/24 --name old --gateway first');
       await output('network add 10.9.0.0/24 --name new --gateway first');
       await output(`allocate -n old --vm ${uuid(5)} --hostname mover`);
@@ -116,7 +116,7 @@ describe('a first guess', () => {
       assert.deepEqual(await addressesOf(uuid(5)), ['10.9.0.2']);
     });
 
-    it('finds the history, which a terminal shows with names and a pipe with IDs', async () => {
+    it("ippool history accepts a VM's host name, and identifies VMs by name in a terminal but by ID in a pipe", async () => {
       assert.equal(await output('history web1'), await output(`history --vm ${uuid(1)}`));
       assert.equal((await run('history nobody')).code, 2);
       assert.match(await onTerminal('history 10.1.0.11'), / Name +From .*\n.* web1\/eth0 /);
@@ -129,13 +129,13 @@ describe('a first guess', () => {
   });
 
   describe('without a flag', () => {
-    it('allocates to a VM, and returns the same address again', async () => {
+    it('"ippool allocate NAME" allocates an address to the VM of that name, and returns the same address when repeated', async () => {
       const ip = await output('allocate app1 -q');
       for (const line of ['allocate app1 -q', 'allocate --vm app1 -q']) assert.equal(await output(line), ip);
       for (const flag of ['--vm app2', '--from vms.csv']) assert.equal((await run(`allocate app1 ${flag}`)).code, 2);
     });
 
-    it("does not turn an address, a network, or another VM's name into a VM", async () => {
+    it("if its argument is an address, a network, or a VM's host name, ippool allocate suggests the right command instead of creating a VM", async () => {
       await declare(6, 'wiki', ' --aliases docs');
       const owners = {
         'allocate 10.1.0.50': ['10.1.0.50', null],
@@ -153,7 +153,7 @@ describe('a first guess', () => {
       assert.equal((await run('allocate 10.1.0.500')).code, 2);
     });
 
-    it('lists a network, and its free ranges', async () => {
+    it('"ippool list NETWORK" lists the network\'s allocations, or its free ranges with --free', async () => {
       await output('network add 10.2.0.0/28 --name staging --gateway first --exclude 10.2.0.14');
       await output('allocate app4 -n staging --ip 10.2.0.3');
       await output('reserve 10.2.0.8');
@@ -196,7 +196,7 @@ describe('a first guess', () => {
       'address web1': 'vm show web1',
     };
     for (const [guess, line] of Object.entries(lines))
-      it(`leads from ${guess} to a line that works`, async () => {
+      it(`the incorrect command "ippool ${guess}" fails and suggests a command that works`, async () => {
         assert.equal(await lineFor(guess), line);
         await output(line);
       });
@@ -208,7 +208,7 @@ describe('a first guess', () => {
       assert.equal((await json<{ cidr: string }>('network show small')).cidr, '10.91.0.0/23');
     });
 
-    it('every known first guess is answered with a line that the parser accepts', async () => {
+    it('for each common command mistake that the CLI recognizes, it suggests a syntactically valid command', async () => {
       const values: Record<string, string> = { IP: '10.1.0.7', RANGE: '10.1.0.7', CIDR: '10.6.0.0/24', FILE: 'a.csv' };
       const filled = (line: string) => line.replaceAll(/[A-Z]+/g, (word) => values[word] ?? word.toLowerCase() + '1');
       for (const [names, operands, ...meant] of GUESSES) {
@@ -222,19 +222,19 @@ describe('a first guess', () => {
       }
     });
 
-    it('gets no line to paste if that would drop a flag, and never shows the token', async () => {
+    it('a "did you mean" suggestion uses placeholders if the real values would reveal a token or run the command without --dry-run', async () => {
       assert.equal(await lineFor('vm release web1 --dry-run'), 'vm delete VM');
       assert.equal(await lineFor('free --token s3cret'), 'list --free --token=TOKEN');
       assert.equal(await lineFor('vm rename web1 a;b'), "vm set web1 --hostname 'a;b'");
     });
 
-    it("gets the command's first example otherwise", async () => {
+    it('the CLI answers an unexpected argument with a usage example, and a wrong flag with the flag that was probably meant', async () => {
       assert.match((await run('vm show a b')).stderr, /Unexpected argument b: .*Example: ippool vm show web1\n$/);
       assert.match((await run('allocate --name a')).stderr, /Did you mean --hostname\?/);
       assert.match((await run('allocate a --interface eth1')).stderr, /Did you mean --nic\?/);
     });
 
-    it('vm move with --network explains how a VM changes its network, with a preview that changes nothing', async () => {
+    it('vm move rejects --network, and suggests a command that previews moving the VM to another network', async () => {
       const { code, stderr } = await run('vm move web1 --network lab');
       const line = /with: ippool (.*)\n$/.exec(stderr)?.[1] ?? assert.fail(stderr);
       const before = await addressesOf(uuid(1));
@@ -245,7 +245,7 @@ describe('a first guess', () => {
 
   describe('in a network without a gateway', () => {
     for (const [at, line] of ['allocate vmN', 'vm set vmN', 'allocate --from vms.csv'].entries())
-      it(`${line} keeps the first address, and warns with the lines that give it to the router`, async () => {
+      it(`in a network without a gateway, "ippool ${line}" allocates the first address, and warns that a router may need it`, async () => {
         writeFileSync(join(dir, 'vms.csv'), `vm_id\nvm${at}\n`);
         await output(`network add 10.2${at}.0.0/24 --name bare${at}`);
         const allocate = `${line.replace('N', String(at))} -n bare${at}`;
@@ -257,14 +257,14 @@ describe('a first guess', () => {
         assert.deepEqual(await addressesOf(`vm${at}`), [`10.2${at}.0.2`]);
       });
 
-    it('does not warn of an address that was asked for, or of a later one', async () => {
+    it('in a network without a gateway, allocate prints no warning if the first address is requested explicitly, or for later addresses', async () => {
       await output('network add 10.30.0.0/24 --name routed');
       const quiet = (ip: string) => ({ code: 0, stdout: `${ip}\n`, stderr: '' });
       assert.deepEqual(await run('allocate router -n routed --ip 10.30.0.1 -q'), quiet('10.30.0.1'));
       assert.deepEqual(await run('allocate guest -n routed -q'), quiet('10.30.0.2'));
     });
 
-    it('is never the result of an example in the help', () => {
+    it('every help example for network add and network carve includes --gateway', () => {
       const examples = COMMANDS.flatMap(({ examples = [] }) => examples);
       assert.deepEqual(
         examples.filter((line) => /^network (?:add|carve) (?!.*--gateway)/.test(line)),
@@ -296,7 +296,7 @@ describe('an ID that two tenants use', () => {
   });
 
   for (const role of ['admin', 'operator'] as const) {
-    it(`does not lead an ${role} from one tenant's name to the other's VM`, async () => {
+    it(`if two tenants use the same VM ID, an ${role} cannot change one tenant's VM through the host name of the other tenant's VM`, async () => {
       for (const name of ['ours', 'mine'])
         for (const line of [
           `release ${name} -n acme`,
@@ -311,7 +311,7 @@ describe('an ID that two tenants use', () => {
         }
     });
 
-    it(`offers an ${role} only the release of the address with the name`, async () => {
+    it(`if two tenants use the same VM ID, "release HOSTNAME" advises an ${role} to release only the address with that host name`, async () => {
       for (const [name, ip] of Object.entries({ ours: '10.1.0.2', theirs: '10.7.0.2', mine: '10.1.0.3' })) {
         const { id } = JSON.parse((await runAs(role, `show ${ip} --json`)).stdout) as NetworkAllocation;
         const { stderr } = await runAs(role, `release ${name}`);

@@ -78,7 +78,7 @@ describe('the table of commands', () => {
 });
 
 describe('ippool help', () => {
-  it('help begins with what ippool is, three flags, and one example, in 50 lines of 80 columns', async () => {
+  it('the main help page begins with a summary, the three basic flags, and an example, and fits into 50 lines of 80 columns', async () => {
     const text = await output('--help');
     const lines = text.trimEnd().split('\n');
     assert.ok(lines.length <= 50, `${lines.length} lines`);
@@ -180,7 +180,7 @@ describe('the help of every command', () => {
     }
   });
 
-  it('help names every flag and its short form; --all, the man page, and completion describe them', async () => {
+  it('every flag of a command appears in its --help, its --help --all, the man page, and shell completion', async () => {
     const manual = (await ippool(['man'])).stdout.replaceAll('\\-', '-');
     const sections = manual.split(/^\.S[SH] /m);
     const common = sections.find((section) => section.startsWith('OPTIONS\n'));

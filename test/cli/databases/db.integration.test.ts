@@ -35,7 +35,7 @@ describe('ippool db', { skip: missingPostgres() }, () => {
     assert.equal((await db('one', 'check')).code, 0);
   });
 
-  it('ippool db check refuses the tables of a later version, and those of another build until db stamp accepts them', async () => {
+  it('ippool db check refuses a newer database schema, and refuses a schema with a different checksum until ippool db stamp is run', async () => {
     await db('two', 'migrate');
     await postgres.sql(`UPDATE two.schema_info SET checksum = 'x'`);
     assert.equal((await db('two', 'check')).code, 78);

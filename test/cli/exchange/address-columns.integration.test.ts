@@ -37,7 +37,7 @@ describe('ippool import of a subnet plan', () => {
     });
   }
 
-  it('import adds a network without its address range if the range is invalid, and makes a network that contains others a container', async (t) => {
+  it('import still adds a subnet as a network or container if the address range in its row is invalid', async (t) => {
     const site = await startSite(t);
     const rows = ['10.7.0.0/16,10.7.0.1-255.254', '10.7.1.0/24,tbd', '10.7.2.0/24,10.7.3.1-9'];
     assert.match(await site.import(['Subnet,IP Range', ...rows].join('\n')), /line 3: without "tbd"/);
@@ -94,7 +94,7 @@ describe('ippool import of a subnet plan', () => {
     assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24', '10.8.0.0/24 10.8.0.10-10.8.0.200']);
   });
 
-  it("import treats a small range as addresses in use, and suggests the --map that makes it the network's allocation range", async (t) => {
+  it("import treats a small IP range in a subnet's row as addresses in use, and suggests a --map option to allocate from that range instead", async (t) => {
     const site = await startSite(t);
     const text = 'Network,IP Range\n10.6.0.0/24,10.6.0.10-19';
     assert.match(await site.import(text, '--dry-run'), /counts as in use.*--map 'IP Range=ranges'/);
@@ -135,7 +135,7 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.held(), ['10.6.0.5', '10.6.0.6']);
   });
 
-  it('import gives an address to the row that has it as main address, although an earlier row lists it as secondary', async (t) => {
+  it("if one row lists an address as secondary and a later row as primary, import assigns the address to the later row's VM", async (t) => {
     const site = await startSite(t);
     await site.import('ip,vm_id,Secondary IP\n10.6.0.5,fir,10.6.0.6\n10.6.0.6,oak,10.6.0.5\n10.6.0.7,ash,10.6.0.8');
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak', '10.6.0.7 ash', '10.6.0.8']);

@@ -97,7 +97,7 @@ describe("ippool import of NetBox's files", () => {
     );
   });
 
-  it("a NetBox import reports that it turned a row's VRF into a tag, but reports no conversions for rows that it skips", async () => {
+  it('a NetBox import reports changes to imported rows, such as a VRF turned into a tag, but not changes to skipped rows', async () => {
     const rows = ['address,vrf,tenant', '10.60.0.31/24,elsewhere,', '10.60.0.1/24,,R&D'];
     const { stdout } = await run('vrf.csv', rows.join('\n'), '--dry-run');
     assert.match(stdout, /^allocations +0 +1 +1 +0\nChanged line 2: .*vrf:elsewhere.*\nLeft out line 3: .*\nWould/m);

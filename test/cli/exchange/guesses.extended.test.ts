@@ -141,7 +141,7 @@ describe('ippool import of a list of machines', () => {
     assert.deepEqual([await site().added('name', 'vlan'), await site().all()], [added, []]);
   });
 
-  it('import takes a VM ID literally, even "none" or a repeated one, if the column is mapped with --map or comes from ippool\'s export', async () => {
+  it('import uses VM IDs as written, even "none" or a duplicate, if --map selects their column or the file is an ippool export', async () => {
     await site().import(`VM,IP\nnone,${C}`, '--map', 'VM=vm_id');
     await site().import(contentOf('01-same-name.csv'), '--map', 'VM=vm_id');
     const held = [`${A} debian debian kvm1`, `${B} debian eth1 debian kvm2`, `${C} none none`];

@@ -157,7 +157,7 @@ describe('ippool import of an inventory', () => {
     assert.deepEqual(await site.all(), BOTH);
   });
 
-  it('import joins the sheets of RVTools, and distinguishes VMs with the same name', async (t) => {
+  it('import combines the vInfo and vNetwork sheets of a VMware RVTools export, and keeps VMs with the same name separate', async (t) => {
     const site = await start(t);
     const vInfo = `VM;Primary IP Address;DNS Name;VM ID\nweb;${A};localhost;vm-1\nweb;${B};;vm-2\ndb;${C};;vm-3`;
     const nics = [

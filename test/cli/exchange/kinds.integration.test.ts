@@ -46,14 +46,14 @@ describe('ippool import reads', () => {
     );
   });
 
-  it('import reads a table as a table even if it resembles an inventory or a dnsmasq file', async (t) => {
+  it('import recognizes a CSV or TSV table even if its text resembles an inventory or a dnsmasq file', async (t) => {
     const site = await startSite(t);
     await site.import('Servers\nip\tlabels\tvm_id\n10.6.0.5\tenv=prod\tfir');
     await site.import('// vm,ip\noak,10.6.0.6');
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak']);
   });
 
-  it("import reads Kea's names and values that have spaces around them", async (t) => {
+  it('import ignores spaces around option names and values in a Kea DHCP configuration', async (t) => {
     const site = await startSite(t);
     const options = [{ name: ' routers ', space: 'dhcp4 ', data: ' 10.7.0.1' }];
     await site.import(JSON.stringify({ Dhcp4: { 'option-data': options, subnet4: [{ subnet: ' 10.7.0.0/24 ' }] } }));

@@ -37,13 +37,13 @@ describe('ippool import of columns that other programs use differently', () => {
     assert.deepEqual(await site.added('kind'), ['10.7.0.0/24 network']);
   });
 
-  it('import reads the abbreviated end of an IPv6 range as the last group', async (t) => {
+  it('import reads the abbreviated IPv6 range fd00::1a-20 as fd00::1a to fd00::20', async (t) => {
     const site = await startSite(t);
     await site.import('Lab fd00::/64\nip\nfd00::1a-20\nfd00::a0-af');
     assert.deepEqual(await site.held('end_ip'), ['fd00::1a fd00::20', 'fd00::a0 fd00::af']);
   });
 
-  it('allocate --from allocates an address for a row that has network-like columns, such as a description and a VLAN', async (t) => {
+  it('allocate --from treats a row with only a network, a description, and a VLAN as an address request, not as a network definition', async (t) => {
     const site = await startSite(t);
     const { code } = await site.run('allocate', '--from', site.write('network,description,vlan\ndefault,VIP,6'));
     assert.deepEqual([code, await site.held('description')], [0, ['10.6.0.2 VIP']]);

@@ -48,7 +48,7 @@ describe('aliases and PTR names', () => {
 });
 
 describe('a column with the name of a newer setting of networks, or a similar name', () => {
-  it('import warns instead of failing if a column such as boot_server has a value that is invalid for that network setting', async (t) => {
+  it('import skips an invalid network setting, such as a bad boot_server, with a warning instead of failing', async (t) => {
     const site = await startSite(t);
     const output = await site.import('kind,cidr,ntp_server,boot_server\nnetwork,10.77.0.0/24,10.0.0.1,tftp.test');
     assert.match(output, /ntp_server/);

@@ -52,7 +52,7 @@ it('networks and containers are the same after an export to CSV and an import in
   await assert.rejects(other.run('import', 'c.csv'), /vlan is invalid/);
 });
 
-it("import adds a sheet's network although a 0.0.0.0/0 network of single addresses in another VRF covers it", async (t) => {
+it("import creates the /24 network for a row's address even if another VRF has a point-to-point 0.0.0.0/0 network", async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-networks-'));
   t.after(() => rmSync(dir, { recursive: true }));
   const server = await startService({ memory: true });

@@ -27,7 +27,7 @@ async function gatewayOf({ client }: Site, cidr: string, vrf = 'default') {
 describe('a sheet that lists the router', () => {
   const SHEET = 'IP Address,Netmask,Name,Notes\n10.7.0.1,/24,firewall,Rack 1\n10.7.0.5,/24,printer,';
 
-  it('the import prints commands that make the router the gateway and keep its name', async (t) => {
+  it("if a spreadsheet lists a router, import prints commands that make the router's address the gateway and keep its name", async (t) => {
     const site = await startSite(t);
     await follow(site, await site.import(SHEET));
     assert.deepEqual(await gatewayOf(site, '10.7.0.0/24'), ['10.7.0.1', 'firewall: Rack 1']);
@@ -35,7 +35,7 @@ describe('a sheet that lists the router', () => {
     assert.deepEqual(await site.held('hostname'), ['10.7.0.5 printer']);
   });
 
-  it('a refused gateway prints the same commands, with the router name quoted for the shell', async (t) => {
+  it('network update refuses an allocated address as the gateway, and prints correctly shell-quoted commands to convert it', async (t) => {
     const site = await startSite(t);
     const name = `--it's $(echo x) && "fw"`;
     const { id: network } = await site.client.networks.add({ cidr: '10.7.0.0/24', cooldown_seconds: 600 });
@@ -46,7 +46,7 @@ describe('a sheet that lists the router', () => {
     assert.deepEqual(await gatewayOf(site, '10.7.0.0/24'), ['10.7.0.1', `${name}: ${'é'.repeat(250)}`.slice(0, 256)]);
   });
 
-  it('the import recognizes a router that is a VM at the last address, and spares another VRF', async (t) => {
+  it("import suggests a router VM at a subnet's last address as the gateway, with commands that leave other VRFs untouched", async (t) => {
     const site = await startSite(t);
     const { id: network } = await site.client.networks.add({ cidr: '10.7.0.0/24', vrf: 'blue' });
     await site.client.allocations.create({ network, ip: '10.7.0.254', vm_id: 'other' });
@@ -57,7 +57,7 @@ describe('a sheet that lists the router', () => {
     assert.notEqual(next.ip, '10.7.0.254');
   });
 
-  it('the import prints the commands if an existing network has another gateway than the file', async (t) => {
+  it("import prints commands to change an existing network's gateway if the file specifies a different gateway", async (t) => {
     const site = await startSite(t);
     await follow(site, await site.import('IP,Name,Gateway\n10.6.0.9,edge,10.6.0.9\n10.6.0.10,nas,10.6.0.9'));
     assert.deepEqual(await gatewayOf(site, '10.6.0.0/24'), ['10.6.0.9', 'edge']);
@@ -82,7 +82,7 @@ describe('a sheet that lists the router', () => {
     });
   }
 
-  it('the import advises no release after a dry run, or if another row stops it', async (t) => {
+  it("import does not advise releasing the router's address after a dry run or a failed import", async (t) => {
     const site = await startSite(t);
     const sheet = 'ip,netmask,vm_id\n10.7.0.1,/24,fw';
     const refused = await site.tryImport(`${sheet}\n10.7.0.5,/24,a\n10.7.0.5,/24,b`, '--strict');
@@ -93,7 +93,7 @@ describe('a sheet that lists the router', () => {
     }
   });
 
-  it('no command is printed that releases an ordinary VM or a range', async (t) => {
+  it('advice on setting a gateway includes no release command for an imported address range or a VM that is not a router', async (t) => {
     const site = await startSite(t);
     const output = await site.import('ip,netmask,vm_id\n10.7.0.1,/24,web1\n10.8.0.1-10.8.0.4,/24,');
     assert.match(output, /no gateway for the new network 10.7.0.0\/24/);
@@ -105,7 +105,7 @@ describe('a sheet that lists the router', () => {
 });
 
 describe('a column of VLANs beside addresses', () => {
-  it('the import gives each new network the VLAN on which its rows agree', async (t) => {
+  it("import sets a new network's VLAN if all of the network's rows that specify a VLAN agree", async (t) => {
     const site = await startSite(t);
     const cells = ['7', 'VLAN 7', '', '7.0', '7 - Office', 'Office (7)', '-', 'n/a'];
     const rows = cells.map((cell, at) => `10.7.0.${at + 10},/24,a${at},${cell},`);
@@ -114,20 +114,20 @@ describe('a column of VLANs beside addresses', () => {
     assert.doesNotMatch(output, /vlan/i);
   });
 
-  it('a column mapped to vlan applies to networks from headings and from --add-network', async (t) => {
+  it("import applies the VLAN column chosen with --map to networks created from a sheet's section headings or by --add-network", async (t) => {
     const site = await startSite(t);
     const sheet = 'IP,Name,Segment\n10.8.0.5,b,8\nOffice 10.7.0.0/24,,7\n10.7.0.5,a,7';
     await site.import(sheet, '--map', 'Segment=vlan', '--add-network', '10.8.0.0/24');
     assert.deepEqual(await site.added('vlan'), ['10.7.0.0/24 7', '10.8.0.0/24 8']);
   });
 
-  it('keeps the VLANs of two VRFs apart', async (t) => {
+  it('import keeps a separate VLAN for each of two networks that have the same CIDR in different VRFs', async (t) => {
     const site = await startSite(t);
     await site.import('ip,netmask,vrf,VLAN ID\n10.7.0.5,/24,red,1\n10.7.0.5,/24,blue,2');
     assert.deepEqual(await site.added('vrf', 'vlan'), ['10.7.0.0/24 blue 2', '10.7.0.0/24 red 1']);
   });
 
-  it('imports the addresses without a VLAN if the rows disagree or the VLAN is invalid', async (t) => {
+  it('import adds the addresses but sets no VLAN on their network if the rows have conflicting or invalid VLANs', async (t) => {
     const site = await startSite(t);
     const rows = ['10.7.0.5,/24,7', '10.7.0.6,/24,70', '10.8.0.5,/24,4095', '10.9.0.5,/24,"10, 20"'];
     const output = await site.import(['ip,netmask,vlan', ...rows].join('\n'));
@@ -140,7 +140,7 @@ describe('a column of VLANs beside addresses', () => {
     assert.equal((await site.held()).length, 4);
   });
 
-  it('leaves an existing network as it is, and prints the command that sets its VLAN', async (t) => {
+  it('import does not set the VLAN of an existing network, but prints the command to do so', async (t) => {
     const site = await startSite(t);
     const sheet = 'IP,Name,VLAN\n10.6.0.5,a,6';
     const [, line = ''] = /ippool (network update .*)/.exec(await site.import(sheet)) ?? [];
@@ -149,7 +149,7 @@ describe('a column of VLANs beside addresses', () => {
     assert.doesNotMatch(await site.import(sheet), /vlan/i);
   });
 
-  it('imports a sheet that has the heading VLAN twice, without a VLAN', async (t) => {
+  it('import ignores both VLAN columns if a sheet has the heading VLAN twice', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import('IP,Netmask,VLAN,VLAN\n10.7.0.5,/24,7,8'), /Ignored unknown columns: vlan/);
     assert.deepEqual(await site.added('vlan'), ['10.7.0.0/24']);

@@ -8,7 +8,7 @@ import { CONFIGURATIONS, SAVED } from '../../input/samples.ts';
 import { startSite } from './site.ts';
 
 describe('ippool reconcile --live', () => {
-  it('reconcile --live releases no listed VM, however the list is saved', async (t) => {
+  it("reconcile --live releases no VM that is in the list of live VMs, whatever the file's encoding or line endings", async (t) => {
     const site = await startSite(t);
     for (const vm_id of ['fir', 'oak', 'ash']) await site.client.allocations.create({ network: 'default', vm_id });
     const reconcile = (content: string | Buffer) =>

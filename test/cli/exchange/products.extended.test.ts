@@ -16,7 +16,7 @@ describe('ippool import of NetBox', () => {
     ]);
   });
 
-  it('a NetBox import keeps VRFs separate whose converted names would collide', async (t) => {
+  it('a NetBox import refuses two VRFs whose names become identical in ippool, until --rename-vrf renames one of them', async (t) => {
     const site = await startSite(t);
     const text = 'prefix,vrf\n10.7.0.0/24,Café A\n10.7.0.0/24,Cafè A';
     const { code, stderr } = await site.tryImport(text);
@@ -26,7 +26,7 @@ describe('ippool import of NetBox', () => {
     assert.deepEqual(await site.added('vrf'), ['10.7.0.0/24 Caf-A', '10.7.0.0/24 second']);
   });
 
-  it("a NetBox import takes the VM from Parent, and keeps a NIC's second address without an owner", async (t) => {
+  it("a NetBox import reads the VM from the Parent column, and imports a NIC's additional addresses without an owner", async (t) => {
     const site = await startSite(t);
     const header = 'IP Address,VRF,Status,DNS name,Interface,Parent\n';
     await site.import(`${header}10.6.0.8/24,Global,Active,,ens3,fir\n10.6.0.9/24,Global,Active,,ens3,fir`);
@@ -100,7 +100,7 @@ describe('ippool import of static hosts', () => {
     assert.deepEqual(await site.held('hostname', 'aliases'), ['10.6.0.9 fir www']);
   });
 
-  it('import names the type of a file that it cannot read', async (t) => {
+  it('import explains why it cannot read a file, such as a DHCP lease file or a malformed dhcpd configuration', async (t) => {
     const site = await startSite(t);
     for (const [text, message] of [
       ['<domain><name>fir</name></domain>', /root <domain>.*virsh net-dumpxml/],
