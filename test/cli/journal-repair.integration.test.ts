@@ -87,7 +87,7 @@ describe('ippool journal repair', () => {
     });
   }
 
-  it("journal repair --accept-loss names the damaged record that it drops and keeps the history, and allocations then wait for the agents' reports", async () => {
+  it('journal repair --accept-loss drops and names only the damaged record, and keeps all other allocations', async () => {
     const data = damaged(/"vm_id":"lost"/);
     const lost = await repair(data, '--accept-loss');
     assert.equal(lost.length, 1);
@@ -116,7 +116,7 @@ describe('ippool journal repair', () => {
     assert.deepEqual(await serving(data, vmsOf), ['edited', 'last', 'lost']);
   });
 
-  it('journal repair keeps a deleted network deleted, and unrestorable, if the record of one of its releases is lost', async () => {
+  it('journal repair keeps a deleted network from being restored if the record of an address release in that network is lost', async () => {
     const data = damaged(/"ip_released".*"vm_id":"b"/);
     assert.equal((await repair(data, '--accept-loss')).length, 1);
     const { status, body } = await serving(data, (ask) => ask('POST', '/networks/lab/restore'));

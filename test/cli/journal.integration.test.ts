@@ -115,7 +115,7 @@ describe('ippool journal', () => {
     assert.equal((await readdir(dir)).filter((name) => name.includes('.torn-')).length, 1);
   });
 
-  it('journal verify treats damage in older files as a mere note, unless the newest snapshot is damaged too', async () => {
+  it('journal verify still succeeds if an older journal file is damaged, but fails if the newest snapshot is damaged too', async () => {
     const files = [...sound.keys()].sort((a, b) => seqOf(a) - seqOf(b));
     const [older = ''] = files.filter((name) => name.startsWith('journal'));
     assert.notEqual(older, newest('journal'));

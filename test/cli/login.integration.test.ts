@@ -109,7 +109,7 @@ describe('ippool login', () => {
     assert.deepEqual(readLogin(env), former);
   });
 
-  it('login and other commands accept the address of a console page as the server URL', async () => {
+  it("login and other commands accept a web console URL, as copied from the browser's address bar, as the server URL", async () => {
     const env = newUser();
     assertEnds(
       await runCli(['login', `${service.url}/?a=b#/networks`, '--cacert', ca], { env, stdin: token }),

@@ -44,7 +44,7 @@ describe('the file of a login', () => {
 });
 
 describe("the agent's settings", () => {
-  it("only status and why, which change nothing, fall back on the agent's settings to reach the service", () => {
+  it('only the read-only commands "ippool status" and "ippool why" may use the local agent\'s settings to connect to the service', () => {
     const users = COMMANDS.filter(({ usesAgentSettings }) => usesAgentSettings).map(({ words }) => words);
     assert.deepEqual(users.sort(), ['status', 'why']);
   });

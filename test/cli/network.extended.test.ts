@@ -142,7 +142,7 @@ describe('ippool network', () => {
     );
   });
 
-  it('ippool search finds networks and allocations, and ippool address says who has an address and which are free instead', async () => {
+  it('"ippool search" finds networks and allocations, and "ippool address" shows an address\'s owner and free alternatives', async () => {
     await output('network', 'add', '10.59.0.0/24', '--name', 'finding', '--labels', 'team=web');
     await output('allocate', '-n', 'finding', '--vm', 'needle-1', '--ip', '10.59.0.7');
     assert.match(await output('search', 'team=web'), /^CIDR [^]*10\.59\.0\.0\/24 +network +finding /);

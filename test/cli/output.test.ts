@@ -70,7 +70,7 @@ describe('output.list', () => {
     assert.deepEqual(JSON.parse(await listed({ format: 'json' }, [])), []);
   });
 
-  it('a list prints exact values as CSV, and can print only names', async () => {
+  it('the CLI prints a list as CSV with the output format "csv", and as one name per line with the format "name"', async () => {
     assert.equal(await listed({ format: 'csv' }), 'name,size\na,5.0\n,12345.0\n');
     assert.equal(await listed({ format: 'name' }), 'a\n\n');
   });
@@ -103,7 +103,7 @@ describe('output.list', () => {
     assert.deepEqual([await sizes(false), await sizes(true)], [[2, 1, 0], [1, 2, 0]]); // prettier-ignore
   });
 
-  it('CLI output with a sort column and a limit of 3 keeps the first three of 9,000 rows in sort order', async () => {
+  it('the CLI sorts all 9,000 rows of a list before it applies a limit, and so keeps the right three rows', async () => {
     const many = Array.from({ length: 9000 }, (_, at) => ({ name: `vm-${(at * 7919) % 9000}`, size: 1 }));
     assert.equal(await listed({ format: 'name', sort: 'name', limit: 3 }, many), 'vm-0\nvm-1\nvm-2\n');
   });

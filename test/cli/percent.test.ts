@@ -19,7 +19,7 @@ describe('how full a network is', () => {
 });
 
 describe('a count above 2^53 in the report', () => {
-  it('a report keeps all digits of a count above 2^53, in a table and in an extra JSON field', async (t) => {
+  it('ippool report keeps every digit of an address count above 2^53, in CSV and in the JSON field total_exact', async (t) => {
     const service = await startService();
     t.after(() => service.stop());
     await new Client({ server: service.url }).networks.add({ cidr: 'fd00::/64', name: 'v6' });

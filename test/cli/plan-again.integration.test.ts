@@ -41,7 +41,7 @@ describe('a plan file is declarative', () => {
     'a container': [[box, { parent_ref: 'box', purpose: 'dmz' }], { parent_ref: 'box', purpose: 'dmz' }],
   } as const;
   for (const [what, [requirements, line]] of Object.entries(cases)) {
-    it(`applying a subnet plan with ${what} again changes nothing, and a line added to the file adds one network`, async (t) => {
+    it(`reapplying a subnet plan with ${what} adds no network, unless a requirement has been added to the file`, async (t) => {
       const { run, plan, cidrs } = await start(t);
       const file = { supernet, requirements };
       await plan(file, '--apply');

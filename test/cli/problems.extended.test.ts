@@ -216,7 +216,7 @@ describe('the problems of ippool status', () => {
   });
 
   for (const [kind, { cause, shows, vm, flags = '' }] of Object.entries(PROBLEMS)) {
-    it(`status, doctor, and why report the problem ${kind}, and the advised command ${shows ? 'explains' : 'ends'} it without harming other VMs`, async (t) => {
+    it(`the CLI reports the problem ${kind}, and suggests a command that ${shows ? 'explains' : 'ends'} the problem without harming other VMs`, async (t) => {
       const site = await start(t);
       const { run, problems, bystanders } = site;
       const before = await bystanders();
@@ -249,7 +249,7 @@ describe('the problems of ippool status', () => {
     });
   }
 
-  it('status reports no problem for a router, a laptop, or a host that allocates by script without an agent', async (t) => {
+  it('ippool status reports no problem for devices such as a router or a laptop, or for a host that allocates without an agent', async (t) => {
     const { run, see } = await start(t);
     await see({ ip: '10.9.0.1', mac: macOf(6) }, { ip: '10.9.0.77', mac: macOf(7) });
     assert.deepEqual(await run('status --check'), { code: 0, stdout: '', stderr: '' });
@@ -258,7 +258,7 @@ describe('the problems of ippool status', () => {
     assert.equal((await run('why micro')).code, 0);
   });
 
-  it('status reports a host without an agent if its name resembles the name of a host with an agent', async (t) => {
+  it("ippool status warns if a VM's host has no agent and looks like another name for a known host, such as hv1.example.com for hv1", async (t) => {
     const { run, admin } = await start(t);
     await admin.allocations.create({ network: 'lan', vm_id: 'stray', host: 'hv1.example.com' });
     for (const line of ['status --check', 'check --severity info'])
@@ -288,7 +288,7 @@ describe('the problems of ippool status', () => {
     assert.equal((await run('status --check --ignore hosts_offline,member_unhealthy')).code, 0);
   });
 
-  it('status warns about a VM that reconcile found missing over a day ago, until the VM asks for its address again', async (t) => {
+  it('ippool status warns about a VM that has been missing for over a day, and stops warning when the VM requests its address again', async (t) => {
     const site = await start(t);
     await markLeak(site);
     site.app.pass(DAY_MS + HOUR_MS);

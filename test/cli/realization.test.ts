@@ -7,7 +7,7 @@ import { served } from './served.ts';
 
 const { dir, output, run: attempt, server } = served();
 
-it('plan, network, and drift commands submit a proposal to create a cloud subnet only with --apply, and otherwise preview it', async () => {
+it('CLI commands that create a cloud subnet show a preview by default, and submit the proposal only with --apply', async () => {
   const { networks, plans } = new Client({ server: server.url });
   const run = (words: string) => output(...words.split(' '));
   await networks.add({ cidr: '10.1.2.0/24', name: 'lost', account: 'onprem:fake-1', region: 'region-1' });
@@ -65,7 +65,7 @@ it('ippool plan prints only the layout on stdout', async () => {
   assert.deepEqual([saved.stdout, applied.stdout], [layout, layout]);
 });
 
-it('without OpenID Connect, the CLI warns that nobody can approve a proposed cloud subnet, and prints commands that remove the need for approval', async () => {
+it('if nobody can approve a proposal because OpenID Connect is off, the CLI prints commands that make approval unnecessary', async () => {
   const run = (words: string) => output(...words.split(' '));
   const carve = 'network carve 10.1.4.0/22 --length 26 --name app --realize --provider lab';
   assert.match(await run(carve), /^Nobody can approve .*--oidc-issuer/m);

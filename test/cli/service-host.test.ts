@@ -42,7 +42,7 @@ async function cutOffHost(t: TestContext): Promise<LibvirtHost> {
 }
 
 describe('a refused start', () => {
-  it('a VM start that fails because the service is down advises restoring the service before using ippool force', async (t) => {
+  it('if a VM cannot start because the service is down, the error suggests restoring the service first, and "ippool force" second', async (t) => {
     const hv2 = await cutOffHost(t);
     await assert.rejects(hv2.start(2), /ippool setup server --restore FOLDER.*ippool force/);
   });
@@ -52,7 +52,7 @@ describe('host declare-dead', () => {
   const remedy = (server: string, deadHost?: string) =>
     unreachableRemedy('http://127.0.0.1:8080', {}, { deadHost, agent: withDefaults({ server, bindings: [] }) });
 
-  it('host declare-dead explains that the unreachable service ran on the dead host, and does not advise logging in there', async (t) => {
+  it('if the service ran on the dead host, "host declare-dead" says so, and advises recovering the service instead of logging in', async (t) => {
     const text = await remedy(await deadUrl(t), 'localhost');
     assert.match(text, /ran on localhost/);
     assert.match(text, RECOVERY);
@@ -65,7 +65,7 @@ describe('host declare-dead', () => {
     assert.match(stderr, /ran on localhost\. Recover it first/);
   });
 
-  it('host declare-dead suggests recovering an unreachable service, without claiming that it ran on the dead host if that is unknown', async () => {
+  it('if "host declare-dead" cannot reach a service at another IP than the dead host\'s, the error does not claim that the service ran there', async () => {
     const server = 'https://192.0.2.1:8080';
     const agent = withDefaults({ server, bindings: [] });
     const text = await unreachableRemedy(server, {}, { deadHost: '192.0.2.2', agent });
@@ -73,7 +73,7 @@ describe('host declare-dead', () => {
     assert.doesNotMatch(text, /ran on/);
   });
 
-  it('the error of host declare-dead advises ippool login if the service still responds', async (t) => {
+  it('if "host declare-dead" cannot connect but the agent\'s service still responds, the error advises "ippool login"', async (t) => {
     const { url } = await listen(t);
     assert.match(await remedy(url, 'localhost'), /run ippool login https:/);
   });
@@ -114,7 +114,7 @@ describe('after the restore, while hv3 has the old URL', () => {
     return { ...site, hv2, done };
   }
 
-  it("after a restore, an allocation that waits for an agent names the agent's host, and how to give it the new service URL", async (t) => {
+  it('after a restore, the error for a blocked allocation names the hosts whose agents must reconnect, and says how to reconnect them', async (t) => {
     const { admin, hv2, done } = await start(t);
     await assert.rejects(
       admin.allocations.create({ network: 'lan', vm_id: 'a' }),
@@ -134,7 +134,7 @@ describe('after the restore, while hv3 has the old URL', () => {
     assert.match(links.find(({ link }) => link === 'agent')?.remedy ?? '', RECONNECT_FIRST);
   });
 
-  it('an allocation error that waits for agents after a restore reveals no host names to a token that may not list hosts', async (t) => {
+  it('after a restore, the error for a blocked allocation hides the names of disconnected hosts from a token that may not list hosts', async (t) => {
     const { admin, clientWith } = await start(t);
     const { secret } = await admin.tokens.create({ name: 'script', role: 'allocator', networks: ['lan'] });
     const error = await clientWith(secret)

@@ -22,7 +22,7 @@ describe('stopProcess', () => {
     assert.deepEqual([endings[0], printError.mock.callCount()], ['SIGKILL', 1]);
   });
 
-  it('the process exits even if other work outlives the shutdown', async (t) => {
+  it('the server process exits after a shutdown even if a timer is still pending', async (t) => {
     const { endings, printError } = watch(t, ['Timeout']);
     await stopProcess(() => Promise.resolve(), printError);
     t.mock.timers.tick(1000);

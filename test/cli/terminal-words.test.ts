@@ -22,7 +22,7 @@ describe('ippool address', () => {
 });
 
 describe('ippool backup and restore', () => {
-  it('only in a terminal do backup and restore shorten checksums, and mention addresses that are kept for their previous VM', async () => {
+  it('backup and restore print short checksums and mention sticky addresses in a terminal, but not in a pipe', async () => {
     await output('allocate', '-n', 'default', '--vm', 'gone');
     await output('vm', 'delete', 'gone');
     const file = join(dir, 'words.gz');

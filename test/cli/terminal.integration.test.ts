@@ -68,7 +68,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     });
 
     for (const [at, command] of ['vm delete', 'release', 'release --vm'].entries())
-      it(`${command} shows the ID, tenant, and addresses, and releases them only after a yes`, async () => {
+      it(`given a VM's host name in a terminal, "ippool ${command}" shows the VM's addresses and asks for confirmation before releasing them`, async () => {
         const [first, second] = [`10.73.0.1${at}`, `10.73.0.2${at}`];
         const nics = `--nic eth0,network=acme,ip=${first} --nic eth1,network=acme,ip=${second}`;
         await piped(`vm set id-${at} ${nics} --hostname web${at}`);
@@ -81,14 +81,14 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
         assert.equal(await piped(`list --vm id-${at} -o name`), '');
       });
 
-    it("release shows and releases only the floating address with a name, and not its VM's other address", async () => {
+    it("releasing a floating address by its host name leaves the VM's other address allocated", async () => {
       await piped('allocate --vm lb1 -n acme --ip 10.73.0.70');
       await piped('allocate --vm lb1 -n acme --ip 10.73.0.71 --nic vip --floating --hostname www');
       assert.match(await typed('release www', 'y'), /VM: +lb1\s.*Addresses: +10\.73\.0\.71\s.*exit 0/s);
       assert.match(await piped('release --vm lb1'), /^IP 10\.73\.0\.70 released successfully\.\n$/);
     });
 
-    it('asks nothing for an ID, a former ID, a shared name, or with --ignore-not-found', async () => {
+    it('"vm delete" and "release" do not prompt if given a current or deleted VM\'s ID, an ambiguous host name, or --ignore-not-found', async () => {
       for (const [id, name] of Object.entries({ a: 'mail', b: 'twin', c: 'twin', d: 'old', old: 'other' }))
         await piped(`vm set ${id} -n acme --hostname ${name}`);
       const exits = {

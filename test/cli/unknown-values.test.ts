@@ -14,7 +14,7 @@ describe('a misspelled value is no empty result', () => {
   after(() => server.stop());
   const run = (line: string) => ippool(line.split(' '), { env: { IPPOOL_SERVER: server.url } });
 
-  it('every command checks its --provider against the known providers, except account set, where it is free text', () => {
+  it('every command except "account set" checks the value of --provider against the known providers', () => {
     const unchecked = COMMANDS.filter(({ flags }) =>
       flags.some((flag) => flag.name === 'provider' && !flag.namesProvider),
     );

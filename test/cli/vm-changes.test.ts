@@ -12,7 +12,7 @@ async function refusal(line: string): Promise<string> {
 }
 
 describe('ippool vm set --replace', () => {
-  it('vm set --replace changes an address without listing NICs, and prints how to free the old one', async () => {
+  it('"vm set --ip --replace" changes a VM\'s address without --nic, and prints the command that releases the old address', async () => {
     await output('allocate --network default --vm vm-1 --hostname shop --mac 52:54:00:00:00:01');
     const shown = await output('vm set vm-1 --ip 10.50.0.50 --replace');
     assert.match(
@@ -35,7 +35,7 @@ describe('ippool vm set --replace', () => {
 });
 
 describe('ippool vm set without NICs', () => {
-  it('vm set without NICs on an unknown VM exits with 2 for --hostname, and with 1 for --aliases', async () => {
+  it('"vm set" fails for an unknown VM if no NIC is given, with exit code 2 for --hostname and 1 for --aliases', async () => {
     const { code, stderr } = await service.run('vm', 'set', 'unknown', '--hostname', 'www');
     assert.equal(code, 2);
     assert.match(stderr, /unknown.*To create the VM, list its NICs/);
@@ -56,7 +56,7 @@ describe('ippool vm move', () => {
 });
 
 describe('ippool vm restore', () => {
-  it("vm restore finds a deleted VM by host name, unless several VMs had that name or it is also a VM's ID", async () => {
+  it('"vm restore" accepts a deleted VM\'s host name only if the name is unambiguous, and prefers a VM with that ID', async () => {
     await output('vm set vm-5 -n default --hostname wiki');
     await output('vm delete vm-5');
     assert.match(await output('vm restore wiki'), /^VM vm-5 restored:/);

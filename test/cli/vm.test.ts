@@ -86,7 +86,7 @@ describe('ippool vm', () => {
     for (const [flags, message] of cases) assert.match((await run('vm', 'set', 'bad', ...flags)).stderr, message);
   });
 
-  it("vm set sets a VM's DNS aliases without its NICs being listed again, but requires the NICs for --ttl", async () => {
+  it('"vm set --aliases" works without a list of the VM\'s NICs, but "vm set --ttl" requires the list', async () => {
     await output('network', 'add', '10.77.0.0/24', '--name', 'mail', '--domain', 'vm.test');
     const { stderr } = await run('vm', 'set', 'mail-1', '-n', 'mail', '--hostname', 'mx', '--ptr', 'mx.example.org');
     assert.match(stderr, /^Warning: The PTR name .* --dns-zones/);

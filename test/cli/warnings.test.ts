@@ -62,7 +62,7 @@ describe('a warning of the service', () => {
 });
 
 describe('IPPOOL_URL, which only the hook scripts read', () => {
-  it('a command warns that it ignores IPPOOL_URL if that variable names a different service and no server was chosen', async (t) => {
+  it('the CLI warns that it ignores IPPOOL_URL if that URL differs from the default server and neither --server nor IPPOOL_SERVER is set', async (t) => {
     const service = await startService();
     t.after(() => service.stop());
     const { url } = service;

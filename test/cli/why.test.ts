@@ -82,7 +82,7 @@ describe('the names of a VM', () => {
     assert.deepEqual([hostname, aliases?.toSorted()], ['web2', ['shop2', 'www']]);
   });
 
-  it('vm set refuses to rename a Proxmox guest, and names the setting', async (t) => {
+  it('"vm set" refuses to rename a Proxmox guest, and says where to change the name in Proxmox', async (t) => {
     const { hv1, piped } = await start(t);
     await hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web2', nics: [nicOf(1)] });
     await hv1.report({ inventory: [] });
@@ -124,7 +124,7 @@ describe('the names of a VM', () => {
     assert.match((await piped('why', 'shop')).stdout, /10\.9\.0\.2 was released.*\n.*ippool vm restore vm1/);
   });
 
-  it('ippool why shows that a manually entered VM without a MAC has the name of a running guest, and how to merge them', async (t) => {
+  it('if a manually entered VM has the same name as a running guest, "ippool why" prints working commands to merge the two records', async (t) => {
     const { admin, hv1, run, follow } = await start(t);
     await run('vm', 'set', 'pin1', '--network', 'lan', '--ip', '10.9.0.5', '--hostname', 'pin1');
     await hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'pin1', nics: [nicOf(1)] });
@@ -140,7 +140,7 @@ describe('the names of a VM', () => {
 });
 
 describe('a second address', () => {
-  it("the command that allocate suggests for a VM's host name gives that VM a second address, which survives a restart", async (t) => {
+  it('given a VM\'s host name instead of its ID, "ippool allocate" suggests a working command that adds an address to that VM', async (t) => {
     const { admin, hv1, piped, follow } = await start(t);
     const boot = () => hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web1', nics: [nicOf(1)] });
     await boot();
@@ -184,7 +184,7 @@ describe("a guest at its neighbor's address", () => {
 });
 
 describe('the words for people', () => {
-  it('in a terminal, ippool why suggests the next command and host list shows network names, but piped standard output has neither', async (t) => {
+  it('the hints of "ippool why" and the network names in "host list" appear in a terminal, but not in piped standard output', async (t) => {
     const { admin, hv1, run, piped } = await start(t);
     await hv1.declare(1);
     const address = { vrf: 'default', ip: '10.9.0.2', mac: macOf(1), guest: 'running', lease: 'current' } as const;
@@ -205,7 +205,7 @@ describe('the words for people', () => {
     }
   });
 
-  it("ippool why shows a VM's name in the heading, and in commands if the name is unambiguous", async (t) => {
+  it('in a terminal, the commands that "ippool why" suggests use a VM\'s name instead of its UUID, unless the name is ambiguous', async (t) => {
     const { admin, hv1, run, piped } = await start(t);
     const nics = (number: number) => [{ name: 'eth0', ...nicOf(number) }];
     await admin.vms.set(UUID, { hostname: 'web1', host: 'hvv1', nics: nics(1) });
@@ -233,7 +233,7 @@ describe('the words for people', () => {
     assert.equal(code, 0);
   });
 
-  it('the output of network resize suggests a working command to repeat the resize', async (t) => {
+  it('"network resize" prints a follow-up command that runs successfully as printed', async (t) => {
     const { hv1, run, follow } = await start(t);
     await hv1.report({ subnets: [{ vrf: 'default', cidr: '10.9.0.0/29', needs: [] }] });
     await follow(await run('network', 'resize', '10.9.0.0/29', '--cidr', '10.9.0.0/28'));

@@ -20,11 +20,11 @@ describe('wrap', () => {
 describe('wrapCommand', () => {
   const command = 'ippool allocate -k 5 --description "Load balancer pool" --separate';
 
-  it('wrapCommand does not break a line that just fits', () => {
+  it('a printed command that exactly fits the line width is not wrapped', () => {
     assert.equal(wrapCommand(command, 2, command.length + 2), command);
   });
 
-  it('wrapCommand keeps a flag with its value, or at least a quoted value whole', () => {
+  it('wrapping a long command keeps a flag and its value on one line if they fit, and does not split a quoted value', () => {
     assert.equal(
       wrapCommand(command, 0, 44),
       'ippool allocate -k 5 \\\n    --description "Load balancer pool" \\\n    --separate',

@@ -71,7 +71,7 @@ describe('the files of ippool observe', () => {
     assert.deepEqual(await idsIn(current, older), ['10.1.0.150']);
   });
 
-  it("observe does not report the placeholder name in a lease of ippool's own dnsmasq as a hostname", async () => {
+  it('ippool observe ignores the host name in a DHCP lease if ippool generated that name itself, such as ippool_10_0_0_1', async () => {
     const file = write('leases', '0 * 10.0.0.1 ippool_10_0_0_1 *\n0 * 10.0.0.2 ippool_server *\n');
     const { resources } = await readFiles([file], NOW);
     assert.deepEqual(resources, [lease('10.0.0.1'), lease('10.0.0.2', { hostname: 'ippool_server' })]);

@@ -18,7 +18,7 @@ for (const [vrf, otherVrf] of [
 ] as const) {
   describe(`advice that releases, moves, or deletes, in the VRF ${vrf}`, () => {
     for (const { title, advice, make, values = {}, changes, members, confirmation } of SITUATIONS) {
-      it(`a destructive command that a message advises fixes the problem and harms no other VM if ${title}`, async (t) => {
+      it(`if ${title}, the destructive command that ippool suggests fixes the problem and harms no other VM`, async (t) => {
         const site = await startBusySite(t, vrf, otherVrf, members);
         const readMessage = await make(site);
         await site.mirror();

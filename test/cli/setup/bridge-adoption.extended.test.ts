@@ -82,7 +82,7 @@ describe('adoption on a bridge', () => {
     await assert.rejects(site.allocate('c'), { code: 'pool_exhausted' });
   });
 
-  it('setup on a bridge adds MACs to imported VMs, but matches a VM by name alone only with --match-names', async (t) => {
+  it('setup adds the MACs of local guests to imported VM records, and requires --match-names if only the names match', async (t) => {
     const site = await start(t);
     await site.import(`VM,IP\nvm1,${ip(11)}\nVM2.example.com,${ip(12)}\n,${ip(13)}`);
     const vms = [vm(1, { macs: [mac(1), mac(9)] }), vm(2), vm(3)];
@@ -118,13 +118,13 @@ describe('adoption on a bridge', () => {
     assert.deepEqual(await site.client.networks.reservations('default'), []);
   });
 
-  it('after setup on a bridge, a running VM whose address was not found is not given an address that another device was seen using', async (t) => {
+  it('an address that setup has seen another device use is not allocated to a VM afterward', async (t) => {
     const site = await start(t);
     await site.adopt([vm(1)], [seen(8, 100), seen(9, 101)], { leases: site.write(lease(9, 101)) });
     assert.equal(await site.allocate('uuid-1'), ip(102));
   });
 
-  it('setup advises vm move for a stopped local VM that ippool has recorded on another host, unless the VM is seen on the network', async (t) => {
+  it('setup suggests "vm move" if ippool has a stopped local VM on record for another host and the VM is not seen on the network', async (t) => {
     const site = await start(t);
     await site.import(`VM,IP,MAC,Hypervisor\nshop,${ip(11)},${mac(1)},HV2`);
     const notes = async (host: string, neighbors = []) =>
@@ -143,7 +143,7 @@ describe('adoption on a bridge', () => {
     assert.deepEqual(settingsNotes(segment, { networks: [{ ...network, ...segment.networks[0] }] }), []);
   });
 
-  it("setup stops if an existing VM's IP conflicts with ippool's data, unless the VM is skipped or the bridge is already served", async (t) => {
+  it("the first setup of a bridge fails if an existing VM's IP conflicts with ippool's records, unless --skip names that VM", async (t) => {
     const site = await start(t);
     await site.import(`VM,IP,MAC,Hypervisor\na,${ip(12)},${mac(2)},\nb,${ip(13)},${mac(3)},hv2\nprinter,${ip(14)},,`);
     await site.client.networks.reserve('default', { range: ip(15), reason: 'switch' });
@@ -215,7 +215,7 @@ describe('adoption on a bridge', () => {
 });
 
 describe('adoption of a libvirt network', () => {
-  it("setup changes nothing for an address that was already imported with a local VM's MAC, and stops if it is recorded for another host", async (t) => {
+  it("setup accepts a local VM's already imported address unchanged, but fails if the import placed the VM on another host", async (t) => {
     const site = await start(t);
     const rows = [`shop,${ip(11)},${mac(1)},hv1`, `,${ip(12)},${mac(2)},`];
     await site.import(`VM,IP,MAC,Hypervisor\n${rows.join('\n')}`);

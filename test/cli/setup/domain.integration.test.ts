@@ -61,7 +61,7 @@ function useHostFiles(t: TestContext, files: Record<string, string>): void {
 }
 
 describe('the DNS domain of a setup', () => {
-  it('setup treats a DNS domain as used only by ippool by default just for a new network with the domain vm.internal', () => {
+  it('setup turns on --dedicated-domain by default only when it creates a network with the DNS domain vm.internal', () => {
     const create = (flags: object) =>
       newNetworkSegment(new Input(flags, []), { onHost: [], inService: [], bridges: [] }).dedicated_domain;
     assert.deepEqual([create({}), create({ domain: 'example.com' })], ['vm.internal', undefined]);
@@ -78,13 +78,13 @@ describe('the DNS domain of a setup', () => {
     assert.deepEqual(plan(bridge(), { domain: 'b.test' }, network('b.test')), ['b.test', undefined, '']);
   });
 
-  it('repeating setup with the same --domain neither overwrites nor adopts a DNS domain that was changed in the service meanwhile', () => {
+  it('repeating setup with the original --domain does not revert a DNS domain that has since been changed in the service', () => {
     assert.deepEqual(plan(DEDICATED, { domain: 'a.test' }, network('com')), ['a.test', 'a.test', '']);
     assert.throws(() => plan(DEDICATED, FLAG, network('com')), /--dedicated-domain needs --domain/);
     assert.match(plan(DEDICATED, { domain: 'a.test', ...FLAG }, network('com'))[2], /a\.test instead of com$/);
   });
 
-  it('a first setup with --dedicated-domain gives an existing network its first DNS domain, but refuses to replace one', () => {
+  it("the first setup with --dedicated-domain sets an existing network's missing DNS domain, but refuses to replace a different domain", () => {
     const first = (flags: object, existing: object) => plan(bridge('a.test'), flags, existing, { recorded: [] });
     const flags = { domain: 'a.test', ...FLAG };
     for (const given of [flags, FLAG])
@@ -100,7 +100,7 @@ describe('the DNS domain of a setup', () => {
     );
   });
 
-  it("a first setup without --dedicated-domain neither changes an existing network's DNS domain nor dedicates another one", () => {
+  it("the first setup without --dedicated-domain leaves an existing network's DNS domain unchanged, even if --domain differs", () => {
     const nat = { ...DEDICATED, libvirt_network: 'ippool' };
     const first = (segment: object, existing: object) =>
       plan(segment, { domain: 'a.test' }, existing, { recorded: [] });
@@ -110,13 +110,13 @@ describe('the DNS domain of a setup', () => {
     assert.deepEqual(first(nat, network('a.test')), ['a.test', 'a.test', '']);
   });
 
-  it('setup with --name and --dedicated-domain dedicates the recorded DNS domain of a NAT network', () => {
+  it("setup --dedicated-domain marks a NAT network's saved DNS domain as containing only VMs, without needing --domain again", () => {
     const selected = { libvirt_network: 'ippool' };
     const result = plan(bridge('vm.internal', selected), FLAG, network('vm.internal'), { selected });
     assert.deepEqual(result, ['vm.internal', 'vm.internal', '']);
   });
 
-  it('setup stops treating a DNS domain as used only by ippool when --domain changes, or with --no-dedicated-domain', () => {
+  it('setup turns off the --dedicated-domain setting when the DNS domain changes or --no-dedicated-domain is given', () => {
     const [, dedicated, text] = plan(DEDICATED, { domain: 'b.test' }, network('a.test'));
     assert.equal(dedicated, undefined);
     assert.match(text, /repeat this command with --dedicated-domain\.$/);
@@ -139,7 +139,7 @@ describe('the DNS domain of a setup', () => {
     assert.equal(change({ domain: 'b.test' }, { bridge: 'br0' })[0], 'b.test');
   });
 
-  it("setup of a new bridge, but not of a libvirt network, inherits --dedicated-domain if the service has it for the network's current DNS domain", () => {
+  it("setup of a new bridge inherits --dedicated-domain from the service if the network's DNS domain is marked as containing only VMs", () => {
     const [marked, isNew] = [network('a.test', 'a.test'), { recorded: [] }];
     assert.deepEqual(plan(bridge(), {}, marked, isNew).slice(0, 2), ['a.test', 'a.test']);
     for (const [, dedicated] of [
@@ -157,7 +157,7 @@ describe('the DNS domain of a setup', () => {
 describe('the repair of a DNS domain', () => {
   const nat = (domain: string, more = {}) => bridge(domain, { libvirt_network: 'ippool', ...more });
 
-  it('repeating an interrupted setup with --domain puts the DNS domain into the XML of a libvirt network that is not adopted', async (t) => {
+  it("repeating setup with --domain corrects an outdated DNS domain in a libvirt network's XML only if ippool created that network", async (t) => {
     useHostFiles(t, { '/run/libvirt/network/ippool.pid': '42', ...DNSMASQ_PROCESS });
     const networks = t.mock.method(Libvirtd.prototype, 'networks');
     t.mock.method(Libvirtd.prototype, 'change', async () => {});
@@ -178,7 +178,7 @@ describe('the repair of a DNS domain', () => {
     assert.deepEqual(await defined('a.test', 'a.test', 'b.test', nat('b.test', { former_dhcp: {} })), []);
   });
 
-  it('a repair reports that systemd-resolved has not accepted a DNS domain, and is otherwise silent about it', async () => {
+  it("a repeated setup mentions systemd-resolved only if systemd-resolved has not accepted the VMs' DNS domain", async () => {
     const segment = nat('a.test', {
       dedicated_domain: 'a.test',
       networks: [{ cidr: '10.1.0.0/24', gateway: 'first' }],
@@ -201,17 +201,17 @@ describe('the repair of a DNS domain', () => {
     });
 
   for (const [situation, cidr, domain, hosts, flags] of [
-    ["the network's own DNS domain", '10.1.0.0/24', 'a.test', '10.1.0.2 db.prod.a.test', ' --domain a.test'],
+    ["with the network's own DNS domain", '10.1.0.0/24', 'a.test', '10.1.0.2 db.prod.a.test', ' --domain a.test'],
     [
-      'an example if the network has no DNS domain',
+      'with an example DNS domain for a network that has none',
       '10.1.0.0/24',
       undefined,
       '10.1.0.2 db.prod',
       ' --domain vm.example.com',
     ],
-    ['no DNS domain for an IPv6 network', 'fd00::/64', 'a.test', 'fd00::2 db.prod.a.test', ''],
+    ['without --domain for an IPv6 network', 'fd00::/64', 'a.test', 'fd00::2 db.prod.a.test', ''],
   ] as const)
-    it(`for a VM with a dot in its name, doctor advises ${situation}`, async (t) => {
+    it(`if a VM name that contains a dot does not resolve, ippool doctor suggests a setup command ${situation}`, async (t) => {
       const options = optionLines({ cidr: parseCidr(cidr), domain });
       useHostFiles(t, { [`${FOLDER}/hosts/vm`]: hosts, [`${FOLDER}/options/subnet`]: options });
       // Without getent, no name resolves.

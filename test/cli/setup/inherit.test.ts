@@ -27,52 +27,64 @@ function joining(others: object[], { flags = {}, bindings = [], running = [], ha
 describe('a host that joins', () => {
   for (const [title, others, options, expected, note] of [
     [
-      'takes the settings of the others',
+      'copies their --keep-dhcp and --filter settings',
       [STRICT],
       { running: [false] },
       [true, 'enforce'],
       /uses --keep-dhcp --filter enforce\.$/,
     ],
-    ['takes a filter that is off', [other('off')], {}, [undefined, 'off'], /uses --filter off\.$/],
+    ['copies their setting --filter off', [other('off')], {}, [undefined, 'off'], /uses --filter off\.$/],
     [
-      'only reports while VMs run',
+      'uses --filter report instead of their --filter enforce if it has running VMs',
       [STRICT],
       { running: [false, true] },
       [true, 'report'],
       /run: ippool setup libvirt --filter enforce$/,
     ],
     [
-      'names the bridge if it has another',
+      'includes --bridge in the suggested setup command if it already serves another bridge',
       [STRICT],
       { running: [true], bindings: [{ bridge: 'br1' }] },
       [true, 'report'],
       /libvirt --bridge br0 --filter enforce$/,
     ],
     [
-      'goes on without nftables',
+      'turns traffic filtering off if nftables is not installed',
       [STRICT],
       { hasNft: false },
       [true, 'off'],
       /Install the package nftables.*--filter enforce$/,
     ],
-    ['does not enforce if the others disagree', [STRICT, other('off')], {}, [true, undefined], /uses --keep-dhcp\.$/],
-    ['follows its own flags', [STRICT], { flags: { 'keep-dhcp': false, filter: 'off' } }, [undefined, undefined], /^$/],
     [
-      'ignores the hosts of other networks',
+      'does not copy --filter if those hosts have different values',
+      [STRICT, other('off')],
+      {},
+      [true, undefined],
+      /uses --keep-dhcp\.$/,
+    ],
+    [
+      'prefers its own setup flags to their settings',
+      [STRICT],
+      { flags: { 'keep-dhcp': false, filter: 'off' } },
+      [undefined, undefined],
+      /^$/,
+    ],
+    [
+      'copies no settings from hosts that serve other networks',
       [other('enforce', { keep_dhcp: true }, 'dmz')],
       {},
       [undefined, undefined],
       /^$/,
     ],
     [
-      'keeps the settings of a bridge that it serves',
+      'keeps the settings of a bridge that it already serves',
       [STRICT],
       { bindings: [{ bridge: 'br0' }] },
       [undefined, undefined],
       /^$/,
     ],
   ] as const)
-    it(`when setup copies settings from the other hosts, a joining hypervisor ${title}`, async (t) => {
+    it(`a hypervisor that joins existing hosts ${title}`, async (t) => {
       t.mock.method(Nftables.prototype, 'check', async () => undefined);
       const { segment, filter, notes } = await inherit(SEGMENT, NETWORKS, joining(others, options));
       assert.deepEqual([segment.keep_dhcp, filter], expected);

@@ -129,7 +129,7 @@ describe('joining', () => {
   });
 
   it(
-    "with --tls-auto on PostgreSQL, a join secret lists each node's own host names, and a node with another CA is reported",
+    'in a PostgreSQL cluster with --tls-auto, "host add" puts every node\'s URL into the join secret, and reports nodes with different CAs',
     { skip: missingPostgres() },
     async (t) => {
       const [postgres, shared] = [await Postgres.start(), folderFor(t)];
@@ -165,7 +165,7 @@ describe('joining', () => {
     },
   );
 
-  it('a join secret lists a node that listens on all addresses by the URLs that only it has, or else by its node ID', async (t) => {
+  it("for a node that listens on a wildcard address, a join secret contains the node's unique URLs, or else a URL built from the node ID", async (t) => {
     const membership = new FakeMembership([]);
     const nodes = [
       { node: 'a', url: 'https://a.test:8080' },
@@ -184,7 +184,7 @@ describe('joining', () => {
     await assert.rejects(admin.hosts.add('hv2', { networks: ['lan'] }), /node 4 .*--advertise-url/);
   });
 
-  it("a join secret lists first the service's addresses that are in the joining host's networks", async (t) => {
+  it("in a join secret, the service's addresses inside the joining host's networks come before its other addresses", async (t) => {
     const others = Array.from({ length: 9 }, (_, index) => `IP:172.${17 + index}.0.1`);
     const names = ['DNS:hv1', 'IP:127.0.0.1', ...others, 'IP:172.16.0.11'].join();
     const { secret } = await start(t, makeCertificates(folderFor(t), { names }));

@@ -12,16 +12,28 @@ const OF_HV1 = network({ labels: { 'local-to': 'hv1' } });
 
 describe('placeSegment', () => {
   const cases = [
-    ['NAT with a service on this host', NAT, {}, 'default', [CIDR]],
-    ['NAT with a service elsewhere', NAT, { isRemote: true }, 'host-hv2', [CIDR]],
-    ['NAT whose subnet another host has', NAT, { networks: [OF_HV1] }, 'host-hv2', [CIDR]],
-    ['NAT inside a larger network', NAT, { networks: [network({ cidr: '192.168.0.0/16' })] }, 'host-hv2', [CIDR]],
-    ['NAT that a service on this host knows', NAT, { networks: [network()] }, 'default', []],
-    ['NAT on a host with an odd name', NAT, { isRemote: true, host: 'a/b.' }, 'host-a-b', [CIDR]],
+    ['a NAT network if the service runs on the same host', NAT, {}, 'default', [CIDR]],
+    ['a NAT network if the service runs on another host', NAT, { isRemote: true }, 'host-hv2', [CIDR]],
+    ['a NAT network whose CIDR another host already uses', NAT, { networks: [OF_HV1] }, 'host-hv2', [CIDR]],
+    [
+      'a NAT network inside a larger network',
+      NAT,
+      { networks: [network({ cidr: '192.168.0.0/16' })] },
+      'host-hv2',
+      [CIDR],
+    ],
+    ['a NAT network that already exists in the local service', NAT, { networks: [network()] }, 'default', []],
+    [
+      'a NAT network on a host with special characters in its name',
+      NAT,
+      { isRemote: true, host: 'a/b.' },
+      'host-a-b',
+      [CIDR],
+    ],
     ['a bridge that another host has set up', SHARED, { isRemote: true, networks: [network()] }, 'default', []],
   ] as const;
   for (const [name, segment, site, vrf, created] of cases) {
-    it(`setup chooses the VRF ${vrf} for the network in this situation: ${name}`, () => {
+    it(`setup chooses the VRF ${vrf} for ${name}`, () => {
       const placed = placeSegment(segment, { ...SITE, ...site });
       assert.deepEqual([placed.vrf, placed.created, placed.networks[0]?.unique_mac], [vrf, created, true]);
     });

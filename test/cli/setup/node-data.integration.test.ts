@@ -96,7 +96,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     await Promise.all(NODES.map(stop));
   });
 
-  it("a cluster recovery restores the backup file that the user names, and saves the node's own data at a printed path", async () => {
+  it("a cluster recovery from a backup file that the user names also saves a copy of the node's current data, and prints the copy's path", async () => {
     const source = await choose(await openBackup(backup.file));
     assert.equal(source.chosen.file, backup.file);
     await run(source);
@@ -129,7 +129,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     assert.deepEqual([chosen.summary.allocations, steps], [2, []]);
   });
 
-  it("to find the newer data, a recovery compares the node's data with a cluster's backup by log position, and with a single server's by time", async () => {
+  it("a cluster recovery decides whether a backup is newer than the node's data by log position, or by time for a single server's backup", async () => {
     const head = { ...backup.head, position: formatPosition(POSITION_GAP) };
     for (const [changes, allocations] of [
       [{ head }, 1],

@@ -23,7 +23,7 @@ describe('setup.json', () => {
     assert.deepEqual(JSON.parse(recordText(readRecord(path))), JSON.parse(readFileSync(path, 'utf8')));
   });
 
-  it('reading a version 3 setup.json keeps every field, and version 3 is written only if keep_dhcp or vlan is set', () => {
+  it('a version 3 setup.json keeps every field when rewritten, and version 3 is used only if keep_dhcp or vlan is set', () => {
     const path = fileURLToPath(new URL('fixture-v3/setup.json', import.meta.url));
     const record = readRecord(path);
     assert.deepEqual(JSON.parse(recordText(record)), JSON.parse(readFileSync(path, 'utf8')));
@@ -31,7 +31,7 @@ describe('setup.json', () => {
     assert.deepEqual(versions, [1, 3, 3]);
   });
 
-  it('reading a version 4 setup.json keeps every field, and version 4 is written only if --dedicated-domain is in use', () => {
+  it('a version 4 setup.json keeps every field when rewritten, and version 4 is used only with --dedicated-domain', () => {
     const path = fileURLToPath(new URL('fixture-v4/setup.json', import.meta.url));
     const record = readRecord(path);
     assert.deepEqual(JSON.parse(recordText(record)), JSON.parse(readFileSync(path, 'utf8')));

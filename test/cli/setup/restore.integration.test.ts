@@ -63,7 +63,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     assert.equal(await server.run(STATE), '');
   });
 
-  it('setup server --restore can be repeated after a failure, keeps the port, and leaves declaring hosts dead to the operator', async () => {
+  it('repeating a failed "setup server --restore" finishes the restore, and keeps the service\'s original port', async () => {
     await server.run('mkdir -p /etc/ippool/.backup.env.tmp');
     await assertFails(server, `${RESTORE} copies`, /backup\.env/);
     const output = await server.run(`rmdir /etc/ippool/.backup.env.tmp; ${RESTORE} copies`);
@@ -73,7 +73,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await assertFails(server, 'ippool allocate --network lan --vm a', /run this on hv2: ippool setup libvirt --server/);
   });
 
-  it("after the service is restored elsewhere, one command reconnects a hypervisor, which keeps its token and root's login", async () => {
+  it('after the service is restored on another machine, "setup libvirt --server" reconnects a hypervisor, which keeps its token', async () => {
     const token = await hv2.run('cat /etc/ippool/agent.token');
     await hv2.run('ippool setup libvirt --server https://10.1.0.13:9000');
     assert.equal(await hv2.run('cat /etc/ippool/agent.token'), token);
@@ -82,7 +82,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await hv2.run('ippool token list');
   });
 
-  it("reconnecting a hypervisor uses the agent's token if the service rejects root's login, unless a token is given", async () => {
+  it("setup falls back on the agent's token if root's saved login is revoked, but not if IPPOOL_TOKEN contains a revoked token", async () => {
     const secret = (await server.run('ippool token create later --role admin --quiet')).trim();
     await hv2.run(`echo ${secret} | ippool login https://10.1.0.13:9000 --cacert copies/tls/ca.pem`);
     await server.run('ippool token revoke later');

@@ -116,7 +116,7 @@ describe('ippool setup server before setup libvirt', { skip }, () => {
     await host.run('rm /etc/ippool/agent.json');
   });
 
-  it('setup server starts on loopback even if the settings would expose the service without a token', async () => {
+  it('"setup server" binds the service to loopback until the admin token is saved, even if the settings say 0.0.0.0', async () => {
     await host.run(
       'printf "IPPOOL_HOST=0.0.0.0\\nIPPOOL_INSECURE_NO_AUTH=true" > /etc/default/ippool; mkdir /etc/ippool/.admin.token.tmp',
     );
