@@ -118,7 +118,7 @@ describe('client: records', () => {
     assert.equal((await client.ip.get('vm-imported')).ip, '10.20.0.99');
   });
 
-  it("the API client's health() reports a healthy service that has ignored none of the fields that the client sent", async () => {
+  it('the API client sends only fields that the service knows, so the health check lists no ignored field names', async () => {
     const { status, ignored_names } = await client.health();
     assert.deepEqual([status, ignored_names], ['healthy', undefined], 'every name that was sent is known');
   });
@@ -148,7 +148,7 @@ describe('client: errors', () => {
     for (const lost of [alone, slow, alien]) await assert.rejects(lost.networks.list(), Unreachable);
   });
 
-  it('the client follows only the path of a next link, since the server may not know its public URL', async () => {
+  it('the API client requests the next page from its configured server, even if the Link header names another host', async () => {
     const urls: string[] = [];
     const fetch: Fetch = (url) => {
       urls.push(url);

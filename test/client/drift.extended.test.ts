@@ -6,7 +6,7 @@ import { it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { address, startDriftSite, subnet } from '../service/cloud/drift/site.ts';
 
-it('the API client fixes 1,100 differences from a cloud provider in two requests, and counts each success or failure once', async (t) => {
+it('the API client resolves 1,100 drift findings in two requests, and adds up the results without counting any twice', async (t) => {
   const site = await startDriftSite({ cidr: '10.0.0.0/16' });
   const addresses = Array.from({ length: 1100 }, (_, nth) => address(`10.0.${1 + (nth >> 8)}.${nth & 255}`));
   await site.see([subnet('refused', '127.0.0.0/24'), ...addresses]);

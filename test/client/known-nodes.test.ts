@@ -40,7 +40,7 @@ describe('the nodes that a client knows', () => {
     assert.deepEqual(after(given(PROXY, A), A, { a: [A], b: [B] }), [PROXY, A, B]);
   });
 
-  it('a client keeps using the URL at which it reached a node, even a loopback address, while the node still has that URL', () => {
+  it('when a client refreshes its list of cluster nodes, it keeps the URL that it already uses for a node, even a loopback URL', () => {
     assert.deepEqual(after(THREE, A, { a: [A], b: [PROXY, B], c: ['https://new:8080'] }), [A, B, 'https://new:8080']);
     assert.deepEqual(after([{ name: 'a', urls: [LOCAL, A] }, THREE[1]], B, { b: [B], a: [A] }), [LOCAL, B]);
   });
@@ -53,7 +53,7 @@ describe('the file with the nodes', () => {
     return join(folder, 'nodes.json');
   };
 
-  it('a client uses its saved list of nodes only with the server URLs from which it learned the list', (t) => {
+  it('a client ignores its saved list of cluster nodes after the configured server URL has changed', (t) => {
     const path = pathFor(t);
     saveNodes(path, [A], THREE);
     assert.deepEqual([readNodes(path, [A]), readNodes(path, [PROXY])], [THREE, given(PROXY)]);

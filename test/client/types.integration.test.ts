@@ -12,14 +12,24 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const MISTAKES = [
   ['a misspelled route', 'accounts.ts', "'GET /api/v1/accounts'", "'GET /api/v1/acounts'"],
   ['a method that the route does not have', 'webhooks.ts', "'POST /api/v1/webhooks'", "'PUT /api/v1/webhooks'"],
-  ['a misspelled placeholder', 'cluster.ts', 'params: { node }', 'params: { nod: node }'],
-  ['a placeholder without a value', 'plans.ts', "/rebase', { params: { plan: id } }", "/rebase'"],
+  ['a misspelled path parameter', 'cluster.ts', 'params: { node }', 'params: { nod: node }'],
+  ['a path parameter without a value', 'plans.ts', "/rebase', { params: { plan: id } }", "/rebase'"],
   ['a wrong result type', 'tokens.ts', 'Promise<Tenant[]>', 'Promise<Token[]>'],
   ['a wrong type for one of several results', 'addresses.ts', '= {}): Promise<Allocation>', '= {}): Promise<Stats>'],
   ['a result where the response has no body', 'networks.ts', 'Promise<void>', 'Promise<Network>'],
   ['a wrong type for the rows of a page', 'vms.ts', 'Page<ListedVm>', 'Page<DeletedVm[]>'],
-  ['a wrong type for the lines of a list', 'proposals.ts', 'AsyncGenerator<Proposal,', 'AsyncGenerator<Policy,'],
-  ['a wrong type for the lines of a feed', 'hosts.ts', 'AsyncGenerator<HostFeedMessage,', 'AsyncGenerator<Host,'],
+  [
+    'a wrong type for the items of a streamed list',
+    'proposals.ts',
+    'AsyncGenerator<Proposal,',
+    'AsyncGenerator<Policy,',
+  ],
+  [
+    'a wrong type for the messages streamed to an agent',
+    'hosts.ts',
+    'AsyncGenerator<HostFeedMessage,',
+    'AsyncGenerator<Host,',
+  ],
 ] as const;
 
 const pathOf = (file: string) => join(ROOT, 'src/client', file);
@@ -50,9 +60,13 @@ describe('the compiler', () => {
       .getSemanticDiagnostics(program.getSourceFile(pathOf(file)))
       .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'));
 
-  it('a correct program that uses the client compiles', () => assert.deepEqual(errorsIn('providers.ts'), []));
+  it('an unmodified module of the API client compiles without type errors', () =>
+    assert.deepEqual(errorsIn('providers.ts'), []));
 
-  for (const [mistake, file] of MISTAKES) it(`tsc reports ${mistake}`, () => assert.notDeepEqual(errorsIn(file), []));
+  for (const [mistake, file] of MISTAKES)
+    it(`the TypeScript compiler rejects API client code that contains ${mistake}`, () =>
+      assert.notDeepEqual(errorsIn(file), []));
 
-  it('tsc names a misspelled client route', () => assert.match(errorsIn('accounts.ts').join('\n'), /acounts/));
+  it('the TypeScript error for a misspelled route in the API client names that route', () =>
+    assert.match(errorsIn('accounts.ts').join('\n'), /acounts/));
 });
