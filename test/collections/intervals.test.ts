@@ -74,7 +74,7 @@ for (const [name, make] of Object.entries(kinds)) {
         );
       });
 
-      it(`iterating an interval table continues after the last returned item when the table changes, starting at ${String(low)}`, () => {
+      it(`an iterator skips and repeats no interval if the interval table changes during iteration, with positions starting at ${String(low)}`, () => {
         fc.assert(
           fc.property(fill, fc.integer({ min: -9, max: SIZE }), fc.array(step), (order, start, steps) => {
             const [table, model] = filled(make(low), low, order);

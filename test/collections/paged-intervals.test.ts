@@ -17,7 +17,7 @@ describe('Pages', () => {
     assert.deepEqual([...pages.from(40_001n)], [after]);
   });
 
-  it('PagedIntervals keeps nothing of an interval that a shorter interval with the same start replaces', () => {
+  it("replacing an interval in PagedIntervals with a shorter one keeps only the shorter interval's positions occupied", () => {
     const pages = pagesOf(0n, 10_000n);
     const short = { offset: 5n, last: 5n };
     pages.set({ offset: 5n, last: 9000n });

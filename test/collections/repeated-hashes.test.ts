@@ -27,7 +27,7 @@ function finish<Result>(steps: Generator<number, Result, void>): { result: Resul
 }
 
 describe('RepeatedHashes', () => {
-  it('RepeatedHashes finds the same duplicates as a full count, even if lists are replaced while a search is paused', () => {
+  it('the incremental search for duplicate hashes agrees with a brute-force count, even if the input changes while a search is paused', () => {
     const value = fc.oneof(fc.nat(8), fc.integer({ min: 1000, max: 1000 + 10 * LISTS }));
     const replacement = fc.tuple(fc.nat(LISTS - 1), fc.nat(10), fc.array(value, { maxLength: 3 }));
     const round = fc.tuple(fc.array(replacement, { maxLength: 14 }), fc.nat(6));
@@ -50,7 +50,7 @@ describe('RepeatedHashes', () => {
     );
   });
 
-  it('the duplicate finder RepeatedHashes rescans all lists once if a changed list has a new hash, and not at all otherwise', () => {
+  it('the incremental search for duplicate hashes rescans its input only when a new hash has been added', () => {
     const hashes = new RepeatedHashes();
     const EACH = 250;
     const valuesOf = (index: number) => Array.from({ length: EACH }, (_, n) => 1000 + EACH * index + n);
@@ -61,7 +61,7 @@ describe('RepeatedHashes', () => {
     assert.deepEqual(passes, [0, 1]);
   });
 
-  it('the duplicate finder RepeatedHashes counts the extra work in its result when many hashes repeat, as with two addresses per VM', () => {
+  it('the search for duplicate hashes includes the cost of handling duplicates in the work it reports, as with two addresses per VM', () => {
     const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index >> 1)));
     const { work } = finish(new RepeatedHashes().find(lists));
     assert.ok(work >= 8 * 400, `${work} hashes`);

@@ -79,7 +79,7 @@ describe('Sorted', () => {
 
   // Wherever a chunk begins: where it began must not be remembered after its first values are gone.
   for (const way of ['delete', 'take'] as const) {
-    it(`SortedIntervals finds a new interval that covers two entries that were removed with ${way}()`, () => {
+    it(`after ${way}() removes two adjacent entries from SortedIntervals, a longer interval can be stored and found in their place`, () => {
       for (const at of [2, 255, 256, 257, 258, 511, 512, 513, 514, 515, 1023, 1024, 1025, 1026, 1027]) {
         const table = new SortedIntervals<Interval>(ownBounds());
         for (let index = 0; index < 1300; index++) if (index !== at - 1) table.set(single(BigInt(index)));

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { sortStepwise } from '../../src/collections/stepwise-sort.ts';
 import { Random, SEED } from '../faults/random.ts';
 
-it(`sortStepwise gives the same order as Array's sort, and pauses before 1,000 comparisons, seed ${SEED}`, () => {
+it(`the incremental sort gives the same order as Array's sort, with fewer than 1,000 comparisons per step, seed ${SEED}`, () => {
   const random = new Random(SEED);
   for (const length of [0, 1, 64, 65, 1000, 4097]) {
     const entries = Array.from({ length }, (_, index) => ({ index, value: random.below(100) }));
