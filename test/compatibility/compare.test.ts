@@ -35,7 +35,7 @@ describe('newTypes', () => {
   const between = (recorded: unknown, current: unknown) =>
     newTypes({ report: typesOf(recorded) }, { report: typesOf(current) });
 
-  it('the compatibility check of JSON types reports a new type even if only one item of a list has it, at any depth', () => {
+  it('the compatibility check of JSON output reports a nested field whose type has changed in only one item of a list', () => {
     assert.deepEqual(between([{ use: { total: 1 } }], [{ use: { total: 1 } }, { use: { total: '2' } }]), [
       'types > report > [].use.total may now be string',
     ]);
@@ -45,7 +45,7 @@ describe('newTypes', () => {
     assert.deepEqual(between({ tags: [] }, { tags: {} }), ['types > report > .tags may now be object']);
   });
 
-  it('the compatibility check of JSON types accepts new fields, null values, and a field that has fewer types than before', () => {
+  it('the compatibility check of JSON output accepts new fields, null values, and a field whose type has been narrowed', () => {
     assert.deepEqual(between([{ a: 1, b: null }, { a: '2' }], [{ a: 1, b: 1, c: '' }, { a: null }]), []);
   });
 

@@ -8,12 +8,12 @@ const HEADERS = { Accept: 'application/json', 'X-Actor': 'ops', 'User-Agent': 'n
 
 describe('the details of an audit entry', () => {
   const cases = [
-    ['the client of 8af07f0', '?limit=100', {}, 'object'],
+    ['the API client of an early release (8af07f0)', '?limit=100', {}, 'object'],
     ['a client that asks for text', '?limit=100&details=text', {}, 'string'],
     ['a client of go-ipam', '?limit=100', { 'User-Agent': 'Go-http-client/1.1' }, 'string'],
-    ['a script that accepts anything', '?limit=100', { Accept: '*/*' }, 'string'],
-    ['a script without an actor', '?limit=100', { 'X-Actor': undefined }, 'string'],
-    ['a script without a limit', '', {}, 'string'],
+    ['a script that sends Accept: */*', '?limit=100', { Accept: '*/*' }, 'string'],
+    ['a script that sends no X-Actor header', '?limit=100', { 'X-Actor': undefined }, 'string'],
+    ['a script that sends no limit parameter', '', {}, 'string'],
   ] as const;
   for (const [who, query, changes, type] of cases) {
     it(`GET /audit returns the details of an entry as the JSON type ${type} for ${who}`, async () => {

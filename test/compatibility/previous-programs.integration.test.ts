@@ -71,7 +71,7 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
       await withServer(CURRENT, ['--memory'], ({ url }) => provision(new exported.Client({ server: url }), exported));
     });
 
-    it("importing a label column with the current CLI into a server of an earlier release keeps the allocation's internal labels", async () => {
+    it("a CSV import with the current CLI keeps an allocation's internal labels, even on a server of an earlier release", async () => {
       await withServer(previous(), ['--memory'], async ({ url }) => {
         const { allocations } = new Client({ server: url });
         const labels = { 'ippool/nic': '0' };
@@ -99,7 +99,7 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
       });
     });
 
-    it('a program for an earlier library works with the current library, which also opens its folder', async (t) => {
+    it('the current library runs code written for an earlier release, and opens a data folder that the earlier release wrote', async (t) => {
       const folder = mkdtempSync(join(tmpdir(), 'ippool-library-'));
       t.after(() => rmSync(folder, { recursive: true, force: true }));
       const current = await importExport<typeof Library>(CURRENT, 'ippool');

@@ -95,7 +95,7 @@ const DISTINCT = ALL.filter((fixture) => ALL.find(({ records }) => records === f
 
 for (const fixture of sized(DISTINCT, ALL)) {
   describe(`the folder that ${fixture.release} wrote for ${fixture.name}`, () => {
-    it('an old data folder with conflicting records opens with the allocations that clients were told, and keeps them over restarts', async (t) => {
+    it('a server keeps the acknowledged allocations when it opens an old data folder with conflicting records, also after restarts', async (t) => {
       const { data } = copyOf(t, fixture);
       // Without timers, neither start continues a renumbering, which would add records.
       t.mock.timers.enable({ apis: ['setInterval'] });
@@ -172,7 +172,7 @@ describe('a folder with a contradiction of an earlier release', () => {
     assertKept(fixture, await serving(data, stateOf));
   });
 
-  it('the history of an address shows its new owner, although an earlier release stored that takeover together with a conflicting deletion', async (t) => {
+  it("an address's history shows its new owner, even if an earlier release stored a conflicting deletion along with the change of owner", async (t) => {
     const { data } = copyOf(t, named('takeover-beside-delete'));
     const text = await serving(data, (url) => succeeds('history', '10.1.0.5', '--server', url));
     assert.match(text, /lb2/);
@@ -202,7 +202,7 @@ describe('an address that was promised to two VMs', () => {
     assert.ok(allocations.includes('10.1.0.5 other'));
   });
 
-  it('an address that an earlier release gave to two VMs goes to no third VM, and the conflict ends when the second VM gets it', async (t) => {
+  it('if an earlier release gave one address to two VMs and one VM is deleted, the address stays reserved for the other VM', async (t) => {
     const { data } = copyOf(t, named('takeover-given-away'));
     await serving(data, async (url) => {
       const allocate = (body: object) => call(url, 'POST', '/allocations', { network: 'web', ...body });

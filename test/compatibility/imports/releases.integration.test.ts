@@ -18,7 +18,7 @@ const SHEETS = Number(process.env.IPPOOL_ROUNDS ?? sized(60, 2000));
 const roots = () => RELEASES.map((commit) => cached(`release-${commit}`));
 
 it(
-  'ippool import reads every random spreadsheet that an earlier release reads correctly, and misreads none without a warning',
+  'ippool import reads random spreadsheets at least as well as earlier releases, and never misreads one silently',
   { skip: missingProgram(roots) },
   async (t) => {
     const site = await startSite(t);

@@ -26,7 +26,7 @@ describe('a node of version 0.4.0', () => {
     assert.equal(formatNodeSecret(secret), read('secret.txt'));
   });
 
-  it("an invitation of version 0.4.0 is verified, and its secret decrypts the CA's key", () => {
+  it('a cluster invitation created by version 0.4.0 still passes verification, and the CA key in it can still be decrypted', () => {
     const invitation = JSON.parse(read('invitation.json')) as SealedKey;
     assert.ok(isSealedBy(ca.publicKey, 'hv2', invitation));
     const key = unsealKey(invitation.sealed_key, parseNodeSecret(read('secret.txt'))!.password)!;
