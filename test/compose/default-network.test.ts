@@ -58,7 +58,7 @@ describe('a change through the API', () => {
     assert.deepEqual(site.start({}), { ...changed, log: [] });
   });
 
-  it('at a restart, a changed serve flag overrides a network setting made through the API, but a different gateway is refused', () => {
+  it('restarting the server with a changed --exclude overrides the value set through the API, but a changed --gateway is refused', () => {
     const site = restarts();
     site.start(flags);
     site.change(change);
@@ -93,7 +93,7 @@ describe('--network at a later start', () => {
     });
   }
 
-  it('if the stored data lacks the earlier value of --network, serve records the new value and warns that it has no effect', () => {
+  it("the server only warns about a changed --network if its data does not record the flag's previous value", () => {
     const site = restarts();
     site.start(flag('10.1.0.0/24'));
     site.change({ flags: {} });

@@ -76,7 +76,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual([dhcp().length, hosts()], [100, []]);
   });
 
-  it('serve --dnsmasq serves one address to a MAC, and refuses that MAC for a second VM', async (t) => {
+  it('serve --dnsmasq offers each MAC only one address by DHCP, and refuses a second VM with the same MAC', async (t) => {
     const { send, allocate, dhcp } = await serve(t);
     await allocate({ vm_id: 'a', nic: 'vip', mac: A, floating: true, ip: '10.0.0.2' }).expect(201);
     assert.deepEqual(dhcp(), [`${A} 10.0.0.2,2m`]);
@@ -90,7 +90,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(dhcp(), []);
   });
 
-  it('serve --dnsmasq serves only the networks of its VRF that have unique MACs', async (t) => {
+  it('serve --dnsmasq provides DHCP only for networks that are in the configured VRF and have unique_mac set', async (t) => {
     const { send, allocate, dhcp } = await serve(t, { 'dnsmasq-vrf': 'blue' });
     await send('patch', 'networks/default', { unique_mac: true }).expect(200);
     await send('post', 'networks', { name: 'twin', vrf: 'blue', cidr: '10.0.0.0/24', gateway: 'first' }).expect(201);
@@ -104,7 +104,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(dhcp(), [`${A} 10.0.0.4`]);
   });
 
-  it('serve --dnsmasq warns of a renumbering into a network until that network is served', async (t) => {
+  it('serve --dnsmasq warns when VMs are renumbered into a network that dnsmasq does not serve', async (t) => {
     const { send, allocate, dhcp } = await serve(t);
     const unserved = /10.1.0.0\/24, which dnsmasq does not serve.*--unique-mac/;
     await allocate({ vm_id: 'a', mac: A }).expect(201);
@@ -186,7 +186,7 @@ describe('serve --dnsmasq', () => {
     clock.mock.restore();
   });
 
-  it('serve --dnsmasq repairs only its own files, at startup and periodically, readable under any umask', async (t) => {
+  it('serve --dnsmasq repairs the files that it generates at startup and periodically, and leaves other files in the folder alone', async (t) => {
     const umask = process.umask(0o077);
     t.after(() => process.umask(umask));
     const { allocate, dhcp, dir, restart, tickUntil } = await serve(t);
@@ -216,7 +216,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(dhcp(), [`${A} 10.0.0.2`]);
   });
 
-  it('serve --dnsmasq signals only a dnsmasq process, and shares its folder with no other ippool', async (t) => {
+  it('serve --dnsmasq sends no signal if the pid file does not name a dnsmasq process, and locks its folder against a second server', async (t) => {
     const { allocate, dir, run } = await serve(t);
     const kill = t.mock.method(process, 'kill', () => true);
     for (const pid of [process.pid, 0, -1, '']) {

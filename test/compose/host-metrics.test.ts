@@ -34,7 +34,7 @@ describe('the metrics of hosts', () => {
     ]);
   });
 
-  it("if a second machine is refused under a host's name, metrics show the host as out of sync, and as offline once the first is silent", async () => {
+  it('metrics show a host as out of sync while a second machine is refused for using its name, and as offline if the real host stops reporting', async () => {
     const { hosts, pass } = await createTestApp({ unique_mac: true });
     const report = (mark: string) => hosts.report(SCOPE, { host: 'hv1', machine: [mark] }, REPORT);
     await report('dmi:11111111');

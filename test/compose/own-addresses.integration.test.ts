@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { Host, missingHost } from '../dnsmasq/host.ts';
 
 describe('a server whose machine has addresses in its network', { skip: missingHost() }, () => {
-  it('a server warns at startup of its own addresses that a VM could get, with a working remedy', async (t) => {
+  it('a server warns at startup if an address of its own machine could be allocated to a VM, and prints a command that prevents this', async (t) => {
     const host = await Host.make();
     t.after(() => host.machine.stop());
     // The bridge has no carrier, as before the first VM starts.

@@ -11,7 +11,7 @@ import { type Cleanup, onCluster, onJournal } from './sites.ts';
 const ON_CLUSTERS = Number(process.env.IPPOOL_ROUNDS ?? sized(5, 200));
 
 describe('random sequences of all features in two VRFs', () => {
-  it('random operations in two VRFs give the same results on a journal as in a reference model, and cover every kind of step', async () => {
+  it('random operations of every kind in two VRFs give the same results with the journal store as in a reference model', async () => {
     assertAllStepsTaken(await checkSequences(onJournal, SEED, 80, 16));
   });
 
