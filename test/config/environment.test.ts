@@ -31,7 +31,7 @@ describe('the environment of the service', () => {
     assert.equal(read({ RUST_LOG: 'debug', IPPOOL_DEBUG: 'false' }).logLevel, 'info');
   });
 
-  it("DotMac's environment variables are accepted, and each unused one is named with the reason", () => {
+  it('ippool explains why each unsupported environment variable of DotMac, another IPAM product, has no effect', () => {
     const documented = tableRows('docs/migrate/dotmac.md', 'variable', 'reason').flatMap(([cell = '']) =>
       [...cell.matchAll(/`(IPAM_\w+)`/g)].map(([, name = '']) => name),
     );
