@@ -231,7 +231,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
       const options = { skip: skip || missingProgram(cnitool) };
 
       it(
-        `the CNI plugin configures a KubeVirt pod although routes are listed twice, through libcni and the ${type} plugin of ${source}`,
+        `the CNI plugin configures a KubeVirt pod even if a route is listed twice, using ${source}'s build of the ${type} plugin`,
         options,
         async () => {
           const network = `${source}-${type}`;

@@ -57,7 +57,7 @@ describe('config/compose.cluster.yaml', { skip: missingTools({ 'docker-compose':
     }
   });
 
-  it("compose.cluster.yaml trusts only nginx to report a request's client", () => {
+  it('the nodes in compose.cluster.yaml have nginx as their only trusted proxy', () => {
     const address = services.nginx?.networks?.default?.ipv4_address;
     assert.ok(address);
     for (const name of NODES) assert.equal(services[name]?.environment?.IPPOOL_TRUSTED_PROXY, address);

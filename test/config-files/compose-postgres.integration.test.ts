@@ -47,7 +47,7 @@ describe('config/compose.postgres.yaml', { skip: missing }, () => {
     assert.deepEqual(services.tables?.depends_on, { postgres: healthy });
   });
 
-  it("compose.postgres.yaml trusts only nginx to report a request's client", () => {
+  it('the nodes in compose.postgres.yaml have nginx as their only trusted proxy', () => {
     const address = services.nginx?.networks?.default?.ipv4_address;
     assert.ok(address);
     for (const name of NODES) assert.equal(services[name]?.environment?.IPPOOL_TRUSTED_PROXY, address);

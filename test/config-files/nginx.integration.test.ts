@@ -56,7 +56,7 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
     assert.deepEqual([...new Set(answering)].sort(), ['a', 'b', 'c']);
   });
 
-  it('nginx.conf tells the nodes the real client, whatever the client claims', async () => {
+  it("nginx.conf passes the client's real IP to the nodes, even if the client forges X-Forwarded-For", async () => {
     /** How many requests the node has counted, by what is left. @param from an address of this machine other than that of nginx */
     const counted = (from: string, headers = {}) =>
       new Promise<number>((resolve, reject) => {
@@ -84,7 +84,7 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
     assert.equal(((await response.json()) as { code: string }).code, 'allocation_not_found');
   });
 
-  it('nginx.conf continues without a killed node, and no client notices', async () => {
+  it('nginx with nginx.conf fails over when a node is killed, and no client notices', async () => {
     await nodes[0]?.kill('SIGKILL');
     for (let i = 0; i < 12; i++) assert.ok((await allocate(`later-${i}`)).status < 300, `later-${i}`);
   });

@@ -130,7 +130,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await allocations(), []);
   });
 
-  it("after a VM's address is replaced, vm-hook.sh gets the new address at the next start, even if the stop released it", async (t) => {
+  it('vm-hook.sh starts a VM with the address set by "vm set --replace", even if the VM\'s addresses are released on stop', async (t) => {
     const own = await startServer({ args: ['--memory', '--network', '10.9.7.0/24'] });
     t.after(() => own.kill('SIGKILL'));
     const run = async (verb: string) =>

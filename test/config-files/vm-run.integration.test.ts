@@ -172,7 +172,7 @@ describe('config/vm-run.sh', { skip }, () => {
     ['vm-run-0.4.0.sh', 'vm-run.sh'],
     ['vm-run.sh', 'vm-run-0.4.0.sh'],
   ])
-    it(`${reaper} does not start a VM again that ${starter} has started and locked, and cleans up after that VM a minute later`, async () => {
+    it(`${reaper} honors the lock of a VM that ${starter} has started, and cleans up a minute after that VM has exited`, async () => {
       host.install('vm-run-0.4.0.sh', quoted(join(cached('release-b32a0571'), 'config/vm-run.sh')));
       // Nothing opens the tap, so only the lock protects the VM, and afterward only the line in the lock's file.
       await assertRefused(`${starter} run a -- ${reaper} run a -- true`, 125, /a is already running on this host/);
@@ -298,7 +298,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('vm-run.sh refuses an address that would expire while the VM runs, unless another program has allocated it', async () => {
+  it('vm-run.sh refuses to allocate an address that would expire while the VM runs, but accepts an existing lease', async () => {
     await api('POST', 'networks', {
       name: 'leased',
       cidr: '10.2.0.0/24',
@@ -312,7 +312,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await run(line);
   });
 
-  it("vm-run.sh reuses a released subnet that is still on a dead VM's tap device, but not one on a running VM's", async () => {
+  it("vm-run.sh reuses a released subnet that is still configured on another VM's tap device only after that VM has exited", async () => {
     await api('POST', 'networks', { name: 'single', cidr: '10.3.0.0/30', subnet_length: 30 });
     await run(`IPPOOL_NETWORK=single vm-run.sh run a --keep -- ${DETACHED}`);
     await api('DELETE', 'vms/a');
