@@ -92,7 +92,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     await Promise.all([inStep('hv1'), inStep('hv2')]);
   });
 
-  it('on a shared segment, an agent answers DHCP only for its guests, but resolves all names (rule 6)', async () => {
+  it('if two hypervisors share a LAN, each answers DHCP only for its own guests, but resolves the DNS names of all guests', async () => {
     await declare(1, 'hv1');
     await declare(2, 'hv2');
     assert.equal(await lease(1), '10.88.0.10 10.88.0.1 10.88.0.254');
@@ -103,7 +103,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('PTR', '10.88.0.11'), ['web2.vm.test']);
   });
 
-  it("the agent adds the other host as a resolver, unless dnsmasq's own configuration names resolvers", async () => {
+  it('guests get both hypervisors as DNS servers by DHCP, unless the operator has set the DNS server option in dnsmasq', async () => {
     const offers = (resolvers: string) =>
       host.machine.until(
         `${IN.guest} busybox udhcpc -i eth0 -f -q -n -s $PWD/bin/resolvers | grep -x 'bound ${resolvers}'`,
@@ -140,7 +140,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     await update('vm2', { aliases: ['www', 'web4'] });
   });
 
-  it('an address is kept from other VMs while its agent is dead, and freed with its lease later (rule 1)', async () => {
+  it("a deleted VM's address is not reused while the host's agent is down, and becomes free once the agent is back", async () => {
     await kill('hv1.pid', 'KILL');
     await host.run(api('DELETE', 'vms/vm1'));
     await declare(3, 'hv2');

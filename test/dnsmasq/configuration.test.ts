@@ -48,7 +48,7 @@ describe('the configuration of a dnsmasq', () => {
     );
   });
 
-  it("the generated dnsmasq configuration keeps queries for a local DNS domain, and on request for the subnets' reverse zones, from going upstream", () => {
+  it('the generated dnsmasq configuration can keep queries for the local DNS domain and the reverse zones from being forwarded upstream', () => {
     const subnets = ['10.1.2.0/23', '10.2.0.4/31', 'fd00:1::/64'].map((text) => ({ cidr: parseCidr(text)! }));
     const rules = (own: object) => configText('/a', subnets, own).match(/(?<=^(?:local|server)=\/).*(?=\/$)/gm);
     assert.deepEqual([rules({}), rules({ localDomain: 'vm.test' })], [null, ['vm.test']]);
@@ -80,7 +80,7 @@ describe('the families for which a configuration names resolvers', () => {
     ['--dhcp-option=23,6', []],
     ['--dhcp-option=vendor:PXEClient,6,2b', []],
   ] as const) {
-    it(`a dnsmasq started with ${argument} counts as announcing its own DNS servers for the IP families [${expected.join()}]`, () => {
+    it(`ippool detects that the dnsmasq argument ${argument} sets the DNS servers for the IP families [${expected.join()}]`, () => {
       assert.deepEqual(resolverFamiliesOf(parseConfiguration(['-C/dev/null', argument])), expected);
     });
   }
@@ -90,7 +90,7 @@ describe('needsUntaggedOptions', () => {
   const [ours, libvirts] = ['set:a,10.0.0.0,static,255.255.255.0,1h', '10.0.0.1,static'];
   const needs = (cidr: string, ...ranges: string[]) => needsUntaggedOptions(parseCidr(cidr)!, ranges);
 
-  it("dnsmasq needs untagged DHCP options only if libvirt's own range overlaps the only subnet of that IP family", () => {
+  it("ippool writes DHCP options without a dnsmasq tag only if libvirt's DHCP range overlaps the sole subnet of that IP family", () => {
     const dualStack = [libvirts, ours, 'set:b,fd00::,static,64,1h'];
     assert.deepEqual([needs('10.0.0.0/24', ...dualStack), needs('fd00::/64', ...dualStack)], [true, false]);
     assert.equal(needs('10.0.0.0/24', ours), false);

@@ -195,7 +195,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual([lease.ip, lease.router], [ip, undefined]);
   });
 
-  it('ippool warns of a served network in which the host has no address, despite a default route', async () => {
+  it("an allocation returns a warning if dnsmasq's host has no address in the network, even if the host has a default route", async () => {
     await host.run('ip route add default via 10.88.0.254');
     await send('POST', 'networks', { name: 'far', cidr: '10.90.0.0/24', gateway: 'first', unique_mac: true });
     await stopDnsmasq();

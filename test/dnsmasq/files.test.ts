@@ -37,7 +37,7 @@ function setUp(t: TestContext) {
 describe('the options of a NIC', () => {
   const entry: DnsmasqEntry = { ip: '10.1.0.2', subnet: { ...A, gateway: '10.1.0.1' }, mac: '52:54:00:00:00:01' };
 
-  it("an earlier release's dnsmasq configuration changes only when a NIC first needs its own options", async (t) => {
+  it("after an upgrade, ippool leaves dnsmasq's configuration file unchanged until a NIC needs its own DHCP options", async (t) => {
     const { dir, open, write } = setUp(t);
     await write(open([entry]));
     const path = join(dir, 'ippool.conf');
@@ -77,14 +77,22 @@ describe('several changed files of names', () => {
   });
   const MAC = '52:54:00:00:00:05';
   const cases = [
-    ['reach a dnsmasq with many names one at a time', { others: crowd, count: 4, answers: true }, [1, 2, 3]],
-    ['wait only once for a dnsmasq that does not answer', { others: crowd, count: 4, answers: false }, [1]],
-    ['do not wait if a VM of this host is among them', { others: crowd, count: 4, answers: true, mac: MAC }, []],
-    ['do not wait if a reload follows', { others: crowd, count: 90, answers: true }, []],
-    ['reach a dnsmasq with few names together', { others: [], count: 90, answers: true }, []],
+    [
+      'waits for dnsmasq between files if there are many DNS names',
+      { others: crowd, count: 4, answers: true },
+      [1, 2, 3],
+    ],
+    ['waits only once for a dnsmasq that does not answer', { others: crowd, count: 4, answers: false }, [1]],
+    [
+      'does not wait for dnsmasq if one of the files is for a local VM',
+      { others: crowd, count: 4, answers: true, mac: MAC },
+      [],
+    ],
+    ['does not wait for dnsmasq if a reload follows', { others: crowd, count: 90, answers: true }, []],
+    ['does not wait for dnsmasq if there are few DNS names', { others: [], count: 90, answers: true }, []],
   ] as const;
   for (const [title, { others, count, answers, ...first }, expected] of cases)
-    it(`when ippool writes several files of DNS names for dnsmasq, the writes ${title}`, async (t) => {
+    it(`when writing several hosts files, ippool ${title}`, async (t) => {
       const { dir, open, write } = setUp(t);
       const countFiles = () => readdirSync(join(dir, 'hosts')).length;
       const filesAtEachWait: number[] = [];
@@ -108,7 +116,7 @@ describe('a name that two tenants ask for', () => {
     assert.equal(await write(open([WEB_OF_B, WEB_OF_A])), '10.2.0.2 web\n');
   });
 
-  it("a DNS name that two tenants want goes to the second tenant when a full sync drops the name's holder", async (t) => {
+  it('if VMs of two tenants request the same DNS name, the second VM gets the name once the current holder is removed', async (t) => {
     const { open, write } = setUp(t);
     const files = open([WEB_OF_A, WEB_OF_B]);
     assert.equal(await write(files), '10.1.0.2 web\n');
@@ -116,7 +124,7 @@ describe('a name that two tenants ask for', () => {
     assert.equal(await write(files), '10.2.0.2 web\n');
   });
 
-  it("an address does not get another tenant's DNS name by asking for it while dnsmasq's files are being written", async (t) => {
+  it("renaming an address while dnsmasq's files are being written cannot take a DNS name away from another tenant", async (t) => {
     const { open, write } = setUp(t);
     const files = open([WEB_OF_A, { ...WEB_OF_B, name: 'db' }]);
     const before = await write(files);

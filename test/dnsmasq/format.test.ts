@@ -30,7 +30,7 @@ describe('the files of dnsmasq', () => {
     ['', 'vm.test', undefined],
   ];
   for (const [name, domain, written] of NAMES) {
-    it(`dnsmasq's files serve the address of ${JSON.stringify(name)}, with the name ${written ?? 'left out'}`, () => {
+    it(`a VM named ${JSON.stringify(name)} gets its address from dnsmasq, and its DNS name is ${written ?? 'left out'}`, () => {
       const entry = { ip: '10.0.0.2', subnet: { ...SUBNET, domain }, mac: MAC, name };
       assert.equal(dhcpLine(entry), `${MAC},id:*,10.0.0.2\n`);
       assert.equal(new DnsDomains([entry.subnet]).qualify(name, entry.subnet), written);

@@ -112,7 +112,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
     }
   });
 
-  it('a subnet that two agents serve grows with one command, which lists the remaining steps', async () => {
+  it('enlarging a subnet that two hypervisors serve reserves the added range, and lists the manual steps that remain', async () => {
     const steps = /1\. On the router \(10.88.1.254\).*255.255.252.0.*\n.*hv1 and hv2.*bridge.*\n.*restart dnsmasq/;
     assert.match(await lan.resize('--dry-run'), steps);
     assert.equal(await lan.isReserved(), false);

@@ -50,7 +50,7 @@ function setUp(t: TestContext) {
 }
 
 describe('lease labels', () => {
-  it('dnsmasq gets placeholder lease names from a certain number of addresses on, releases no lease for that, and keeps the names if the site shrinks', async (t) => {
+  it('ippool generates lease names to speed up dnsmasq once there are many addresses, and keeps the names if the number drops again', async (t) => {
     const { open, write, text } = setUp(t);
     const files = open([WEB, ...OTHERS.slice(1)], true);
     await write(files);
@@ -62,7 +62,7 @@ describe('lease labels', () => {
     assert.equal(text(), LABELED);
   });
 
-  it("placeholder lease names are neither added to nor removed from dnsmasq's files until a running dnsmasq has been seen", async (t) => {
+  it("the lease names that ippool generates to speed up dnsmasq are neither added nor removed while dnsmasq's settings are unknown", async (t) => {
     const { open, write, text } = setUp(t);
     for (const [isAllowed, expected] of [
       [undefined, PLAIN],
@@ -75,7 +75,7 @@ describe('lease labels', () => {
     }
   });
 
-  it('with placeholder lease names, dnsmasq is reloaded for a new address only if that address already has a lease', async (t) => {
+  it('while ippool generates lease names to speed up dnsmasq, a new DHCP entry causes a reload only if its address is already leased', async (t) => {
     const { open, write } = setUp(t);
     const files = open([WEB, ...OTHERS], true);
     const leases = parseLeases(`0 ${MAC} 10.1.0.5 ippool_10_1_0_5 *\n0 52:54:00:00:00:07 10.1.0.7 former *\n`);
@@ -92,7 +92,7 @@ describe('lease labels', () => {
     }
   });
 
-  it("placeholder lease names are used only if dnsmasq has no lease settings besides ippool's", (t) => {
+  it('ippool generates no lease names to speed up dnsmasq if the operator has set options such as --dhcp-script or --dhcp-host', (t) => {
     const { dir } = setUp(t);
     const [config, tags] = [join(dir, 'ippool.conf'), join(dir, 'tags.conf')];
     const allows = (...flags: string[]) =>

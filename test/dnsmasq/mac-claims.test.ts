@@ -53,7 +53,7 @@ function setUp(t: TestContext, pair: readonly DnsmasqEntry[]) {
 for (const [family, pair] of Object.entries(PAIRS)) {
   const [first, second] = pair;
   describe(`a MAC with two ${family} addresses`, () => {
-    it("dnsmasq serves only the preferred one of a MAC's two addresses, and the other once the preferred one is removed", async (t) => {
+    it('if a MAC has two addresses, dnsmasq offers only one, and switches to the second when the first is removed', async (t) => {
       const { open, write } = setUp(t, pair);
       const files = open(second, first);
       assert.deepEqual(await write(files), [first.ip]);
@@ -73,7 +73,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       assert.deepEqual(await write(open(first, second)), [second.ip]);
     });
 
-    it("if dnsmasq's files list both or neither of a MAC's two addresses, the address with the newest lease is served", async (t) => {
+    it("if a MAC has two addresses and dnsmasq's files do not show which is in use, the most recently leased address is offered", async (t) => {
       for (const lines of [pair, []]) {
         const { host, open, write, addLine } = setUp(t, pair);
         await write(open());
@@ -83,7 +83,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       }
     });
 
-    it('a MAC gets both of its addresses if their subnets are on two bridges, which is reported as a conflict only for IPv4', async (t) => {
+    it('dnsmasq offers a MAC both of its addresses if they are on different bridges, and ippool reports a conflict only for IPv4', async (t) => {
       const { host, open, write } = setUp(t, pair);
       const files = open(first, second);
       host.bridges = ['br0', undefined];
@@ -96,7 +96,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       assert.deepEqual(files.conflicts, []);
     });
 
-    it('a MAC with two addresses is never left with only the address that dnsmasq cannot offer', async (t) => {
+    it("if only one of a MAC's two addresses is in a subnet on the host's bridges, dnsmasq's files include that address", async (t) => {
       const { host, open, write } = setUp(t, pair);
       host.bridges = [undefined, 'br0'];
       const files = open(first, second);

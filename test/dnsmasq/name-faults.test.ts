@@ -17,11 +17,11 @@ function faultsOf(...given: object[]) {
 }
 
 describe('the fault of a name', () => {
-  it("if VMs of two tenants have the same DNS name, only the second tenant's name is reported as withheld", () => {
+  it("if VMs of two tenants have the same DNS name, ippool reports only the second VM's name as not published", () => {
     assert.deepEqual(faultsOf({ name: 'web' }, { name: 'web', subnet: BLUE }), [undefined, 'withheld']);
   });
 
-  it("a DNS name inside another network's domain is reported as withheld", () => {
+  it("a VM's DNS name is reported as not published if it lies inside another network's DNS domain", () => {
     assert.deepEqual(faultsOf({ name: 'db.lab' }), ['withheld']);
   });
 

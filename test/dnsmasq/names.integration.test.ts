@@ -67,7 +67,7 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
   });
   after(() => host.machine.stop());
 
-  it('host names reach guests by DHCP, even keyword-like names, and resolve only inside the domain', async () => {
+  it('guests get their host names by DHCP, even dnsmasq keywords such as "ignore", and the names resolve only with the DNS domain appended', async () => {
     const names = ['web1', 'ignore', '4711', '12h', '1.2.3.4', 'mx.example.org'];
     for (const [index, hostname] of names.entries()) await declare(10 + index, { hostname });
     for (const [index, hostname] of names.entries()) assert.equal(await leasedName(10 + index), hostname);

@@ -33,7 +33,7 @@ describe('a dnsmasq with a servers-file of its own', { skip: missingHost() }, ()
   it("dnsmasq with an operator's own servers-file option still starts after ippool has recreated its configuration file", () =>
     assertStartsAfter(`rm ${CONFIG}`));
 
-  it("dnsmasq with an operator's own servers-file option still starts after ippool adds a network to an old configuration while it is stopped", async () => {
+  it("a stopped dnsmasq that has the operator's own servers-file option still starts after ippool updates an old configuration file", async () => {
     await host.machine.until(`! kill $(cat ${DIR}/pid)`);
     await assertStartsAfter(`sed -i '/tags.conf/d; /servers-file/d; /dhcp-range/d' ${CONFIG}`);
     await host.run(DNSMASQ);

@@ -120,7 +120,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       assert.equal(await lease6(1), ipv6);
     });
 
-    it('dnsmasq keeps leasing the same address to a guest after its NIC gets a second one, another VM is deleted, and ippool and dnsmasq restart', async () => {
+    it('a guest keeps its leased address after its NIC gets a second address, even across restarts of ippool and dnsmasq', async () => {
       await declare(5, ['b', 'b6']);
       await hasLines(5, 2);
       addresses.set(5, await lease(5));
@@ -170,7 +170,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       await api('DELETE', 'vms/vm18');
     });
 
-    it("a guest never gets a host's address, even of an idle or disabled interface, or after a restart", async () => {
+    it('a VM is never allocated an address of the hypervisor itself, even if the interface is down or the service has restarted', async () => {
       await api('DELETE', 'vms/vm17');
       await host.machine.until(`${curl('GET', 'networks/c6/reservations')} | grep -x '\\[\\]'`);
       await host.run(`ip link add idle type bridge

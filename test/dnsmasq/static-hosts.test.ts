@@ -12,13 +12,13 @@ describe("somebody else's static host", () => {
     claims.set(ip, { ip, mac: OURS, subnet: { cidr: parseCidr(cidr)! } });
   const displacedBy = (...hosts: string[]) => staticHostConflicts(hosts, claims).flatMap(({ displaced }) => displaced);
 
-  it("a foreign dnsmasq static host conflicts if it takes a VM's address, or gives the VM another", () => {
+  it("an operator's dhcp-host entry in dnsmasq is a conflict if it gives a VM's address to another device, or a different address to the VM", () => {
     for (const host of [`${OTHER},10.0.0.2`, 'printer, 10.0.0.2', `${OURS},10.0.0.9,web`])
       assert.deepEqual(displacedBy(host), ['10.0.0.2']);
     assert.deepEqual(displacedBy('id:0:3:0:1,[FD00:0::2]'), ['fd00::2']);
   });
 
-  it('a foreign dnsmasq static host is harmless if it agrees with ippool, or concerns other addresses', () => {
+  it("an operator's dhcp-host entry in dnsmasq is no conflict if it matches ippool's allocation or concerns unrelated addresses", () => {
     assert.deepEqual(
       displacedBy(`${OURS.toUpperCase()},10.0.0.2`, `${OTHER},10.0.0.9`, `${OURS},10.1.0.2`, `${OURS},set:pxe`),
       [],
