@@ -184,7 +184,7 @@ for (const [page, header, checks] of [
     const rows = tableRows(page, header, 'reason').map(([difference = '']) => difference);
     const beginnings = Object.keys(checks).sort((a, b) => b.length - a.length);
 
-    it('every documented difference from another product has a check, and every check has a table row', () => {
+    it('the differences from other products that the migration guides list correspond one to one to test cases', () => {
       const checked = rows.map((row) => beginnings.find((beginning) => row.startsWith(beginning)) ?? row);
       assert.deepEqual(checked.sort(), beginnings.sort());
     });

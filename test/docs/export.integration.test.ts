@@ -82,7 +82,7 @@ async function fill(client: Client, cidr: string): Promise<Record<string, string
 }
 
 describe('the export guide', { skip: missingAutomation() || missingPrometheus() || missingTools({ jq: 'jq' }) }, () => {
-  it('works as written', async (t) => {
+  it('the commands in the export guide work as written', async (t) => {
     await (await start(t)).terminal.follow(PAGE);
   });
 
@@ -90,7 +90,7 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
     ["Debian's", automationVariables],
     ['the current', currentNetboxVariables],
   ] as const) {
-    it(`gives ${release} Ansible no template and no connection variable from users' text`, async (t) => {
+    it(`the export guide's inventory lets no VM name or label inject a template or a connection variable into ${release} Ansible`, async (t) => {
       const { client, follow, output } = await start(t, variablesOf);
       const addresses = await fill(client, '10.7.0.0/24');
       await follow(/vms\.json|inventory\.json/);
@@ -112,7 +112,7 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
   }
 
   for (const cidr of ['10.7.0.0/24', 'fd00:7::/64']) {
-    it(`gives Prometheus one target for each VM of ${cidr}, which no label can redirect or rename`, async (t) => {
+    it(`the export guide gives Prometheus one target for each VM in ${cidr}, and a VM's labels cannot redirect or rename its target`, async (t) => {
       const { client, follow, output } = await start(t);
       const addresses = await fill(client, cidr);
       await follow(/vms\.json(?![^]*inventory)|prometheus\.yaml/);
@@ -137,7 +137,7 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
 });
 
 describe('the example of a JSON export', () => {
-  it('the import accepts the example', async (t) => {
+  it('ippool import accepts the JSON example in the export guide', async (t) => {
     const [, example = ''] = /```json\n(.*?)```/s.exec(pageText('docs/guides/export.md')) ?? assert.fail('no example');
     const site = await startSite(t);
     await site.import(example);

@@ -111,7 +111,7 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     for (const flag of guides.flags) assert.match(help, new RegExp(`--${flag}\\b`));
   });
 
-  it("the migration pages list exactly those commands from other products' guides that are not run against ippool", () => {
+  it('each command in the guides of the products that ippool replaces is either tested against ippool or listed in a migration guide', () => {
     const listed = ['rust-ippool', 'go-ipam', 'dotmac']
       .flatMap((product) => tableRows(`docs/migrate/${product}.md`, 'command', 'in ippool'))
       .flatMap(([cell = '']) => [...cell.matchAll(/`([^`]+)`/g)].map(([, text = '']) => text));

@@ -19,7 +19,7 @@ describe(PAGE, { skip }, () => {
     assert.match(pageText(PAGE), /"boot_args": ".*reboot=k panic=1 /);
   });
 
-  it("the microVM guide boots guests on a bridge, with NAT, and as a clone, behind Docker's firewall", async (t) => {
+  it("the microVM guide's examples for a bridge, NAT, and cloning work even if the firewall drops forwarded packets, as Docker's does", async (t) => {
     const host = await Host.make(['nft', 'iptables'], ['nftables']);
     t.after(() => host.machine.stop());
     await installQemu(host);

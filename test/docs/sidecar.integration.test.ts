@@ -51,7 +51,7 @@ describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq:
     assert.equal(await host.run("ippool list --json | jq -r '.[] | .vm_id + .missing_since' | sort"), 'db5\nother\n');
   });
 
-  it("the sidecar guide's scripts cope with reset connections and a proxy, show errors, and delete a killed VM", async (t) => {
+  it("the sidecar guide's scripts work despite connection resets, an http_proxy variable, and a killed VM", async (t) => {
     const host = await Host.make(['iptables']);
     t.after(() => host.machine.stop());
     await installQemu(host, '-S');

@@ -4,7 +4,7 @@ import { packageVersion } from '../../src/process/version.ts';
 import { pageText } from '../support/page.ts';
 
 describe('the version in package.json', () => {
-  it('upgrade.md has notes only for the current version, and they begin with the exit codes', () => {
+  it('upgrade.md has notes only for the current version, and their first section is "Changed exit codes"', () => {
     const page = pageText('docs/operate/upgrade.md');
     assert.deepEqual(page.match(/(?<=^## Version ).+/gm), [packageVersion()]);
     assert.equal(/^## Version [^]*?^### (.+)/m.exec(page)?.[1], 'Changed exit codes');
