@@ -41,7 +41,7 @@ describe('the diff of addresses', () => {
     );
   });
 
-  it('reassigning an address to a foreign MAC seen there is not offered while the recorded owner responds too', () => {
+  it("if an unexpected MAC uses an allocated address, ippool offers to record that MAC only if the owner's MAC is not seen there too", () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.9', { mac: OWN });
     world.see(address('10.0.0.9', { mac: OTHER }));
@@ -50,7 +50,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.drifts()[0]?.remedies, ['decline']);
   });
 
-  it('a foreign MAC is not drift at an allocated range or a floating address, or if it was seen before the allocation', () => {
+  it('drift detection ignores an unexpected MAC on an allocated range or a floating address, and a MAC seen only before the allocation', () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.10', { mac: OWN, end_ip: '10.0.0.12' });
     world.allocate('lan', '10.0.0.20', { mac: OWN, floating: true });
@@ -82,7 +82,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), []);
   });
 
-  it('an allocated address is not reported as "unseen" while discovery sees it in use, even without knowing the network', () => {
+  it('an allocated address is not reported as "unseen" if discovery has recently found a DHCP lease for it, even one that names no network', () => {
     const world = new World();
     world.plan('network', 'lan', '10.0.0.0/24', { vrf: 'red' });
     world.link('lan', world.see({ kind: 'subnet', id: 's', network: 'vpc', cidrs: ['10.0.0.0/24'] }));

@@ -64,7 +64,7 @@ describe('the diff of networks and subnets', () => {
     assert.equal(world.drifts()[0]?.vrf, 'blue');
   });
 
-  it('drift detection compares each CIDR of a cloud subnet that has several with one of the networks linked to that subnet', () => {
+  it('if a cloud subnet has several CIDRs, drift detection compares each CIDR with the corresponding ippool network', () => {
     const world = new World();
     const before = world.see(subnet('s', 'a', '10.0.0.0/24', '10.1.0.0/24', 'fd00::/64'));
     for (const [index, cidr] of ['10.1.0.0/24', '10.0.0.0/24', 'fd00::/64'].entries()) {
@@ -94,7 +94,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(world.lines(), []);
   });
 
-  it('drift compares names and tags in the form that ippool can store, and notices a removed tag', () => {
+  it("drift detection normalizes a cloud subnet's name and tags before comparing them, and reports a removed tag", () => {
     const world = new World();
     const named = { ...subnet('s', 'a', '10.0.0.0/24'), name: 'Web (public)' };
     const tags = { Name: 'Web (public)', 'aws:createdBy': 'root' };

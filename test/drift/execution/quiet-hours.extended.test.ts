@@ -9,7 +9,7 @@ function quietMinutes(from: string, to: string, start: string): number {
 }
 
 describe('quiet hours', () => {
-  it('quiet hours include their start and midnight, but not their end', () => {
+  it('quiet hours, in which no cloud change starts, can span midnight, and include their start time but not their end time', () => {
     const hours = { from: '22:00', to: '06:00', time_zone: 'Asia/Kolkata' };
     const times = ['21:59:59', '22:00:00', '00:00:00', '05:59:59', '06:00:00'];
     assert.deepEqual(
@@ -18,7 +18,7 @@ describe('quiet hours', () => {
     );
   });
 
-  it('quiet hours follow the wall clock through daylight saving time', () => {
+  it('quiet hours, in which no cloud change starts, follow local time across daylight saving changes', () => {
     const days = ['2026-03-21T12:00Z', '2026-03-28T12:00Z', '2026-10-24T12:00Z'];
     assert.deepEqual(
       days.map((day) => quietMinutes('22:00', '06:00', day)),
@@ -30,7 +30,7 @@ describe('quiet hours', () => {
     );
   });
 
-  it('quiet hours can be neither empty nor the whole day', () => {
+  it('quiet hours, in which no cloud change starts, can be neither empty nor the whole day', () => {
     assert.throws(() => checkQuietHours({ from: '08:00', to: '08:00', time_zone: 'UTC' }), {
       details: { field: 'quiet_hours.to' },
     });

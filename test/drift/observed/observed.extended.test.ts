@@ -98,7 +98,7 @@ describe('observed state', () => {
     assert.deepEqual(list(SEEN_MS, [vm('a')], 'abandon'), ['resources_seen']);
   });
 
-  it('an interrupted listing of cloud resources resumes after a snapshot, and marks only resources on none of its pages as missing', () => {
+  it('an interrupted cloud sync resumes from its checkpoint, and does not mark resources from earlier pages as missing', () => {
     const { list, source, apply, reducer, observed } = start();
     list(1, [vm('a'), vm('b'), vm('c')]);
     observed.apply(syncOf(2, 'running'));
@@ -146,7 +146,7 @@ describe('observed state', () => {
     assert.equal(observationKey('lab', VMS, 'vm', 'a'), 'res-503809c7bcce87a7');
   });
 
-  it('the comparison of observed values distinguishes list order, list items, and object keys', () => {
+  it('discovery treats two values as different if they differ in list order, list items, or object keys', () => {
     const values: object[] = [{}, { a: ['x'] }, { a: ['x', 'y'] }, { a: ['y', 'x'] }, { a: 'x' }, { constructor: 'x' }];
     for (const a of values) for (const b of values) assert.equal(isSame(a, structuredClone(b)), a === b);
   });
@@ -160,7 +160,7 @@ describe('parts of events', () => {
     assert.ok(parts.every((part) => JSON.stringify(part).length < 33_000));
   });
 
-  it('the compact encoding of listed accounts, regions, and resource kinds decodes to exactly the same combinations', () => {
+  it('the combinations of account, region, and resource kind that a cloud sync has read survive encoding and decoding unchanged', () => {
     const names = fc.constantFrom('a', 'b', 'c');
     const listing = fc.record({ account: names, region: names, kind: fc.constantFrom('vm', 'subnet') });
     const property = fc.property(fc.uniqueArray(listing, { selector: listingKey }), (listings) => {

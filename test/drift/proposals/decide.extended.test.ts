@@ -34,23 +34,28 @@ describe('two proposals', () => {
   });
   const add = (cidr: string): Action => ({ kind: 'add_range', ...on, cidr, name: 'pods' });
   const cases: readonly (readonly [string, Action, Action, 'equal' | 'apart' | 'proposal_conflict'])[] = [
-    ['one creation with two marks', create('10.0.0.0/24'), create('10.0.0.0/24', 'vpc', 'other'), 'equal'],
-    ['creations that overlap', create('10.0.0.0/24'), create('10.0.0.0/23'), 'proposal_conflict'],
-    ['creations side by side', create('10.0.0.0/24'), create('10.0.1.0/24'), 'apart'],
-    ['creations in two VPCs', create('10.0.0.0/24'), create('10.0.0.0/24', 'other'), 'apart'],
-    ['a deletion and a tag', deletionOf('s'), tag({ a: '1' }), 'proposal_conflict'],
-    ['the same through two providers', deletionOf('s', { provider: 'twin' }), tag({ a: '1' }), 'proposal_conflict'],
-    ['the same in two regions', deletionOf('s', { region: 'south' }), tag({ a: '1' }), 'apart'],
-    ['two values of a tag', tag({ a: '1' }), tag({ a: '2' }), 'proposal_conflict'],
-    ['a tag and its removal', tag({ a: '1' }), tag({}, ['a']), 'proposal_conflict'],
-    ['tags that agree', tag({ a: '1', b: '2' }), tag({ a: '1', c: '3' }), 'apart'],
+    ['create the same cloud subnet', create('10.0.0.0/24'), create('10.0.0.0/24', 'vpc', 'other'), 'equal'],
+    ['create overlapping cloud subnets', create('10.0.0.0/24'), create('10.0.0.0/23'), 'proposal_conflict'],
+    ['create adjacent cloud subnets', create('10.0.0.0/24'), create('10.0.1.0/24'), 'apart'],
+    ['create the same CIDR in different VPCs', create('10.0.0.0/24'), create('10.0.0.0/24', 'other'), 'apart'],
+    ['delete and tag the same cloud subnet', deletionOf('s'), tag({ a: '1' }), 'proposal_conflict'],
     [
-      'a range and its removal',
+      'delete and tag the same subnet through different providers',
+      deletionOf('s', { provider: 'twin' }),
+      tag({ a: '1' }),
+      'proposal_conflict',
+    ],
+    ['delete and tag subnets in different regions', deletionOf('s', { region: 'south' }), tag({ a: '1' }), 'apart'],
+    ['set one tag to different values', tag({ a: '1' }), tag({ a: '2' }), 'proposal_conflict'],
+    ['set and remove the same tag', tag({ a: '1' }), tag({}, ['a']), 'proposal_conflict'],
+    ['set compatible tags', tag({ a: '1', b: '2' }), tag({ a: '1', c: '3' }), 'apart'],
+    [
+      'add and remove the same subnet range',
       add('10.1.0.0/24'),
       { kind: 'remove_range', ...on, cidr: '10.1.0.0/24' },
       'proposal_conflict',
     ],
-    ['a range and a tag', add('10.0.0.0/24'), tag({ a: '1' }), 'apart'],
+    ['add a range and a tag to one subnet', add('10.0.0.0/24'), tag({ a: '1' }), 'apart'],
   ];
   const outcomeOf = (...actions: Action[]) => {
     try {
@@ -61,7 +66,7 @@ describe('two proposals', () => {
     }
   };
   for (const [name, first, second, expected] of cases) {
-    it(`checking two proposed cloud changes with ${name} against each other gives "${expected}"`, () => {
+    it(`two proposals that ${name} ${{ equal: 'are duplicates', apart: 'do not conflict', proposal_conflict: 'conflict' }[expected]}`, () => {
       assert.deepEqual([outcomeOf(first, second), outcomeOf(second, first)], [expected, expected]);
     });
   }

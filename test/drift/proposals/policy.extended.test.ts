@@ -56,7 +56,7 @@ describe('the terms of a proposal', () => {
 describe('a policy', () => {
   const set = (table: ProposalTable, policy: Policy) => commit(table, decideSetPolicy(table, policy, originAt(5)));
 
-  it('a policy permits deleting only the cloud subnets that it names, and only in its own account', () => {
+  it('an approval policy permits deleting a cloud subnet only if the policy names both that subnet and its account', () => {
     const policies = named([{ approvals: 'none' }, { provider: 'aws', account: 'aws:1', may_delete: ['s'] }]);
     const actions = [deletionOf('s'), deletionOf('t'), deletionOf('s', { account: 'aws:2' })];
     assert.deepEqual(
@@ -95,7 +95,7 @@ describe('a policy', () => {
       });
   });
 
-  it('at most 100 policies can exist', () => {
+  it('at most 100 approval policies can exist', () => {
     const table = new ProposalTable();
     for (let n = 0; n < 100; n++) set(table, { name: `p${n}`, approvals: 'one' });
     assert.throws(() => set(table, { name: 'more', approvals: 'one' }), { code: 'quota_exceeded' });

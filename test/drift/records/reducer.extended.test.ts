@@ -31,7 +31,7 @@ function eventsAt(random: Random, at: number): DriftEvent[] {
 }
 
 describe('the event family of drift', () => {
-  it(`drift records restored from a snapshot behave as if replayed, even if clocks differ, seed ${SEED}`, () => {
+  it(`drift records restored from a snapshot equal those built from all events, even with out-of-order timestamps, seed ${SEED}`, () => {
     const random = new Random(SEED);
     const reducer = new DriftReducer();
     assert.deepEqual(
@@ -54,7 +54,7 @@ describe('the event family of drift', () => {
     }
   });
 
-  it('ignoring a drift finding prunes the expired records of other ignored findings', () => {
+  it('ignoring a drift finding also deletes earlier "ignore" entries that have expired', () => {
     const reducer = new DriftReducer();
     for (const at of [0, 10])
       reducer.apply({
@@ -69,7 +69,7 @@ describe('the event family of drift', () => {
     assert.equal([...reducer.snapshot()].length, 1);
   });
 
-  it('concurrent changes to drift records conflict with each other, but not with the events that announce drift', () => {
+  it('concurrent updates of drift records count as write conflicts with each other, but not with drift notifications', () => {
     const reducer = new DriftReducer();
     const aspects = eventsAt(new Random(1), 0).map((event) => reducer.requirementsOf([event]).claims.join());
     assert.deepEqual(aspects, [
