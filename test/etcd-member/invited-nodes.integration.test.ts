@@ -93,7 +93,7 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     discard(folder);
   });
 
-  it('a node that is invited to a cluster but never starts leaves no etcd member behind, and only the same machine can reuse the invitation', async () => {
+  it('a failed attempt to join a cluster can be retried only from the same machine, and leaves no etcd member behind when rolled back', async () => {
     const secret = await secretFor('hv2');
     const { invitation } = await admit(secret, 'first');
     assert.deepEqual(readdirSync(pathOf('hv1', 'invitations')), []);
@@ -144,7 +144,7 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     assert.ok(networks.some(({ cidr }) => cidr === '10.8.0.0/24'));
   });
 
-  it("revoking a node's invitation deletes the key that was stored for it", async () => {
+  it("revoking a node's invitation to the cluster deletes the encrypted CA key that was stored for that node", async () => {
     await secretFor('hv4');
     assert.equal(readdirSync(pathOf('hv1', 'invitations')).length, 1);
     await clientOf('hv2').tokens.revoke('invite:hv4');
