@@ -15,7 +15,7 @@ function checksums(json: string): unknown[] {
 }
 
 describe('a cluster of which one data folder is left', { skip: missingEtcd() }, () => {
-  it('a cluster is restored from its one remaining data folder, which stays unchanged', async (t) => {
+  it("a lost cluster can be restored from a backup of one node's data folder, and the backup leaves that folder unchanged", async (t) => {
     const members = await OwnMembers.prepare(3);
     t.after(() => members.remove());
     await members.startAll();

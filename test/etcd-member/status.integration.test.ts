@@ -76,7 +76,7 @@ describe('the status of a cluster', { skip: missingEtcd() }, () => {
     assert.deepEqual(section(text, 'API Nodes:'), apiNodes(observer, other));
   });
 
-  it('cluster status says that the node in cluster.json is unreachable, and never shows another node', async () => {
+  it('cluster status fails if the node named in its --config file is down, instead of asking another node', async () => {
     const [down = 0] = (await Promise.all([1, 2, 3].map(async (id) => ((await isUp(id)) ? [] : [id])))).flat();
     const refused = async (pattern: RegExp) => {
       const { code, stdout, stderr } = await runCli(['cluster', 'status', '--config', configOf(down)], { cwd: '/' });

@@ -30,7 +30,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     rmSync(folder, { recursive: true });
   });
 
-  it('nodes with certificates form a cluster in which members and nodes trust each other', async () => {
+  it('nodes that use TLS certificates for etcd form a healthy cluster and share their allocations', async () => {
     const response = await nodes.call(2, 'POST', '/ip/allocate', { vm_id: 'vm-1' });
     assert.equal(response.status, 201);
     assert.equal((await nodes.call(3, 'GET', '/ip/vm-1')).status, 200);
@@ -105,7 +105,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     ]);
   });
 
-  it('a node does not start etcd with a certificate that no client can accept', async () => {
+  it('a node does not start its etcd member with a certificate that has expired or names the wrong IP', async () => {
     const alone = await OwnMembers.prepare(1);
     await alone.configure(1);
     const own = ['--cluster', '--config', join(alone.dataDir(1), 'cluster.json'), '--etcd-binary', etcdBinary()];
