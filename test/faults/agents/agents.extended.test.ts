@@ -5,7 +5,7 @@ import { Routes } from './service/routes.ts';
 import { assertSeedsPass, format } from './suite.ts';
 
 describe('the simulation of agents', () => {
-  it('in a few random simulations, agents keep an address that they serve from going to another VM', async () => {
+  it('in a few random simulations, an address that an agent still serves to one VM is never given to another VM', async () => {
     await assertSeedsPass(1, 3);
   });
 

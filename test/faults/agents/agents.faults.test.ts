@@ -7,7 +7,7 @@ import { assertSeedsPass } from './suite.ts';
 
 const SEEDS = sized(100, 1000);
 
-it(`in ${SEEDS} random simulations with every kind of step, agents keep an address that they serve from going to another VM`, async (t) => {
+it(`in ${SEEDS} random simulations of all operations, an address that an agent still serves to one VM is never given to another VM`, async (t) => {
   const counts = await assertSeedsPass(1, SEEDS);
   for (const line of summaryOf(counts)) t.diagnostic(line);
   assert.ok(counts.has('link: made') && counts.has('link: ended'));

@@ -6,7 +6,7 @@ import { assertSeedsPass } from './suite.ts';
 
 const SEEDS = sized(40, 400);
 
-it(`in ${SEEDS} random simulations that fence hosts and move VMs, agents keep an address that they serve from going to another VM`, async () => {
+it(`in ${SEEDS} random simulations that fence hosts and move VMs, an address that an agent still serves is never given to another VM`, async () => {
   const counts = await assertSeedsPass(1, SEEDS, playFenced);
   assert.ok(counts.has('fenced failover: done'));
   assert.ok(counts.has('failover after a reboot: done'));

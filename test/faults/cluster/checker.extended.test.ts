@@ -177,11 +177,11 @@ const RIGHT: readonly Omit<Case, 'wrong'>[] = [
 
 describe('checker.check', () => {
   for (const { name, lines, lists, wrong } of WRONG) {
-    it(`the fault tests' checker of recorded requests finds ${name}`, () =>
+    it(`the fault tests' consistency checker reports a violation for ${name}`, () =>
       assert.deepEqual(verdict(lines, lists), wrong));
   }
   for (const { name, lines, lists } of RIGHT) {
-    it(`the fault tests' checker of recorded requests accepts ${name}`, () =>
+    it(`the fault tests' consistency checker reports no violation for ${name}`, () =>
       assert.deepEqual(verdict(lines, lists), []));
   }
 });

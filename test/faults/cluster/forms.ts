@@ -23,8 +23,10 @@ export function fullForm(database: Database): void {
 /** Tests a cluster under the faults that are marked as `short`. */
 export function shortForm(database: Database): void {
   describe(`a cluster on ${database}`, { skip: SUITES[database].missing() }, () => {
-    it('a cluster neither loses an address nor gives it twice under sampled faults', { timeout: TIMEOUT_MS }, (t) =>
-      assertSurvives(t, database, '--short'),
+    it(
+      'a cluster allocates no address twice and loses none in a short fault injection run',
+      { timeout: TIMEOUT_MS },
+      (t) => assertSurvives(t, database, '--short'),
     );
   });
 }

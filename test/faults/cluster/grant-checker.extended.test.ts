@@ -150,24 +150,24 @@ const WRONG: readonly Case[] = [
     wrong: ['lost'],
   },
   {
-    name: 'a part of an all-or-nothing request',
+    name: 'a partly applied atomic request',
     lines: ['#1 x allocate 1-2 4', '#1 y allocate 1-2 refused'],
     wrong: ['half'],
   },
   {
-    name: 'a part of an all-or-nothing request without a response',
+    name: 'a partly applied atomic request that got no response',
     lines: ['#1 x allocate 1-', '#1 y allocate 1-'],
     told: ['x 4 1-'],
     wrong: ['half'],
   },
   {
-    name: 'a part of an all-or-nothing request without a response, which has ended since',
+    name: 'a partly applied atomic request that got no response, and whose allocation has since ended',
     lines: ['#1 x allocate 1-', '#1 y allocate 1-'],
     told: ['x 4@30 1-30 expired'],
     wrong: ['half'],
   },
   {
-    name: 'a part of a refused request',
+    name: 'a refused request that was partly applied',
     lines: ['#1 x allocate 1-2 refused', '#1 y allocate 1-2 refused'],
     told: ['y 4@30 1-30 expired'],
     wrong: ['half'],
@@ -181,7 +181,7 @@ const RIGHT: readonly Omit<Case, 'wrong'>[] = [
     told: ['x 4..7 1-', 'y 8..9 3-'],
   },
   {
-    name: 'a range in a released one',
+    name: 'a new range that overlaps a released range',
     lines: ['x allocate 1-2 4..7', 'x release 3-4 4..7', 'y allocate 5-6 6..9'],
     told: ['x 4..7 1-3', 'y 6..9 5-'],
   },
@@ -213,17 +213,17 @@ const RIGHT: readonly Omit<Case, 'wrong'>[] = [
     told: ['x 4@30 1-3', 'y 4@40 5-40 expired'],
   },
   {
-    name: 'all of an all-or-nothing request',
+    name: 'a fully applied atomic request',
     lines: ['#1 x allocate 1-', '#1 y allocate 1-', '#2 x allocate 3-4 4', '#2 y allocate 3-4 5'],
     told: ['x 4 1-', 'y 5 1-'],
   },
   {
-    name: 'nothing of an all-or-nothing request',
+    name: 'an atomic request that had no effect',
     lines: ['#1 x allocate 1-', '#1 y allocate 1-', '#2 x allocate 3-4 refused', '#2 y allocate 3-4 refused'],
     told: [],
   },
   {
-    name: 'a part of a best-effort request',
+    name: 'a partly applied best-effort request',
     lines: ['x allocate 1-2 4', 'y allocate 1-2 refused'],
     told: ['x 4 1-'],
   },
@@ -231,11 +231,11 @@ const RIGHT: readonly Omit<Case, 'wrong'>[] = [
 
 describe('grant-checker.checkGrants', () => {
   for (const { name, lines, told: reported, wrong } of WRONG) {
-    it(`the fault tests' checker of ranges and leases finds ${name}`, () =>
+    it(`the fault tests' consistency checker for ranges and leases reports a violation for ${name}`, () =>
       assert.deepEqual(verdict(lines, reported), wrong));
   }
   for (const { name, lines, told: reported } of RIGHT) {
-    it(`the fault tests' checker of ranges and leases accepts ${name}`, () =>
+    it(`the fault tests' consistency checker for ranges and leases reports no violation for ${name}`, () =>
       assert.deepEqual(verdict(lines, reported), []));
   }
 });

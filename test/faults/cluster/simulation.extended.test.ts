@@ -14,13 +14,13 @@ function simulate(seed: number, flaw?: Flaw): Violation[] {
 }
 
 describe('checker.check on random histories', () => {
-  it(`the fault tests' checker of recorded requests reports no violation for a correct service in ${RUNS} random runs`, (t) => {
+  it(`the fault tests' consistency checker reports no violation for a correct service in ${RUNS} random runs`, (t) => {
     t.diagnostic(`IPPOOL_SEED=${SEED}`);
     for (let seed = SEED; seed < SEED + RUNS; seed++) assert.deepEqual(simulate(seed), [], `IPPOOL_SEED=${seed}`);
   });
 
   for (const flaw of FLAWS) {
-    it(`the fault tests' checker of recorded requests finds the deliberate flaw "${flaw}" in random runs`, (t) => {
+    it(`the fault tests' consistency checker finds the deliberate flaw "${flaw}" in random runs`, (t) => {
       const found = Array.from({ length: RUNS }, (_, i) => simulate(SEED + i, flaw)).filter(({ length }) => length > 0);
       const kinds = [...new Set(found.flat().map(({ wrong }) => wrong))].sort();
       t.diagnostic(`in ${found.length} of ${RUNS} runs: ${kinds.join(', ')}`);

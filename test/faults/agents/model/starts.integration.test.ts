@@ -17,15 +17,15 @@ async function check(t: TestContext, ...definitions: string[]): Promise<string> 
 }
 
 describe('the model of starts', { skip: missingTools({ spin: 'spin', gcc: 'gcc' }) }, () => {
-  it('the model checker shows that ordering starts by number alone can assign a running VM to the wrong host after a restore', async (t) => {
+  it("model checking shows that choosing a VM's host by epoch alone can pick the wrong host after a backup is restored", async (t) => {
     assert.match(await check(t, '-DONLY_EPOCHS', '-DNO_FORCE'), /assertion violated \(owner==h\)/);
   });
 
-  it('the model checker shows that ordering starts by number alone can assign a running VM to the wrong host after a forced start', async (t) => {
+  it("model checking shows that choosing a VM's host by epoch alone can pick the wrong host after a forced VM start", async (t) => {
     assert.match(await check(t, '-DONLY_EPOCHS', '-DNO_RESTORE'), /assertion violated \(owner==h\)/);
   });
 
-  it('the model checker finds no VM assigned to the wrong host if the host that runs the guest takes precedence', async (t) => {
+  it('model checking shows that a VM never goes to the wrong host if a host that runs the guest wins over a higher epoch', async (t) => {
     const output = await check(t);
     assert.match(output, /errors: 0\n/);
     assert.doesNotMatch(output, /depth too small|Search not completed/);

@@ -6,7 +6,7 @@ import { playProxmox } from './play.ts';
 
 const SEEDS = sized(40, 400);
 
-it(`in ${SEEDS} random simulations of Proxmox failovers, agents keep an address that they serve from going to another VM`, async () => {
+it(`in ${SEEDS} random simulations of Proxmox failovers, an address that an agent still serves is never given to another VM`, async () => {
   const counts = await assertSeedsPass(1, SEEDS, playProxmox);
   assert.ok(counts.has('start: taken over without the service'));
   assert.ok(counts.has('destroyed without an answer'));
