@@ -41,7 +41,7 @@ describe('the consumers of a guest configuration', { skip: missingChroot('guest'
     assertLines(eni, ['iface no inet static', 'address 10.1.0.2/24', 'gateway 10.1.0.1', 'gateway fd00:1::1']);
   });
 
-  it("cloud-init's reader of NoCloud seeds gets every host name as text", async () => {
+  it('cloud-init reads host names such as "no" and "4711" from the generated meta-data as strings', async () => {
     const names = ['ignore', '4711', '12h', 'no', '1.5', '0x10', '2026-01-01'];
     for (const name of names) {
       chroot.write(`${name}-meta-data`, renderConfig(simpleVm(name), 'meta-data').text);

@@ -85,7 +85,7 @@ describe('a guest configuration', () => {
     });
   });
 
-  it('a generated guest configuration omits replaced, floating, and range addresses, and warns of an address that expires', () => {
+  it('a generated guest configuration omits floating addresses, ranges, and addresses that are being replaced', () => {
     const moving = [
       address('10.1.0.2', 24, { replaced_by: '10.2.0.2', gateway: '10.1.0.1' }),
       address('10.1.0.9', 24, { floating: true }),
@@ -105,7 +105,7 @@ describe('a guest configuration', () => {
     assert.match(textOf(vm, 'cloud-init'), /gateway6: "fe80::1"\n$/);
   });
 
-  it('a guest configuration marks a next hop outside its prefixes as on-link, or warns that it cannot', () => {
+  it("a generated guest configuration marks a next hop outside the guest's subnet as on-link, or warns if the format cannot", () => {
     const vm = withAddresses(address('203.0.113.7', 32, { routes: [{ to: '0.0.0.0/0', via: '198.51.100.254' }] }));
     assert.match(textOf(vm, 'networkd'), /Destination=0.0.0.0\/0\nGateway=198.51.100.254\nGatewayOnLink=yes/);
     assert.match(textOf(vm, 'netplan'), /via: "198.51.100.254", on-link: true/);
@@ -134,7 +134,7 @@ describe('a guest configuration', () => {
     ]);
   });
 
-  it("a guest configuration keeps a NIC's number when an earlier NIC has no address to configure", () => {
+  it("a VM's second NIC keeps index 1 in the generated guest configuration even if the first NIC has no address to configure", () => {
     const declared = { name: 'lan', mac: MACS[1], addresses: [address('10.2.0.2', 24, { declared: true })] };
     const floating = { name: 'wan', mac: MACS[0], addresses: [address('10.1.0.2', 24, { floating: true })] };
     for (const nics of [[{ ...declared, position: 1 }], [floating, declared]]) {
@@ -204,7 +204,7 @@ describe("a user's text", () => {
     'a'.repeat(65),
   ];
 
-  it("a user's host name stays plain text in a guest configuration", () => {
+  it('host names that YAML could misread, such as "no" or "1.5", stay strings in a generated guest configuration', () => {
     for (const name of ['ignore', '4711', '12h', 'no', '1.5', 'web.example']) {
       assert.deepEqual(yamlOf(simpleVm(name), 'meta-data'), { 'instance-id': '4711', 'local-hostname': name });
       assert.equal(textOf(simpleVm(name), 'kernel-ip').split(':')[4], name);

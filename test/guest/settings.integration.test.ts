@@ -71,7 +71,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
     }
 
     if (!isAgent) {
-      it('a guest reaches the gateway of a /32, and a configured next hop, with CNI 1.1.0', async () => {
+      it('a guest that gets a /32 through CNI 1.1.0 can ping its gateway and a destination behind a static route', async () => {
         const vm = CASES.findIndex(({ networks }) => 'rented' in networks);
         await site.plug([]);
         await site.attach(`vm${vm}`, nicsOf(CASES[vm]!, vm), '1.1.0', [{ dst: `${FAR[4]}/32`, gw: '10.88.0.1' }]);
@@ -100,7 +100,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       assert.deepEqual(await routers(), ['10.5.0.1', '10.6.0.1']);
     });
 
-    it("a guest gets a routed address by DHCP even if a deleted VM's lease on that address has not expired", async () => {
+    it("DHCP gives a new guest the address of a deleted VM even if that VM's DHCP lease has not expired", async () => {
       for (const vm of [21, 22]) {
         assert.equal(await declare(vm, [{ networks: ['rented'], ips: ['203.0.113.11'] }]), '');
         await served(`grep -r ${macOf(vm)} dhcp`);
@@ -110,7 +110,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       }
     });
 
-    it('a guest gets the lease time, and the boot file for its firmware as plain text', async () => {
+    it("DHCP gives a guest the network's lease time and its BIOS or UEFI boot file name, with special characters intact", async () => {
       const [boot_file, boot_file_uefi] = ['bios, "a" \\n #1.0', '12s'];
       await declare(23, [{ networks: ['default'] }]);
       const settings = { dhcp_lease_seconds: 600, boot_server: '10.9.0.69', boot_file, boot_file_uefi };
