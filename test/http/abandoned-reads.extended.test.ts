@@ -82,7 +82,7 @@ describe('when its client leaves', () => {
     ['/api/v1/import?dry_run=true', { allocations }],
     ['/api/v1/plans', plan],
   ] as const) {
-    it(`a long-running POST ${path} stops when the client disconnects, and leaves no address blocked`, async (t) => {
+    it(`a long-running POST ${path} stops when the client disconnects, and an address can still be allocated afterward`, async (t) => {
       const app = await start();
       const outcomes = await leaveDuring(t, app, post(path, body));
       assert.equal(outcomes.indexOf('stopped'), outcomes.length - 1);

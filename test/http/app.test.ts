@@ -127,7 +127,7 @@ describe('a body', () => {
     }
   });
 
-  it('a body that parsers could interpret differently gets 400', async () => {
+  it('a JSON request body with a duplicate key gets 400', async () => {
     const { api } = await start();
     const twice = ['{"vm_id":"a","vm_id":"b"}', '{"vm_id":"a","\\u0076m_id":"b"}', '{"vm_id":"a","x":[{"y":1,"y":2}]}'];
     for (const text of twice) {
@@ -163,7 +163,7 @@ describe('a full disk', () => {
     }
   }
 
-  it('on a full disk, writes get 507 with Retry-After, reads continue, and only the store logs it', async () => {
+  it('on a full disk, a write gets 507 with Retry-After and adds no log line, and reads still work', async () => {
     const { api, log } = await start({ store: new FullStore() });
     const answer = await api.post(ALLOCATE).send({ vm_id: 'vm-1' });
     assertError(answer, 507, 'storage_full');

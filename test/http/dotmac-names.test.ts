@@ -25,7 +25,7 @@ async function start() {
 }
 
 describe("DotMac's documented calls", () => {
-  it("DotMac's create_network returns every field under DotMac's name", async () => {
+  it("a network that is created with the DotMac IPAM's field names is returned with DotMac's field names", async () => {
     const { network, get, patch, network_id } = await start();
     const theirs = {
       ...NETWORK,
@@ -40,7 +40,7 @@ describe("DotMac's documented calls", () => {
     assert.equal('network_id' in (await get<Body>(`/networks/${network_id}`)).body, false);
   });
 
-  it("DotMac's allocate_ip and bulk_allocate_ips return every field under DotMac's name", async () => {
+  it("single and bulk allocations that are requested with the DotMac IPAM's field names are returned with those names", async () => {
     const { post, get, request, device, pass } = await start();
     const { body } = await post<Body>('/allocations', { ...device, ...RESOURCE });
     const theirs = {
@@ -65,7 +65,7 @@ describe("DotMac's documented calls", () => {
     assert.equal(bulk.body.length, 10);
   });
 
-  it("DotMac's get_network_analytics and get_network_utilization return the documented fields", async () => {
+  it('network stats with ?names=dotmac include the analytics and utilization fields of the DotMac IPAM', async () => {
     const { post, get, request, device, network_id, pass } = await start();
     await post('/allocations', { ...request, count: 10, contiguous: false });
     pass(48 * 3_600_000);
@@ -81,7 +81,7 @@ describe("DotMac's documented calls", () => {
     assert.equal(typeof body.utilization_percent, 'number');
   });
 
-  it("DotMac's reserve_ip and check_ip_availability return the documented fields", async () => {
+  it('reservations and IP availability checks can be returned with the field names of the DotMac IPAM', async () => {
     const { post, get, request, network_id } = await start();
     const reservation = { ip_address: '10.0.1.9', reserved_for: 'router', reservation_time: 3600, priority: 5 };
     const { body } = await post<Body>(`/networks/${network_id}/reservations`, reservation);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { encodeInParts } from '../../src/http/respond.ts';
 
-it('encodeInParts gives the same text as JSON.stringify, and yields to the event loop after every 500 entries', async () => {
+it('the JSON encoder for long lists matches JSON.stringify, and yields to the event loop after 500 entries', async () => {
   for (const length of [0, 1, 500, 1001]) {
     const entries = Array.from({ length }, (_, n) => ({ n }));
     let viewed = 0;

@@ -68,7 +68,7 @@ describe('an ETag', () => {
 });
 
 describe('If-Match', () => {
-  it('If-Match lets only one of two operators change an object that both have read', async () => {
+  it('of two concurrent updates of a network with the same ETag in If-Match, one succeeds and the other gets 412', async () => {
     const { api, etag, describeAs } = await start();
     const read = await etag();
     const responses = await Promise.all([describeAs('one', read), describeAs('two', read)]);

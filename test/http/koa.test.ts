@@ -132,7 +132,7 @@ describe('the Koa application, with a middleware that sets ctx.body', () => {
     await api.get('/old').expect(302).expect('Location', '/new');
   });
 
-  it("a middleware's exposed errors keep their status, and all others are reported as internal", async () => {
+  it('an HTTP error thrown by a Koa middleware keeps its status, and an unexpected exception gets 500 and is logged', async () => {
     const { api, log } = await respond((ctx) => {
       if (ctx.path === '/own') throw new PoolError('network_not_found', 'none');
       if (ctx.path === '/closed') ctx.throw(403, 'members only', { headers: { 'X-Reason': 'closed' } });

@@ -19,7 +19,7 @@ describe('last_seen', () => {
     assert.equal((await admin.allocations.update(id, { mac: macOf(2) })).last_seen, undefined);
   });
 
-  it("a network's list of free addresses gives a separate row, with the MAC, to an address where an unknown device was seen", async (t) => {
+  it("a free address on which an unknown device was seen gets its own row in the address list, with the device's MAC", async (t) => {
     const { admin, hv1 } = await startObservedSite(t);
     await hv1.see(seen(4, 9));
     const { available, last_seen, alternatives } = await admin.networks.address('lan', '10.9.0.4');

@@ -57,7 +57,7 @@ describe('a read of a large site', () => {
   });
 
   for (const path of READS) {
-    it(`GET ${path} reads only some of a large site's networks in each event loop turn`, async (t) => {
+    it(`GET ${path} yields to the event loop while it reads a large number of networks`, async (t) => {
       const most = await mostInOneTurn(t, () => request(app.handler).get(`/api/v1${path}`).expect(200));
       assert.ok(most <= MOST, `${most} networks`);
     });

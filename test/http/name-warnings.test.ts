@@ -58,7 +58,7 @@ describe('warnings about names', () => {
     assert.match(warningIn(await post('/allocations/bulk', { requests })), /vm_2[^_]*: 7"$/);
   });
 
-  it('a warning names the VM whose host name overrides a requested DNS alias, if the caller may see that VM', async () => {
+  it("requesting a DNS alias that is another VM's host name causes a warning, but only if the caller may see that VM", async () => {
     const { warningFor, patch, limit, wan } = await start();
     await patch('/networks/wan', { domain: 'vm.test' });
     assert.equal(await warningFor({ vm_id: 'a', hostname: 'www', aliases: ['www', 'shop'] }), '');
@@ -100,7 +100,7 @@ describe('warnings about names', () => {
     assert.match(await warningFor({ aliases: ['www'] }), /on a host is too old/);
   });
 
-  it("the API warns if a VM's additional address lacks the VM's aliases and PTR name", async () => {
+  it("allocating another address for a VM warns if the new address lacks the DNS aliases and PTR name of the VM's first address", async () => {
     const { declare, post, patch, get, warningFor } = await start();
     await declare('a', [nic('eth0')], { hostname: 'a', aliases: ['www'], ptr: 'mx.example.org' });
     const added = await post('/ip/allocate?network=lan6', { vm_id: 'a', hostname: 'a' });

@@ -94,7 +94,7 @@ describe('a list as application/x-ndjson', () => {
     });
   }
 
-  it('an NDJSON list has no pages: it begins after the cursor, and limit applies to all of it', async () => {
+  it('a list streamed as NDJSON starts after ?cursor=, and ?limit= caps the total number of rows', async () => {
     const site = await shared();
     for (const path of ['/allocations?all=true', '/audit', '/history?ip=172.16.0.99']) {
       const all = await site.lines(path);

@@ -26,7 +26,7 @@ describe('the links in responses', () => {
     openapi: '/api/v1/openapi.json',
   };
 
-  it('links in responses begin at the root if no prefix is given, also behind a proxy', async () => {
+  it('links in responses have no path prefix if X-Forwarded-Prefix is absent or "/"', async () => {
     assert.deepEqual(await linksFor({}), plain);
     assert.deepEqual(await linksFor({ 'X-Forwarded-For': '192.0.2.1', 'X-Forwarded-Prefix': '/' }), plain);
   });

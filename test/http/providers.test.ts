@@ -152,7 +152,7 @@ describe('pushed observations', () => {
     return { provider: 'hv', listings: [{ kind: 'address', complete: true, resources, ...more }] };
   };
 
-  it('resources that a provider pushes are normalized, and become stale only if a complete listing omits them', async () => {
+  it('a resource that a discovery provider has reported becomes stale when a complete listing omits it, but not a partial one', async () => {
     const { post, ids, observed } = await startLab();
     const push = async (body: object) => (await post<Sync>(PUSH, body)).body.counts;
     assert.equal((await push(pushOf([address]))).created, 1);

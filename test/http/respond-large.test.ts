@@ -11,7 +11,7 @@ async function partsOf(value: object): Promise<Buffer[]> {
 }
 
 describe('respondLarge', () => {
-  it('respondLarge writes the same text as JSON.stringify', async () => {
+  it('the encoder for large JSON responses writes the same text as JSON.stringify', async () => {
     const value = {
       gone: undefined,
       'a"b': [undefined, null, 'ü', { x: [1] }],
@@ -22,7 +22,7 @@ describe('respondLarge', () => {
     assert.equal(Buffer.concat(await partsOf(value)).toString(), JSON.stringify(value));
   });
 
-  it('respondLarge encodes a long list over several turns of the event loop', async () => {
+  it('the encoder for large JSON responses spreads a long list over several turns of the event loop', async () => {
     const inTurn = new Map<number, number>();
     let turn = 0;
     const toJSON = () => {

@@ -37,7 +37,7 @@ describe('http.RouteGroups', () => {
     }
   });
 
-  it("the router compares a request for an allocation or a VM's start with at most ten routes", async () => {
+  it("the router tries at most ten routes to match an allocation request or a VM's start request", async () => {
     const { grouped } = routers();
     for (const [method, path] of [
       ['POST', '/api/v1/allocations'],

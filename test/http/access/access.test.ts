@@ -201,7 +201,7 @@ describe('a token', () => {
     assert.deepEqual([await status(brief), await status(rotated), await status(secret)], [401, 401, 200]);
   });
 
-  it('the last admin token cannot be removed, even when two admins remove each other', async () => {
+  it('when the last two admin tokens revoke each other concurrently, only one revocation succeeds', async () => {
     const { create, tokens } = await start();
     await create('other', 'admin');
     const scope = (actor: string) => ({ actor, requestId: 'r-1', role: 'admin' as const });
@@ -238,7 +238,7 @@ describe('a token', () => {
     assert.equal(asked, 2);
   });
 
-  it('a node rereads the store before it accepts a join secret, which another node may have just replaced', async () => {
+  it("a node rejects a hypervisor's join secret that another node has just replaced, because it rereads the store first", async () => {
     const tokens = new TokenTable();
     const token = { token: 'token-join', name: 'join:hv2', at: 0, actor: 'root', request_id: 'r-0' };
     tokens.apply({

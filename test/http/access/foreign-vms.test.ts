@@ -66,7 +66,7 @@ describe('the token of a host, and a VM that is not on that host', () => {
     assert.equal((await allocate('hv2', { vm_id: UUID.toUpperCase() })).status, 409);
   });
 
-  it("a host's token can add an address to a VM that has migrated to that host, even if one of the VM's addresses has no host", async () => {
+  it("a host's token can add an address to a VM on that host, even if the VM has a floating address with no host recorded", async () => {
     const { give, allocate } = await start();
     await give({ network: 'lan', vm_id, host: 'hv1' });
     await give({ network: 'lan', vm_id, nic: 'vip', ip: '10.1.0.99', floating: true });
@@ -75,7 +75,7 @@ describe('the token of a host, and a VM that is not on that host', () => {
     assert.equal((await allocate('hv2', { vm_id, nic: 'y' })).status, 201);
   });
 
-  it("a host's token can allocate for a VM ID that another host uses only in another VRF, another tenant, or an expired lease", async () => {
+  it("a host's token can reuse the ID of another host's VM if that VM is in another VRF or tenant, or its lease has expired", async () => {
     const { add, give, post, pass, allocate } = await start();
     await add('10.3.0.0/24', { name: 'other', vrf: 'blue' });
     await add('10.4.0.0/24', { name: 'delegated' });
@@ -86,14 +86,14 @@ describe('the token of a host, and a VM that is not on that host', () => {
     assert.equal((await allocate('hv2', { vm_id })).status, 201);
   });
 
-  it("a host's token can allocate for a VM ID that has an address in a hidden network, so no error reveals that address", async () => {
+  it("a host's token gets no conflict for a VM ID whose only address is in a network that the token cannot see", async () => {
     const { give, lan, limits, allocate } = await start();
     await give({ network: 'san', vm_id, host: 'hv1' });
     limits.networks = new Set([lan.id]);
     assert.equal((await allocate('hv2', { network: 'lan', vm_id })).status, 201);
   });
 
-  it("a migration's target host can add an address to another host's VM if it names one of the VM's MACs", async () => {
+  it("a migration's target host can add an address to the incoming VM if its request includes one of the VM's MACs", async () => {
     const { send, ips } = await start();
     for (const host of ['hv1', 'hv2']) {
       const { status, text } = await send(host, 'put', `/hosts/${host}`, { bindings: [{}] });

@@ -46,7 +46,7 @@ async function statusOf(url: string, route: string, secret: string): Promise<num
 }
 
 describe("a new node's secret", () => {
-  it('the secret that invites a cluster node is refused on routes that setup does not need, and on all routes once used', async (t) => {
+  it("a new cluster node's invitation secret works only on the two routes needed to join, and is refused everywhere once used", async (t) => {
     const { url, invite } = await start(t);
     const routes = [
       ...Object.keys(OPERATIONS_BY_ID).filter((id) => OPERATIONS_BY_ID[id].permission !== 'public'),
@@ -69,7 +69,7 @@ describe("a new node's secret", () => {
     for (const route of NETBOX) assert.equal(await statusOf(url, route, secret), 403);
   });
 
-  it("the secret that invites a cluster node gives the CA's key and an admin token to exactly one machine, and none in a dry run", async (t) => {
+  it("if several machines redeem the same cluster invitation at once, only one gets the CA's key and an admin token", async (t) => {
     const { invite, key, clientWith, keyFiles, tokenNames } = await start(t);
     const { claim, password, secret } = await invite();
     assert.equal(await claim(newSecret(), { dryRun: true }), undefined);
@@ -152,7 +152,7 @@ describe("a new node's secret", () => {
       for (const hidden of [request.sealed_key, secret]) assert.ok(!text.includes(hidden));
   });
 
-  it('the invitation of a cluster node stays valid after an attempt through a node that lacks the encrypted CA key', async (t) => {
+  it('redeeming a cluster invitation at a node that lacks the encrypted CA key fails without using up the invitation', async (t) => {
     const { invite, keyFiles, tokenNames } = await start(t);
     const { claim } = await invite();
     await keyFiles.remove((await keyFiles.ids())[0]);

@@ -42,7 +42,7 @@ async function start(t: TestContext) {
 }
 
 describe('a join secret in a network that another host serves', () => {
-  it("a join secret reveals which addresses of another host's network are taken, but not by whom", async (t) => {
+  it('a hypervisor that is joining can see which addresses the VMs of other hosts use, but not which VMs they are', async (t) => {
     const { setup, list } = await start(t);
     const rows = await list();
     assert.deepEqual(
@@ -62,7 +62,7 @@ describe('a join secret in a network that another host serves', () => {
     assert.doesNotMatch(JSON.stringify([rows, reservations]), SECRETS);
   });
 
-  it("a join secret finds another host's VM only when given both the VM's ID and its MAC", async (t) => {
+  it("a hypervisor that is joining can look up another host's VM only by giving both the VM's ID and its MAC", async (t) => {
     const { list } = await start(t);
     for (const query of [`vm_id=${UUID}`, 'vm_id_prefix=0', `mac=${MAC}`, 'hostname=payroll', 'q=pay', 'host=hv1'])
       assert.deepEqual(await list(query), [], query);
@@ -71,7 +71,7 @@ describe('a join secret in a network that another host serves', () => {
     assert.deepEqual([address, vm_id, mac, host, hostname], [ip(100), UUID, MAC, 'hv1', '']);
   });
 
-  it('a join secret reveals no VM of another host through the history, a refusal, or a request that changes nothing', async (t) => {
+  it("the errors for a joining hypervisor's refused requests reveal nothing about the VMs of other hosts", async (t) => {
     const { send, list } = await start(t);
     const [{ id }, , , own] = await list();
     const network = 'wide';

@@ -89,7 +89,7 @@ describe('a join secret', () => {
     await assert.rejects(setup.networks.list(), { code: 'unauthorized' });
   });
 
-  it('a join secret can be created only after an admin token, and is refused by the console and the NetBox and CNI APIs', async (t) => {
+  it("a hypervisor's join secret needs an admin token to exist first, and is refused by the console, NetBox, and CNI routes", async (t) => {
     const { url, stop } = await startService({ memory: true, netbox: true });
     t.after(stop);
     const clientWith = (token?: string) => new Client({ server: url, token, fetch: nodeFetch() });
@@ -108,7 +108,7 @@ describe('a join secret', () => {
       assert.equal(await statusOf(url, route, setup_secret), 403, route);
   });
 
-  it('a join secret gives one machine a host token, and is stored only as a hash', async (t) => {
+  it("a hypervisor's join secret can be exchanged for a host token only once, and is never stored in plain text", async (t) => {
     const { admin, add, claim, state } = await start(t);
     const secret = await add();
     const before = state();
@@ -129,7 +129,7 @@ describe('a join secret', () => {
     for (const each of [secret, setup_secret, host_secret]) assert.ok(!(before + state()).includes(each));
   });
 
-  it('a join secret stops working after an hour, or when it is revoked or replaced', async (t) => {
+  it('the secret that lets a hypervisor join stops working after an hour, or when it is revoked or replaced', async (t) => {
     const { app, admin, add, claim } = await start(t);
     const [replaced, revoked] = [await add(), await add()];
     await assert.rejects(admin.tokens.rotate('join:hv2'), { code: 'invalid_request' });
@@ -181,7 +181,7 @@ describe('a join secret', () => {
     await claim(await add('unmarked'), { host: 'unmarked', is_set_up: true });
   });
 
-  it("a join secret can record the host's existing VMs, but changes nothing that belongs to another host or a user", async (t) => {
+  it('a hypervisor that is joining can register its existing VMs, but cannot change the records of other hosts or users', async (t) => {
     const { admin, add, claim, register, state } = await start(t);
     await register('hv1');
     const network = 'wide';

@@ -55,7 +55,7 @@ describe('attacks on people who sign in', () => {
     assert.match(server.stdout(), /no token.*--admin-token-file/);
   });
 
-  it('sign-in rejects a token that was issued for another purpose', async () => {
+  it('the server rejects an OIDC ID token sent as a bearer token, and an access token sent as a session cookie', async () => {
     const { browser } = await signInAt(server.url, 'alice');
     const idToken = browser.cookiesOf(server.url).get(SESSION) ?? '';
     const accessToken = await provider.accessToken({ roles: 'admin' });

@@ -51,20 +51,24 @@ describe('people who use a service', () => {
     assert.equal(await send({ socketPath }, await bearer('viewer')), 200);
   });
 
-  it('with sign-in, a read-only PostgreSQL node needs a token too', { skip: missingPostgres() }, async (t) => {
-    const postgres = await Postgres.start();
-    t.after(() => postgres.stop());
-    const network = ['--network', '10.1.0.0/24'];
-    const writer = await startServer({ args: ['--postgres', postgres.url, '--node-id', 'a', ...network] });
-    t.after(() => writer.kill('SIGKILL'));
-    const args = ['--postgres-read', postgres.url, '--node-id', 'r', ...network, ...flags()];
-    const reader = await startServer({ args });
-    t.after(() => reader.kill('SIGKILL'));
-    const { port, hostname: host } = new URL(reader.url);
-    assert.equal(await send({ host, port }), 401);
-    await untilFound({ host, port });
-    assert.equal(await send({ host, port }, await bearer('viewer')), 200);
-  });
+  it(
+    'with single sign-on enabled, a read-only PostgreSQL node answers 401 to a request without a token',
+    { skip: missingPostgres() },
+    async (t) => {
+      const postgres = await Postgres.start();
+      t.after(() => postgres.stop());
+      const network = ['--network', '10.1.0.0/24'];
+      const writer = await startServer({ args: ['--postgres', postgres.url, '--node-id', 'a', ...network] });
+      t.after(() => writer.kill('SIGKILL'));
+      const args = ['--postgres-read', postgres.url, '--node-id', 'r', ...network, ...flags()];
+      const reader = await startServer({ args });
+      t.after(() => reader.kill('SIGKILL'));
+      const { port, hostname: host } = new URL(reader.url);
+      assert.equal(await send({ host, port }), 401);
+      await untilFound({ host, port });
+      assert.equal(await send({ host, port }, await bearer('viewer')), 200);
+    },
+  );
 
   it("behind a TLS proxy, signed-in users can make changes only from the service's own pages", async (t) => {
     const args = ['--memory', '--public-url', `https://${NAME}`, '--oidc-client-id', provider.clientId, ...flags()];

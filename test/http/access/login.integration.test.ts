@@ -75,7 +75,7 @@ describe('people who sign in with a browser', () => {
     assert.equal((await browser.open(`${server.url}/api/v1/networks`)).status, 401);
   });
 
-  it('a signed-in user is refused what the role does not permit, and everything without a role', async () => {
+  it("a signed-in user is refused with 403 for an action beyond the user's role, and a user with no role cannot sign in", async () => {
     const bob = await signIn('bob');
     const { csrf_token } = (await bob.response.json()) as { csrf_token: string };
     const headers = { 'Content-Type': 'application/json', 'X-CSRF-Token': csrf_token };
@@ -104,7 +104,7 @@ describe('people who sign in with a browser', () => {
   });
 
   for (const member of ['state', 'nonce', 'verifier']) {
-    it(`sign-in rejects a code that was issued for another ${member}`, async () => {
+    it(`the OIDC callback gets 401 if the "${member}" value in the browser's sign-in cookie has been altered`, async () => {
       const browser = new Browser();
       browser.avoids = '/login/callback?';
       await signIn('alice', undefined, browser);

@@ -37,7 +37,7 @@ async function start() {
 }
 
 describe('the own token of a hypervisor', () => {
-  it("a host's token reconciles only its own VMs, and learns nothing about others", async () => {
+  it("POST /reconcile with a host's token checks and releases only the VMs of that host", async () => {
     const { send, vmsOf } = await start();
     const body = { live: [], allow_empty: true, grace_seconds: 0, dry_run: false };
     assert.equal((await send('a', 'post', '/reconcile', { ...body, host: 'b' })).status, 403);
@@ -47,7 +47,7 @@ describe('the own token of a hypervisor', () => {
     assert.deepEqual(await vmsOf('root'), ['vm-b', 'vm-c']);
   });
 
-  it("a host's token that lists another host's VM in reconcile neither clears the VM's \"missing\" state nor learns its host", async () => {
+  it("if a host's token reports another host's VM as running to POST /reconcile, the VM stays flagged as missing", async () => {
     const { send, vmsOf } = await start();
     await send('b', 'post', '/reconcile', { live: [], allow_empty: true });
     const { body } = await send('a', 'post', '/reconcile', { live: ['vm-a', 'vm-b'] });

@@ -22,13 +22,23 @@ describe('a release in all networks, when several tenants use the same VM ID', (
     string,
     [hosts: Parameters<typeof start>[0], query: string, outcome: string | number, left: string[]]
   > = {
-    'is not blocked by the VM on another host': [{ a: 'hv1', b: 'elsewhere' }, '&host=hv1', 200, [B]],
-    'leaves the VM that names no host': [{ a: 'hv1', b: undefined, lan: undefined }, '&host=hv1', 200, [B, LAN]],
-    'finds the VM by its address': [{ a: 'hv1', b: 'hv1' }, `&host=hv1&ip=${A}`, 200, [B]],
+    'affects only the VM on the given host': [{ a: 'hv1', b: 'elsewhere' }, '&host=hv1', 200, [B]],
+    'for one host spares the VMs that have no host': [
+      { a: 'hv1', b: undefined, lan: undefined },
+      '&host=hv1',
+      200,
+      [B, LAN],
+    ],
+    'affects only the VM with the given address': [{ a: 'hv1', b: 'hv1' }, `&host=hv1&ip=${A}`, 200, [B]],
     'refuses to guess between VMs on one host': [{ a: 'hv1', b: 'hv1' }, '&host=hv1', 'ambiguous_vrf', [A, B]],
     'refuses to guess without a host': [{ a: undefined, lan: undefined }, '', 'ambiguous_vrf', [A, LAN]],
-    'tells a late hook that no VM is on its host': [{ a: 'hv2', b: undefined }, '&host=hv1', 'host_mismatch', [A, B]],
-    'tells a late hook that no VM has its address': [
+    'gets host_mismatch if none of the VMs is on the given host': [
+      { a: 'hv2', b: undefined },
+      '&host=hv1',
+      'host_mismatch',
+      [A, B],
+    ],
+    'gets address_mismatch if none of the VMs has the given address': [
       { a: 'hv1', b: 'hv1' },
       '&host=hv1&ip=10.1.0.9',
       'address_mismatch',
@@ -42,7 +52,7 @@ describe('a release in all networks, when several tenants use the same VM ID', (
     ],
   };
   for (const [title, [hosts, query, ...expected]] of Object.entries(CASES)) {
-    it(`releasing a VM ID that several tenants use ${title}`, async () => {
+    it(`when VMs of several tenants have the same ID, a release by that ID ${title}`, async () => {
       const { release } = await start(hosts);
       assert.deepEqual(await release(query), expected);
     });

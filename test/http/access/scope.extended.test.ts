@@ -149,7 +149,7 @@ describe('a scope that is limited to one network', () => {
 
   // A sample does not reach every use case.
   if (cases.length === all.length) {
-    it('the tests of tenant isolation call every service operation with access to only some networks', async () => {
+    it('the tests of tokens that are limited to some networks cover every service method, apart from listed exceptions', async () => {
       const site = await start(true);
       watch(site, called);
       await site.networks.sweep({ actor: 'sweeper', requestId: 'r-2', networks: VISIBLE });
@@ -221,7 +221,7 @@ describe('a scope that is limited to one network', () => {
     }
   });
 
-  it('an import does not tell a limited caller which address has a given ID', async () => {
+  it("an import's error about a duplicate allocation ID does not reveal an address that the tenant may not see", async () => {
     const { api, imports, reducers } = await start(true, { tenant: 'green' });
     const green = { ...ACME, name: 'green', vrfs: [['green', 0]], networks: [] };
     reducers.apply({ ...green, type: 'tenant_set' });

@@ -116,7 +116,7 @@ describe('a tenant', () => {
     assert.equal((await send('blue', 'get', '/allocations')).text, '[]');
   });
 
-  it("a tenant's import of an export gives the networks new IDs, so it cannot reveal other tenants' IDs and names", async () => {
+  it("networks that a tenant imports get new IDs, so that an ID conflict cannot reveal another tenant's networks", async () => {
     const { send, list } = await start();
     const blue = await send('blue', 'post', '/networks', { cidr: '10.1.0.0/24', vrf: 'b', name: 'secret' });
     const at = '2026-01-02T03:04:05Z';
@@ -141,7 +141,7 @@ describe('a tenant', () => {
     for (const { id } of JSON.parse(text) as Network[]) assert.match(id, /^net-/);
   });
 
-  it('in a shared VRF, a tenant has only the networks that are delegated to it', async () => {
+  it('a tenant sees a network that is delegated to it in a shared VRF, but cannot enlarge that network', async () => {
     const { send, list } = await start();
     const { body } = await send('root', 'post', '/networks', { cidr: '10.5.0.0/24', name: 'office' });
     await send('root', 'post', '/tenants', { name: 'red', vrfs: ['r'], networks: ['office'] });
@@ -211,7 +211,7 @@ describe('a tenant', () => {
     assert.equal((await send('root', 'post', '/ip/allocate', { vm_id: 'shared' })).status, 201, 'others have no quota');
   });
 
-  it("unknown fields in a tenant's requests do not appear in the health report", async () => {
+  it('GET /health shows the unknown field names that a tenant has sent to an admin, but not to other tenants or anonymous callers', async () => {
     const { send } = await start();
     await send('red', 'post', '/ip/allocate', { vm_id: 'a', 'project-zeus': true });
     assert.match((await send('root', 'get', '/health')).text, /project-zeus/);

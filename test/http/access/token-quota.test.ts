@@ -65,7 +65,7 @@ describe('a token with a quota', () => {
     assert.equal((await allocate('ci', 'b', { network: 'other' })).status, 201);
   });
 
-  it('a token with an address quota gets delegated prefixes only with a prefix quota', async () => {
+  it('a token with an address quota can allocate IPv6 prefixes only if it also has a prefix quota', async () => {
     const { send, create, allocate } = await start();
     await send('root', 'post', '/networks', { cidr: 'fd00::/48', name: 'six' });
     await create('plain', 'allocator', { addresses: 5 });

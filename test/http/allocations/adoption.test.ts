@@ -55,7 +55,7 @@ describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
     assertError(await patch(`/allocations/${id}`, { vm_id: '' }), 400, 'invalid_request', 'vm_id');
   });
 
-  it('a VM that was assigned an existing allocation gets that address back after a release, not its earlier address', async () => {
+  it("a VM's sticky address is the address that it released last, even if it had received that address through a PATCH", async () => {
     const { give, patch, post, add, pass } = await start();
     await add('10.7.0.0/24', { name: 'sticky', sticky_seconds: 600 });
     const first = await give({ network: 'sticky', vm_id: 'vm-1' });

@@ -26,7 +26,7 @@ describe('GET /api/v1/allocations', () => {
     assert.deepEqual(await ips(''), ALL);
   });
 
-  it('filters current allocations by substring, by leases that end soon, and by missing VMs', async () => {
+  it('GET /allocations can filter by substring, for leases that expire soon, and for VMs that are flagged as missing', async () => {
     const { ips, give, post, get } = await start();
     await give({ network: 'ten', vm_id: 'soon', ip: '10.1.0.20', ttl: 60 });
     await give({ network: 'ten', vm_id: 'later', ip: '10.1.0.21', ttl: 61 });
@@ -88,7 +88,7 @@ describe('GET /api/v1/allocations', () => {
     });
   }
 
-  it('lists past allocations after current allocations, newest first, also in pages', async () => {
+  it('GET /allocations?all=true lists current allocations first, and then past allocations from newest to oldest', async () => {
     const site = await start();
     await site.give({ network: 'ten', vm_id: 'lease', ip: '10.1.0.50', ttl: 60 });
     site.pass(60_000);

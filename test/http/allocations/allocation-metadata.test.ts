@@ -27,7 +27,7 @@ describe('the metadata of an allocation', () => {
     assert.deepEqual((await patch(path, { purpose: '', environment: null, tags: {}, labels: {} })).body, plain);
   });
 
-  it('metadata filters current and past allocations, and is found by a search', async () => {
+  it('current and past allocations can be filtered by role, purpose, environment, and label', async () => {
     const { post, get, give, ips } = await startSite();
     const { ip, id } = await give({ network: 'default', vm_id: 'a', ...METADATA });
     const other = await give({ network: 'default', vm_id: 'b', role: 'vms', labels: { team: 'db' } });

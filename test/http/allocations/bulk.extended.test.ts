@@ -189,7 +189,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.equal((await ips('')).length, 1);
   });
 
-  it('a bulk request is refused if an item is not a request, and the error names the item', async () => {
+  it('a malformed bulk allocation request is refused with 400, and the error identifies the invalid item', async () => {
     const { ask, ips } = await start();
     const ATOMIC = { atomic: true };
     assert.equal(assertError(await ask([NET, { ...NET, mac: 'x' }], ATOMIC), 400, 'invalid_request', 'mac').index, 1);

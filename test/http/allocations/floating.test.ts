@@ -50,7 +50,7 @@ describe('a floating address', () => {
     }
   });
 
-  it("a request for a floating address cannot take a VM's ordinary address, or a floating address under another NIC name", async () => {
+  it('a request for a floating address gets 409 if another VM has that IP as a fixed address, or on a differently named NIC', async () => {
     const { take, post } = await start();
     await post('/allocations', { network: 'default', vm_id: 'db', ip: '10.0.0.240' });
     assertError(await take('lb-1'), 409, 'address_taken', 'ip');

@@ -87,7 +87,7 @@ describe('a MAC that another VM of the network has', () => {
 });
 
 describe('a network with unique_mac', () => {
-  it('unique_mac refuses the MAC of another VM, and names that VM', async () => {
+  it("a network that requires unique MACs refuses an allocation with another VM's MAC, and the error names that VM", async () => {
     const { ask, patch, ips } = await start(true);
     await ask('a');
     const details = assertError(await ask('b'), 409, 'mac_taken', 'mac');
@@ -101,7 +101,7 @@ describe('a network with unique_mac', () => {
     assert.equal((await ips('?network=vms')).length, 4);
   });
 
-  it('unique_mac lets another VM use the MAC of a released or expired allocation', async () => {
+  it('a network that requires unique MACs lets another VM use the MAC of a released or expired allocation', async () => {
     const { ask, api, pass } = await start(true);
     await ask('a', { ttl: 60 });
     pass(60_000);
@@ -110,7 +110,7 @@ describe('a network with unique_mac', () => {
     assert.equal((await ask('c')).status, 201);
   });
 
-  it('unique_mac lets only one of several concurrent VMs have a MAC', async () => {
+  it('in a network that requires unique MACs, only one of several concurrent requests with the same MAC succeeds', async () => {
     const { ask, post } = await start(true);
     const responses = await Promise.all(['a', 'b', 'c'].map((vm) => ask(vm)));
     assert.deepEqual(responses.map(({ status }) => status).sort(), [201, 409, 409]);
@@ -123,7 +123,7 @@ describe('a network with unique_mac', () => {
     assert.deepEqual([body.created, body.failed], [1, 1]);
   });
 
-  it('unique_mac refuses import rows with a duplicate MAC', async () => {
+  it('an import refuses a row with a duplicate MAC if the network requires unique MACs', async () => {
     const { post } = await start(true);
     const allocations = ['a', 'b'].map((vm_id) => ({ network: 'vms', vm_id, mac: MAC }));
     for (const more of [{}, { networks: [{ cidr: '10.4.0.0/24', name: 'new', unique_mac: true }] }]) {

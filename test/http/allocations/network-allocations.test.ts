@@ -53,7 +53,7 @@ describe('POST /api/v1/allocations', () => {
     assertError(await ask({ network: 'nobody', vm_id: 'a' }), 404, 'network_not_found');
   });
 
-  it('allocates one address for each NIC and network', async () => {
+  it('a VM gets a separate address for each combination of NIC and network', async () => {
     const { ask } = await start();
     const given = new Set<string>();
     for (const network of ['vms', 'lab', 'default']) {
@@ -129,7 +129,7 @@ describe('POST /api/v1/allocations', () => {
     assertError(await ask({ network: 'lab', vm_id: 'b', prefix_length: 65 }), 409, 'address_mismatch', 'prefix_length');
   });
 
-  it('generates unique MAC addresses, and finds VMs by them in any spelling', async () => {
+  it('allocations with mac=auto get unique MAC addresses, and can be looked up by MAC in another notation', async () => {
     const { ask, ips } = await start();
     const macs = new Set<unknown>();
     for (const vm_id of ['a', 'b', 'c']) macs.add((await ask({ network: 'vms', vm_id, mac: 'auto' })).body.mac);
@@ -163,7 +163,7 @@ describe('Idempotency-Key', () => {
     assert.equal((await ips('?network=vms')).length, 2);
   });
 
-  it('the same Idempotency-Key returns the same list of allocations', async () => {
+  it('repeating a request for several IPs with the same Idempotency-Key returns the same allocations', async () => {
     const site = await start();
     const first = await keyed(site, 'list', { network: 'vms', count: 3, contiguous: false });
     const again = await keyed(site, 'list', { network: 'vms', count: 3, contiguous: false });

@@ -43,7 +43,7 @@ describe('GET /api/v1/allocations?status=', () => {
     assert.deepEqual(await ips('?all=false'), dot(...HELD));
   });
 
-  it('one page can contain both current and past allocations', async () => {
+  it('paging through GET /allocations?all=true continues from current to past allocations without a gap or a short page', async () => {
     const { dot, ...site } = await start();
     await site.networks.sweep(SWEEPER);
     const whole = dot(...HELD, ...ENDED);

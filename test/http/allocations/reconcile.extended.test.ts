@@ -33,7 +33,7 @@ const WITHOUT_4 = ['vm-0', 'vm-1', 'vm-2', 'vm-3'];
 const ALL = [...WITHOUT_4, 'vm-4'];
 
 describe('POST /api/v1/reconcile', () => {
-  it('by default, reconcile reports which VMs are missing and since when, and releases nothing', async () => {
+  it('by default, POST /reconcile reports the VMs that are missing from the list of running VMs, and releases nothing', async () => {
     const { reconcile, holders, pass, get } = await start();
     pass(5000);
     const answer = await reconcile(WITHOUT_4);
@@ -58,7 +58,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.equal((await holders()).length, 5);
   });
 
-  it('reconcile releases VMs that were missing in two runs at least grace_seconds apart', async () => {
+  it("POST /reconcile releases a VM's address once the VM is missing from two lists of running VMs, a grace period apart", async () => {
     const { found, holders, pass } = await start();
     pass(GRACE * 1000);
     assert.deepEqual(
@@ -74,7 +74,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), []);
   });
 
-  it('reconcile counts a dry run as the first of the two runs that a release needs', async () => {
+  it("a dry run of POST /reconcile starts a missing VM's grace period, so the first real run can release the VM", async () => {
     const { found, pass } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
@@ -254,7 +254,7 @@ describe('POST /api/v1/reconcile for one host', () => {
     return { ...site, hosted };
   }
 
-  it("reconcile for one host checks only that host's VMs that are not migrating, and counts the VMs that have no host", async () => {
+  it('POST /reconcile for one host checks only the VMs on that host, and skips VMs that are migrating', async () => {
     const { reconcile, hosted } = await startHosts();
     const first = await reconcile(['a1'], { host: 'h1', ...NOW_WET });
     assert.deepEqual(
@@ -313,27 +313,29 @@ async function startMarked() {
 describe('the mark of a leak', () => {
   type Steps = Record<string, (site: Awaited<ReturnType<typeof startMarked>>) => Promise<unknown>>;
   const SIGNS_OF_LIFE: Steps = {
-    'a start': ({ post }) => post('/ip/allocate', { vm_id: 'birch' }),
-    'a declaration': ({ api }) =>
+    'a repeated allocation request': ({ post }) => post('/ip/allocate', { vm_id: 'birch' }),
+    'a declaration of its NICs': ({ api }) =>
       api
         .put('/api/v1/vms/birch')
         .send({ nics: [{ name: 'eth0', networks: ['default'] }] })
         .expect(200),
     'a move': ({ post }) => post('/vms/birch/move', { host: 'kvm2', force: true }),
     'a move to the same host': ({ post }) => post('/vms/birch/move', { host: 'kvm1' }),
-    'a renewal': ({ api, path }) => api.post(`${path}/renew`).send({}).expect(200),
-    "another host's list": ({ reconcile }) => reconcile(['birch', 'cedar'], { host: 'kvm2' }),
-    'a list that looks broken': ({ reconcile }) => reconcile(['birch'], { host: 'kvm2' }),
+    'a renewal of its allocation': ({ api, path }) => api.post(`${path}/renew`).send({}).expect(200),
+    'another host reports the VM as running': ({ reconcile }) => reconcile(['birch', 'cedar'], { host: 'kvm2' }),
+    'another host reports the VM in an implausibly short list': ({ reconcile }) =>
+      reconcile(['birch'], { host: 'kvm2' }),
   };
   const OTHERS: Steps = {
-    'an edit': ({ api, path }) => api.patch(path).send({ description: 'gone?' }).expect(200),
-    'a list with another prefix': ({ reconcile }) =>
+    'an edit of its description': ({ api, path }) => api.patch(path).send({ description: 'gone?' }).expect(200),
+    'the VM is listed in a run for a different ID prefix': ({ reconcile }) =>
       reconcile(['birch', 'cedar'], { host: 'kvm2', scope: { vm_id_prefix: 'c' } }),
-    'a list with another tag': ({ reconcile }) => reconcile(['birch'], { host: 'kvm2', scope: { tag: 'web' } }),
+    'the VM is listed in a run for a different tag': ({ reconcile }) =>
+      reconcile(['birch'], { host: 'kvm2', scope: { tag: 'web' } }),
   };
   for (const [name, step] of Object.entries({ ...SIGNS_OF_LIFE, ...OTHERS })) {
     const stays = name in OTHERS;
-    it(`for a VM that reconcile has already marked as missing: ${name} ${stays ? 'leaves a VM marked as missing' : 'stops reconcile from releasing a missing VM'}`, async () => {
+    it(`POST /reconcile ${stays ? 'still releases' : 'no longer releases'} a VM that it had flagged as missing after ${name}`, async () => {
       const site = await startMarked();
       await step(site);
       const { host, missing_since } = await site.birch();
@@ -343,7 +345,7 @@ describe('the mark of a leak', () => {
     });
   }
 
-  it("a VM's start in one network protects its addresses in other networks from reconcile", async () => {
+  it('a new allocation for a VM that is flagged as missing postpones the release of its addresses in other networks', async () => {
     const { add, give, reconcile, pass } = await startMarked();
     await add('fd00::/64', { name: 'six' });
     await give({ network: 'six', vm_id: 'birch', host: 'kvm1' });
@@ -363,7 +365,7 @@ describe('the warnings of POST /api/v1/reconcile', () => {
     assert.deepEqual([answer.get('Warning'), others], [`299 - "${warning}"`, []]);
   });
 
-  it('reconcile does not warn about a listed VM that is migrating, or that names no host', async () => {
+  it('POST /reconcile gives no wrong-host warning for a running VM that is migrating or has no host recorded', async () => {
     const { post, reconcile } = await startMarked();
     await post('/ip/allocate', { vm_id: 'birch', host: 'kvm2', migrating: true });
     assert.equal((await reconcile(['birch', 'cedar', 'vm-0'], { host: 'kvm2' })).warnings, undefined);
@@ -375,7 +377,7 @@ describe('the warnings of POST /api/v1/reconcile', () => {
     assert.equal((await reconcile([], { host: 'kvm3', allow_empty: true })).warnings, undefined);
   });
 
-  it('reconcile warns that missing VMs may still exist if vm-run.sh manages their addresses', async () => {
+  it('POST /reconcile warns that a missing VM may still exist if the launcher script vm-run.sh allocated its address', async () => {
     const { post, reconcile } = await startMarked();
     for (const lifetime of ['run', 'kept']) await post('/ip/allocate', { vm_id: lifetime, host: 'kvm1', lifetime });
     const { warnings } = await reconcile(['alder', 'birch'], { host: 'kvm1' });

@@ -50,7 +50,7 @@ function lasting({ id, allocated_at, host, migrating_to, ...rest }: NetworkAlloc
 }
 
 describe('an allocation that the API returned', () => {
-  it('an allocation is unchanged after its response is sent back to POST /allocations', async () => {
+  it("sending the API's JSON for an allocation back to POST /allocations succeeds and changes nothing", async () => {
     const { allocations, post, pass } = await start();
     const before = await allocations();
     assert.equal(before.length, VMS + 3);
@@ -63,7 +63,7 @@ describe('an allocation that the API returned', () => {
     assert.deepEqual(await allocations(), before);
   });
 
-  it('an allocation is unchanged after its response is sent back in a PATCH', async () => {
+  it("sending the API's JSON for an allocation back in a PATCH succeeds and changes nothing", async () => {
     const { allocations, patch } = await start();
     const before = await allocations();
     for (const one of before) {
@@ -73,7 +73,7 @@ describe('an allocation that the API returned', () => {
     assert.deepEqual(await allocations(), before);
   });
 
-  it('a released allocation can be recreated from its response by POST, bulk, or import', async () => {
+  it('a released allocation can be recreated by sending its earlier JSON in a POST, a bulk request, or an import', async () => {
     const ways: Record<string, (site: Awaited<ReturnType<typeof start>>, all: NetworkAllocation[]) => Promise<void>> = {
       one: async ({ give }, all) => {
         for (const each of all) await give(each);
@@ -98,7 +98,7 @@ describe('an allocation that the API returned', () => {
     }
   });
 
-  it('an allocation is unchanged after the body of GET /ip/{vm_id} is sent back', async () => {
+  it('sending the response of GET /ip/{vm_id} back as an allocation request succeeds and changes nothing', async () => {
     const { post, get, allocations } = await start();
     await post('/ip/allocate', { vm_id: 'hook', hostname: 'web' });
     const { body } = await get('/ip/hook');
@@ -135,7 +135,7 @@ describe('a network that the API returned', () => {
 });
 
 describe('a reservation that the API returned', () => {
-  it('a removed reservation can be recreated from its response', async () => {
+  it('a deleted reservation can be recreated by posting the JSON that the API had returned for it', async () => {
     const { get, post, remove } = await startSite();
     const path = '/networks/default/reservations';
     for (const body of [

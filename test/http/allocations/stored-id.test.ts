@@ -31,7 +31,7 @@ async function start() {
 }
 
 describe('an allocation with a stored id', () => {
-  it('an allocation whose ID is stored, not derived from its address and time, shows that ID in every response', async () => {
+  it('an address that was imported with its own allocation ID shows that ID in every response', async () => {
     const { get, post, patch, path } = await start();
     assert.equal((await get(path)).body.ip, '172.16.0.9');
     assert.equal((await get<NetworkAllocation[]>('/allocations')).body[0]?.id, ID);
@@ -47,7 +47,7 @@ describe('an allocation with a stored id', () => {
     assert.equal(body.missing[0]?.id, ID);
   });
 
-  it('an allocation whose ID is stored, not derived from its address and time, keeps that ID after its release', async () => {
+  it('an allocation that was imported with its own ID keeps that ID after its release', async () => {
     const { get, post, path } = await start();
     assert.equal((await post(`${path}/release`)).status, 204);
     const { body } = await get(path);
@@ -55,7 +55,7 @@ describe('an allocation with a stored id', () => {
     assert.equal((await get<NetworkAllocation[]>('/allocations?status=released')).body[0]?.id, ID);
   });
 
-  it('looking up a past or unknown allocation ID takes one search of the history', async (t) => {
+  it('looking up a released or unknown allocation by ID searches the history only once', async (t) => {
     const { get, post, path, store } = await start();
     assert.equal((await post(`${path}/release`)).status, 204);
     const { mock } = t.mock.method(store.history, 'search');
@@ -65,7 +65,7 @@ describe('an allocation with a stored id', () => {
     assert.equal(mock.callCount(), 2);
   });
 
-  it('an allocation whose ID is stored is not found under the ID that its address and time would give', async () => {
+  it('an address that was imported with its own allocation ID is not found under the ID that ippool would have generated', async () => {
     const { get, post, path } = await start();
     const derived = `/allocations/ac100009-${NOW.toString(36)}`;
     assert.equal((await get(derived)).status, 404);

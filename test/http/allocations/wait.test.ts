@@ -39,7 +39,7 @@ async function start(more: object = {}) {
 }
 
 describe('an allocation that waits', () => {
-  it('requests that wait for an address in a full network get released addresses in order of arrival, by network name or CIDR alike', async () => {
+  it('requests that wait for an address in a full network get released addresses in order of arrival', async () => {
     const { first, waiting, wait, release } = await start();
     const a = await waiting('a');
     const b = await waiting('b', 20, { network: '10.1.0.0/30' });

@@ -27,7 +27,7 @@ async function start() {
 }
 
 describe('GET /api/v1/audit', () => {
-  it('the audit log filters by the current metadata of networks', async () => {
+  it('filtering the audit log by ?tier= returns the entries of the networks that currently have that tier', async () => {
     const { api, actions } = await start();
     await api.patch('/api/v1/networks/vms').send({ tier: 'prd' }).expect(200);
     assert.deepEqual(await actions('?tier=dev'), []);

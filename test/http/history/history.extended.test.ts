@@ -92,7 +92,7 @@ describe('GET /api/v1/history?ip=', () => {
     assert.deepEqual(await owners(`ip=172.16.0.9&at=${day}T00:00:00Z`), ['morning']);
   });
 
-  it('the history with at= finds the owner at that time, including the start but not the end', async () => {
+  it("GET /history?at= finds an IP's owner from the instant of allocation up to, but not including, the instant of release", async () => {
     const { spans } = await startTwo();
     const at = (seconds: number) => spans(`ip=172.16.0.9&at=${after(NOW, seconds)}`);
     assert.deepEqual(await at(0.999), []);
@@ -218,7 +218,7 @@ describe('the history of an address whose network is restored, imported, or move
     return { ...site, change, add, give, destroy };
   }
 
-  it("the history names the VM that had an address in another network, between the first network's deletion and its restore", async () => {
+  it("after a deleted network is restored, an address's history still shows the VM that used the address in the meantime", async () => {
     const { add, give, destroy, change, spans } = await startLab();
     const first = await add();
     await give('first');
@@ -238,7 +238,7 @@ describe('the history of an address whose network is restored, imported, or move
     assert.deepEqual(await spans('vm_id=first'), [restored, original]);
   });
 
-  it("the history shows an imported allocation's original start time only if nobody else has had its addresses since", async () => {
+  it("an imported allocation's history starts at the time of the import if another VM has used its address in the meantime", async () => {
     const source = await startLab();
     await source.add();
     await source.give('range', { ip: '10.1.0.4', count: 4 });

@@ -19,7 +19,7 @@ function start() {
 }
 
 describe('paceAgents', () => {
-  it("the server handles a VM's start at once, but only one background request from agents in each event loop turn", async () => {
+  it("the server throttles agents' background requests to one per event loop turn, but handles a VM's start at once", async () => {
     const { served, send } = start();
     const paced = ['PUT hv1', 'GET hv1/feed', 'POST hv2/feed'];
     const urgent = ['PUT hv1/vms/feed', 'GET hv1/vms/feed', 'GET hv1'];

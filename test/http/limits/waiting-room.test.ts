@@ -98,7 +98,7 @@ describe('a request that arrives while the server loads', () => {
     assert.deepEqual(await waiting.response, [201, '172.16.0.2']);
   });
 
-  it('a large request that waits for the server to load is dropped if its client disconnects, and otherwise read whole', async (t) => {
+  it('while the server loads its data, it queues large requests intact, and still notices if their client disconnects', async (t) => {
     const { call, finishLoading } = await start(t);
     const body = { live: Array.from({ length: 20_000 }, (_, i) => `vm-${i}`) };
     const gone = await call('POST', '/api/v1/reconcile', body);

@@ -64,7 +64,7 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
     assert.equal(await briefly('?q=10.1.'), await briefly(''));
   });
 
-  it('the sorted address list puts entries without a value last', async () => {
+  it("sorting a network's address list by a column such as MAC puts the rows where that column is empty last", async () => {
     const { briefly } = await startLan();
     for (const [sort, found] of [
       ['vm', '7 9-11 6'],

@@ -33,7 +33,7 @@ describe('a stream of blocks', () => {
     }
   });
 
-  it("the streamed list of a container's blocks warns and breaks off if it would be practically endless", async (t) => {
+  it("the server cuts off a practically endless stream of a container's prefixes, and its Warning header advises a limit", async (t) => {
     const response = await (await start(t))('status=used');
     assert.equal(response.status, 200);
     assert.match(response.headers.get('warning') ?? '', /set a limit/);

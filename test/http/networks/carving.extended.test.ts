@@ -126,7 +126,7 @@ describe('carving', () => {
     assert.match(error, /No \/24 is free in 10\.0\.0\.0\/24; the largest free blocks: 10\.0\.0\.128\/25, 10/);
   });
 
-  it('a container can be allocated from another container, whose requests can then no longer use that space', async () => {
+  it('once a child container is allocated from a parent container, only the child can provide networks in that prefix', async () => {
     const { carve, carved } = await startContainer('fd00::/48');
     assert.equal(await carved({ prefix_length: 56, kind: 'container', name: 'inner' }), 'fd00::/56');
     assert.equal(await carved({ hosts: 3 }), 'fd00:0:0:100::/64');
@@ -197,7 +197,7 @@ describe('carving', () => {
     assert.deepEqual([body[0]?.labels, body[0]?.family], [{ team: 'web' }, 4]);
   });
 
-  it("a caller with limited access sees a container's used blocks without the hidden networks, and cannot allocate from it", async () => {
+  it("a caller with limited access sees that a container's prefix is used, but not which hidden network uses it", async () => {
     let limit: Partial<Scope> = {};
     const site = await startSite({ identify: (request, id) => ({ ...anonymous(request, id), ...limit }) });
     const { id } = await site.add('10.0.0.0/15', { kind: 'container' });

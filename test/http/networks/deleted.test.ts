@@ -19,7 +19,7 @@ async function start() {
 }
 
 describe('a deleted network', () => {
-  it('a deleted network keeps its ID: repeating the split that created it gives the new part another ID', async () => {
+  it('splitting a network never gives a new part the ID that a deleted network still holds', async () => {
     const { add, get, post, drop, deleted, restore } = await start();
     const { id } = await add('10.1.0.0/24', {});
     const exported = (await get<object>(`/export?network=${id}`)).body;
@@ -63,7 +63,7 @@ describe('a deleted network', () => {
     ]);
   });
 
-  it('a deleted network cannot be restored if it was imported without its allocation history', async () => {
+  it('restoring a deleted network fails with history_incomplete on a server that knows the network only from an import', async () => {
     const source = await start();
     const { id } = await source.add('10.1.0.0/24', { name: 'lab' });
     await source.give({ network: 'lab', vm_id: 'a' });

@@ -23,7 +23,7 @@ async function start() {
 }
 
 describe('a reserved network with expires_at', () => {
-  it('a reserved network is deleted at expires_at, so that its prefix can be allocated again', async () => {
+  it('a network with the status "reserved" is deleted at expires_at, so that its prefix can be allocated again', async () => {
     const { add, post, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/23', { kind: 'container' });
     const carve = (more = {}) => post<Network[]>(`/networks/${id}/children`, { prefix_length: 24, ...more });
@@ -34,7 +34,7 @@ describe('a reserved network with expires_at', () => {
     assert.equal((await carve({ count: 2 })).status, 201);
   });
 
-  it('a reserved network is not deleted at its expiry if it has become active, or the expiry was removed or postponed', async () => {
+  it('a temporarily reserved network is not deleted if it was activated, or if its expiry was removed or postponed', async () => {
     const { add, patch, get, reservedAfter } = await start();
     const later = new Date(NOW + 2 * MINUTE).toISOString();
     const changes = [{ status: 'active' }, { expires_at: null }, { expires_at: later }, { description: 'other' }];
@@ -57,7 +57,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(1), []);
   });
 
-  it('a network that is reserved for a limited time outlives that time only while a guest may still use one of its addresses', async () => {
+  it('a temporarily reserved network is not deleted at its expiry while a guest may still use one of its addresses', async () => {
     const { add, api, give, remove, patch, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', { unique_mac: true, gateway: 'first' });
     assert.ok((await api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: [id] }] })).ok);
@@ -98,8 +98,8 @@ describe('a reserved network with expires_at', () => {
   });
 
   for (const [title, change] of Object.entries({
-    'if that has passed': { expires_at: new Date(NOW).toISOString() },
-    'if it is not reserved': { status: 'planned' },
+    'if the time has passed': { expires_at: new Date(NOW).toISOString() },
+    'if the network does not have the status "reserved"': { status: 'planned' },
   })) {
     it(`importing an export drops a network's expiry time ${title}`, async () => {
       const [one, other] = [await start(), await start()];
@@ -113,7 +113,7 @@ describe('a reserved network with expires_at', () => {
     });
   }
 
-  it('a new network that is not reserved ignores expires_at with a warning', async () => {
+  it('adding a network ignores expires_at with a warning unless the network\'s status is "reserved"', async () => {
     const { post, get, reservedAfter } = await start();
     const { expires_at } = RESERVED;
     const bodies = [
@@ -143,7 +143,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(1), []);
   });
 
-  it('expires_at is refused in a change to a status other than reserved', async () => {
+  it('a PATCH of a network is refused if it sets expires_at together with a status other than "reserved"', async () => {
     const { add, patch } = await start();
     const { id } = await add('10.1.0.0/24');
     assertError(
@@ -154,7 +154,7 @@ describe('a reserved network with expires_at', () => {
     );
   });
 
-  it('adding a network with expires_at is refused if the time is past, or if it is a container or is to get a cloud subnet', async () => {
+  it('adding a network refuses an expires_at in the past, and any expires_at for a container or a realized network', async () => {
     const { post } = await start();
     const past = new Date(NOW).toISOString();
     for (const more of [{ expires_at: past }, { kind: 'container' }, { realize: true }])

@@ -45,7 +45,7 @@ describe('GET /api/v1/networks/{network}/map', () => {
     assert.equal(await prefixOf(), 'fd00::a0:0/108');
   });
 
-  it("a network's address map can group addresses by label or age, with a letter for each value", async () => {
+  it("a network's usage map can show each address as a letter that stands for its label value or its age", async () => {
     const { add, give, get, pass } = await startSite();
     await add('10.1.0.0/29', { name: 'vms', gateway: 'none' });
     for (const [n, team] of ['db', 'web', 'web', undefined].entries()) {

@@ -47,7 +47,7 @@ describe('the metadata of a network', () => {
     assert.deepEqual([body.site, body.vlan, body.region], ['ams1', 7, 'eu']);
   });
 
-  it('network metadata filters the list and the tree', async () => {
+  it('the network list and the network tree can be filtered by metadata such as role, site, and label', async () => {
     const { post, get } = await startSite();
     await post('/networks', { cidr: '10.0.0.0/8', kind: 'container', labels: { team: 'web' } });
     await post('/networks', { cidr: '10.1.0.0/16', ...METADATA });

@@ -39,7 +39,7 @@ describe('the filters of networks', () => {
     });
   }
 
-  it('the network list leaves out the contents of a collapsed container', async () => {
+  it('GET /networks?collapsed=ID lists that container, but not the networks inside it', async () => {
     const { body } = await site.get<{ id: string }>('/networks/outer');
     assert.equal(await names(`collapsed=${body.id}`), 'outer spare');
   });

@@ -67,7 +67,7 @@ describe('GET /api/v1/networks?free_ranges=true', () => {
     assert.deepEqual(container?.free_ranges, ['10.0.0.0-10.0.0.255', '10.0.2.0-10.0.255.255']);
   });
 
-  it('free_ranges=true omits the free space if there are too many free blocks', async () => {
+  it('GET /networks?free_ranges=true omits the free ranges of a container that has too many to list', async () => {
     const { add, get, post } = await startSite();
     await add('10.0.0.0/16', { kind: 'container' });
     await add('fd00::/32', { kind: 'container' });

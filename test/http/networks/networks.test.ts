@@ -195,7 +195,7 @@ describe('DELETE /api/v1/networks/{id}', () => {
     assert.notEqual((await add('10.1.0.0/24', { name: 'one' })).id, id);
   });
 
-  it('deleting a network with allocations gets 409; force releases them if it is draining', async () => {
+  it('deleting a network with allocations gets 409, unless the network is draining and the request has force=true', async () => {
     const { remove, add, give, patch, api, ips, get } = await startSite();
     const { id } = await add('10.1.0.0/24');
     const held = await give({ network: id, vm_id: 'a' });

@@ -49,7 +49,7 @@ describe('a gateway outside its network', () => {
     assert.deepEqual(await routesAfter('merge', 24), [routes]);
   });
 
-  it('a gateway outside its network needs gateway_on_link, and an address valid for a router', async () => {
+  it("a gateway outside the network's CIDR is accepted only with gateway_on_link, and only if it is a usable unicast address", async () => {
     const { add, post, patch } = await startSite();
     const bodies = [
       { gateway: '10.4.0.1' },
@@ -95,7 +95,7 @@ describe('a gateway outside its network', () => {
     assert.equal((await get('/networks/routed')).body.gateway, '10.5.0.1');
   });
 
-  it('a token that is limited to a network cannot choose a gateway outside it', async () => {
+  it("a token that is limited to one network cannot set that network's gateway to an IP outside its CIDR", async () => {
     const { patch, limit, wan } = await startVmSite();
     await patch('/networks/wan', routed('10.4.0.1'));
     limit({ networks: new Set([wan.id]) });

@@ -84,7 +84,7 @@ describe('?within= and ?containing=', () => {
     }
   });
 
-  it('?within= and ?containing= filter events like the audit log, omitting those with no address', async () => {
+  it('the address filters ?within= and ?containing= select the same entries in GET /events as in the audit log', async () => {
     const { get, post } = await startLists();
     assert.equal((await post('/accounts', { key: 'aws:1', name: '10.1.0.77' })).status, 200);
     for (const query of ['within=10.1.0.0/24', 'containing=10.1.0.22']) {

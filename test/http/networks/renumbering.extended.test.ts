@@ -128,7 +128,7 @@ describe('a renumbering', () => {
     assertError(await remove(PATH), 409, 'renumbering_conflict');
   });
 
-  it('the target network of a renumbering cannot move to another VRF while the old network keeps forwarding requests to it', async () => {
+  it('moving the target network of a renumbering to another VRF is refused until the renumbering is deleted', async () => {
     const { begin, confirm, post, remove } = await start();
     await begin();
     await confirm('vm-1', 'vm-2');

@@ -103,7 +103,7 @@ describe('a plan that is kept', () => {
     assert.equal((await get<Network>('/networks/us-web')).body.region, 'us');
   });
 
-  it('a saved plan is refused if a blocked container has since been added over its space', async () => {
+  it('applying a saved subnet plan is refused if a container with the status "blocked" now covers the planned prefixes', async () => {
     const { keep, post, add } = await start();
     const { id } = await keep([{ prefix_length: 24 }], { container: '10.64.0.0/16' });
     await add('10.64.0.0/12', { kind: 'container', status: 'blocked' });

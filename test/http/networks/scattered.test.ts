@@ -26,7 +26,7 @@ async function start() {
 }
 
 describe('scattered addresses', () => {
-  it('a VM is refused if one NIC requests the MAC that is tied to the address of another of its NICs', async () => {
+  it('declaring a VM is refused if one NIC requests an address that is tied to a MAC, and another NIC requests that MAC', async () => {
     const { put, get } = await start();
     const nics = [nic('eth0', { networks: ['public'], ips: [A] }), nic('eth1', { mac: MAC_A })];
     for (const order of [nics, nics.toReversed()])
@@ -57,7 +57,7 @@ describe('scattered addresses', () => {
       assert.deepEqual((await other.get(path)).body, (await get(path)).body, imported.text);
   });
 
-  it('a network made of single addresses does not make the addresses of other VRFs ambiguous, although its CIDR covers them', async () => {
+  it('a 0.0.0.0/0 network that consists of a few scattered IPs does not match lookups of any other address', async () => {
     const { pool } = await start();
     assert.deepEqual(
       ['10.1.0.2', A].map((ip) => pool.networksAt(ip).map(({ vrf }) => vrf)),
@@ -65,7 +65,7 @@ describe('scattered addresses', () => {
     );
   });
 
-  it('clearing the ranges causes a warning for a point-to-point network of single addresses, but not for an ordinary network', async () => {
+  it('removing all address ranges of a network causes a warning only if the network is point-to-point', async () => {
     const { patch } = await startVmSite();
     const warningOf = async (change: object) => (await patch('/networks/wan', change)).get('Warning') ?? '';
     for (const change of [{ ranges: ['10.2.0.7'] }, { ranges: [] }, { point_to_point: true }, { ranges: ['10.2.0.7'] }])
@@ -73,13 +73,13 @@ describe('scattered addresses', () => {
     assert.match(await warningOf({ ranges: [] }), /10\.2\.0\.0\/24: It no longer has ranges/);
   });
 
-  it('a network made of single addresses refuses a gateway such as "first", loopback, or multicast', async () => {
+  it('a 0.0.0.0/0 network of scattered addresses refuses the keyword "first", a loopback IP, or a multicast IP as its gateway', async () => {
     const { patch } = await start();
     for (const gateway of ['first', '127.0.0.1', '224.0.0.1'])
       assertError(await patch('/networks/public', { gateway }), 400, 'invalid_request', 'gateway');
   });
 
-  it('a network made of single addresses needs point_to_point, and ranges that guests can use', async () => {
+  it('a 0.0.0.0/0 network is valid only if it is point-to-point and restricted to ranges of usable addresses', async () => {
     const { patch } = await start();
     for (const change of [{ ranges: [] }, { ranges: ['127.0.0.1'] }, { point_to_point: false }])
       assertError(await patch('/networks/public', change), 400, 'invalid_request', 'cidr');
@@ -114,7 +114,7 @@ describe('a fixed MAC', () => {
     assert.deepEqual(await pairOf('b'), [B, MAC_B]);
   });
 
-  it('an IP that is tied to a MAC is not allocated if that MAC conflicts with a NIC in another network of the VRF', async () => {
+  it('an IP that is tied to a MAC is not given to a VM if another VM uses that MAC in another network of the VRF', async () => {
     const { add, allocate, pairOf } = await start();
     await add('fd07::/64', { name: 'six', vrf: 'public' });
     await allocate('a', { network: 'six', nic: 'eth0', mac: MAC_A });

@@ -124,7 +124,7 @@ describe('a network with a subnet for each VM', () => {
 });
 
 describe('the features of a network with a subnet for each VM', () => {
-  it('a network keeps a released per-VM subnet for its VM, and from other VMs during the cool-down', async () => {
+  it('a released per-VM subnet is unavailable during the cool-down, and the network then keeps it for its previous VM', async () => {
     const { allocate, remove, pass, fill, get } = await start(
       { cooldown_seconds: 60, sticky_seconds: 600 },
       '10.200.0.0/28',
@@ -155,7 +155,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.equal((await allocate('c')).body.ip, '10.200.0.14');
   });
 
-  it('the pools of a network with per-VM subnets count in subnets', async () => {
+  it('in a network with per-VM subnets, the usage stats of each pool count subnets instead of IPs', async () => {
     const { allocate, stats } = await start({ pools: [{ name: 'top', range: '10.200.0.20-10.200.0.31' }] });
     assert.equal((await allocate('a', { pool: 'top' })).body.ip, '10.200.0.22');
     const counts = (await stats('micro')).pools?.map((pool) => [
@@ -169,12 +169,12 @@ describe('the features of a network with a subnet for each VM', () => {
     ]);
   });
 
-  it('in a network with per-VM subnets, a VM can get its address from the pool that setup creates for existing guests', async () => {
+  it('in a network with per-VM subnets, a VM can get an address from "existing-1", the pool for guests that predate ippool', async () => {
     const { allocate } = await start({ pools: [{ name: 'existing-1', range: '10.200.0.8-10.200.0.15' }] });
     assert.equal((await allocate('a', { pool: 'existing-1' })).body.ip, '10.200.0.10');
   });
 
-  it("in a network with per-VM subnets, /ip/allocate grants a requested address only if it is the VM's address in its subnet", async () => {
+  it('with per-VM subnets, /ip/allocate grants a requested guest address, but ignores a requested gateway address with a warning', async () => {
     const { post } = await start();
     const wish = async (vm_id: string, ip: string) =>
       (await post<Allocation>('/ip/allocate', { vm_id, ip, network: 'micro' })).body;
@@ -191,7 +191,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.deepEqual(await ips(''), ['10.2.0.2', '10.2.0.6']);
   });
 
-  it("with per-VM subnets, a fixed MAC can be tied only to a VM's address", async () => {
+  it("in a network with per-VM subnets, a MAC can be tied to a subnet's guest address, but not to its gateway address", async () => {
     const mac = '52:54:00:00:00:07';
     const { allocate, patch } = await start({ fixed_macs: { '10.200.0.10': mac } });
     assert.equal((await allocate('a', { mac })).body.ip, '10.200.0.10');
@@ -264,7 +264,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.deepEqual(await addresses(), ['10.200.0.6/30 10.200.0.5']);
   });
 
-  it('after a network with per-VM subnets is enlarged, the subnets at its former ends can be allocated', async () => {
+  it('after a network with per-VM subnets is enlarged, all of its old and new subnets can be allocated', async () => {
     const { allocate, post, get, fill, stats } = await start({}, '10.200.0.16/29');
     await allocate('a');
     assert.equal((await post('/networks/micro/resize', { cidr: '10.200.0.0/27' })).status, 200);
@@ -353,7 +353,7 @@ describe('the features of a network with a subnet for each VM', () => {
 });
 
 describe('the index in an ordinary network', () => {
-  it('an allocation\'s "index" is the offset of its IPv4 address in the network, and follows a resize', async () => {
+  it('an allocation\'s "index" is the offset of its IPv4 address in the network, and is updated when the network is resized', async () => {
     const { add, give, get, patch } = await startSite();
     await add('10.1.1.0/24', { name: 'vms', gateway: 'first' });
     await add('fd00::/64', { name: 'v6' });

@@ -123,7 +123,7 @@ describe('an allocation in another VRF', () => {
 });
 
 describe('the history of another VRF', () => {
-  it('the history of another VRF is found by address together with the VRF', async () => {
+  it("history and audit queries need ?vrf= for an address that exists in two VRFs, and then return only that VRF's entries", async () => {
     const { give, get, remove, assertAmbiguous } = await start();
     for (const vrf of ['default', 'blue']) await give({ network: 'vms', vrf, vm_id: `in-${vrf}`, ip: '10.1.0.5' });
     await remove('/ip/release-by-ip/10.1.0.5?vrf=blue');

@@ -5,7 +5,7 @@ import { startSite } from '../../support/site.ts';
 type Found = { networks: { cidr: string }[]; allocations: { vm_id: string }[] };
 
 describe('a search', () => {
-  it('a search finds text in any case and script, and addresses and MACs in their common notations', async () => {
+  it('a search finds Latin and Cyrillic text regardless of case, and addresses and MACs in their common notations', async () => {
     const { add, give, get } = await startSite();
     const [four, six] = ['10.27.0.0/24', 'fd00:a::/48'];
     await add(four);

@@ -36,7 +36,7 @@ describe('GET /api/v1/summary', () => {
     assert.deepEqual(groups.label, [{ name: 'team=web', networks: 1, allocated: 2 }]);
   });
 
-  it('the site summary can be filtered by VRF, tenant, account, and label, and still lists all values to filter by', async () => {
+  it('GET /summary can be filtered by VRF, tenant, account, or label, but always lists every VRF as a filter choice', async () => {
     const { post, get } = await startSite();
     await post('/networks', { cidr: '10.1.0.0/24', account: 'aws:1', vrf: 'blue', labels: { team: 'web' } });
     await post('/tenants', { name: 'acme', vrfs: ['blue'] });

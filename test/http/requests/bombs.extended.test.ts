@@ -59,7 +59,7 @@ describe('a body that grows', () => {
     assert.deepEqual([imported?.ip, imported?.labels], [next, row.labels]);
   });
 
-  it('an unknown field that looks like a filter is refused even if very many harmless unknown fields precede it', async () => {
+  it('POST /reconcile refuses an unsupported filter such as "tenant" even if thousands of ignorable fields precede it', async () => {
     const { post } = await startSite();
     const unknown = Object.fromEntries(Array.from({ length: MAX_NAMES }, (_, n) => [`x${n}`, 0]));
     // A word that asks for something, a parameter of another call, and a setting of an allocation.

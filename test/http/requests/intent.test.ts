@@ -126,7 +126,7 @@ describe('the list of networks', () => {
 });
 
 describe('an unknown name on a route of the first release', () => {
-  it('on a route that dates from the first release, a harmless unknown field causes only a warning', async () => {
+  it('the routes of ippool\'s first version accept a harmless unknown field, such as "comment", with a warning', async () => {
     const { api, give } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
     for (const path of ['/allocations', '/ip/allocations', '/networks', '/audit', '/networks/default/reservations'])
@@ -147,7 +147,7 @@ describe('an unknown name on a route of the first release', () => {
       .expect('Warning', /reason/);
   });
 
-  it('on a route that dates from the first release, an unsupported "force" parameter causes only a warning', async () => {
+  it('the routes of ippool\'s first version ignore an unsupported "force" parameter with a warning', async () => {
     const { api, add, give, post, ips } = await startSite();
     const allocate = (vm_id: string) => give({ network: 'default', vm_id });
     const [, b, c, d] = [await allocate('a'), await allocate('b'), await allocate('c'), await allocate('d')];

@@ -35,7 +35,7 @@ function outcomeOf(run: () => unknown): unknown {
 }
 
 describe('parseStepwise', () => {
-  it(`parseStepwise agrees with JSON.parse, however the text is split or damaged, seed ${SEED}`, () => {
+  it(`the incremental JSON parser agrees with JSON.parse on random valid and corrupted input, seed ${SEED}`, () => {
     const random = new Random(SEED);
     const seen = new Set<boolean>();
     for (let round = 0; round < sized(150, 20_000); round++) {
@@ -59,14 +59,14 @@ describe('parseStepwise', () => {
     assert.equal(seen.size, 2);
   });
 
-  it('parseStepwise gives JSON.parse only small pieces of a long list, at any depth', (t) => {
+  it('the incremental JSON parser parses a long nested array in small pieces', (t) => {
     const value = { listings: [{ resources: Array.from({ length: 20_000 }, (_, id) => ({ id })) }] };
     const parsed = t.mock.method(JSON, 'parse');
     assert.deepEqual(parse(JSON.stringify(value)).value, value);
     assert.ok(parsed.mock.calls.every(({ arguments: [text] }) => text.length < 20_000));
   });
 
-  it('parseStepwise refuses an object with too many keys, unless told which extra keys to keep', () => {
+  it('the incremental JSON parser refuses an object with over 10,000 keys, unless the caller supplies a filter for the excess keys', () => {
     const objectOf = (length: number) => `{${Array.from({ length }, (_, n) => `"x${n}":0`).join()}}`;
     assert.equal(parse(objectOf(MAX_NAMES)).isAmbiguous, false);
     assert.throws(() => parse(objectOf(MAX_NAMES + 1)), { code: 'invalid_json', message: /10000 names/ });

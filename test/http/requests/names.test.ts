@@ -78,7 +78,7 @@ describe('an unknown name', () => {
     await api.delete('/api/v1/ip/release/a').send({ vm_id: 'a' }).expect(200).expect('Warning', /vm_id/);
   });
 
-  it('an unknown field such as dns_server is ignored with a warning, not mistaken for a misspelled owner field', async () => {
+  it('POST /allocations succeeds with a warning if the body has the unknown field dns_server', async () => {
     const { api } = await start();
     const body = { network: 'default', dns_server: '10.0.0.1' };
     await api
@@ -97,7 +97,7 @@ describe('an unknown name', () => {
     }
   });
 
-  it("ippool's own newer routes, such as resizing a network or adding a tenant, refuse an unknown field with 400", async () => {
+  it('the routes that resize a network, add a tenant, and import data refuse an unknown body field with 400', async () => {
     const { api } = await start();
     assertError(await api.post(`${NETWORKS}/default/resize`).send({ color: 'red' }), 400, 'invalid_request', 'color');
     assertError(await api.post('/api/v1/tenants').send({ name: 'a', color: 'red' }), 400, 'invalid_request', 'color');

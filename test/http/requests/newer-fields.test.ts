@@ -36,7 +36,7 @@ describe('a newer field of a lenient call', () => {
     ['post', 'import', { allocations: [{ ip: '172.16.0.9', ptr: true }] }, /ptr is invalid/],
   ];
   for (const [method, path, body, warning] of cases) {
-    it(`${method} ${path} does not refuse ${JSON.stringify(body)} because of a field added in a later release, but warns`, async () => {
+    it(`for backward compatibility, ${method} ${path} warns about the newer field in ${JSON.stringify(body)} instead of refusing the request`, async () => {
       const response = await (await start())[method](`/api/v1/${path}`).send(body);
       assert.ok(response.ok, response.text);
       assert.match(response.get('Warning') ?? '', warning);
@@ -60,7 +60,7 @@ describe('a newer field of a lenient call', () => {
     await post('reconcile', { live: [], host: 'hv1', allow_empty: 'true', dry_run: false }).expect(200);
   });
 
-  it('a network\'s boot_file of "30" keeps its string type, although numeric strings in other newer fields are converted', async () => {
+  it('a network keeps a boot_file of "30" as a string, instead of converting it to a number', async () => {
     const { body } = await (await start()).post('/api/v1/networks').send({ cidr, boot_file: '30' });
     assert.equal(body.boot_file, '30');
   });
@@ -84,7 +84,7 @@ describe('a newer field of a lenient call', () => {
     assertError(await strict.send({ network, ptr: true }), 400, 'invalid_request', 'ptr');
   });
 
-  it('a release by VM ID or address refuses the "instance" condition of newer routes, instead of ignoring it', async () => {
+  it('a release by VM ID or address refuses the unsupported parameter ?instance=, and releases nothing', async () => {
     const api = await start();
     await api
       .put('/api/v1/vms/web?instance=new')
@@ -113,7 +113,7 @@ describe('a newer field of a lenient call', () => {
     }
   });
 
-  it('routes that tolerate unknown fields validate strictly only the fields that the first release had', () => {
+  it("on routes that ignore unknown fields, every strictly validated field already existed in ippool's first version", () => {
     const released = readFixture('fixture-v0.1.0-568267cc', 'api') as Api;
     for (const [id] of LENIENT) {
       const declared = JSON.stringify([released[id]?.body, released[id]?.parameters]).replaceAll('"query ', '"');
@@ -145,7 +145,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       ]);
     });
 
-    it("an allocation's response has warnings only if a request field was ignored, not when a response is sent back unchanged", async () => {
+    it('repeating an allocation request returns "warnings" only if a field was ignored, such as a different ip', async () => {
       const api = await start();
       const allocation = (await api.post(path).send({ vm_id: 'a' })).body as object;
       assert.equal('warnings' in allocation, false);

@@ -16,7 +16,7 @@ const VMS: readonly (readonly [vm_id: string, hostname: string])[] = [
 ];
 
 describe('VM ids and host names of the Rust ippool', () => {
-  it('odd VM IDs and host names of the Rust ippool survive a restart and a CSV export and import', async (t) => {
+  it('VM IDs and host names with quotes, formulas, or emoji survive a restart and a CSV export and import', async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-names-'));
     t.after(() => rmSync(dir, { recursive: true }));
     const namesAt = async (url: string) => {

@@ -25,7 +25,7 @@ describe('http.readPlainBody', () => {
 });
 
 describe('http.takePlainBody', () => {
-  it('takePlainBody reads nothing until the whole body is buffered', () => {
+  it("the fast path's body reader consumes nothing until the whole request body has arrived", () => {
     const stream = new Readable({ read: () => undefined });
     const request = Object.assign(stream, { headers: { 'content-length': '16' } }) as unknown as IncomingMessage;
     stream.push('{"vm_id":');

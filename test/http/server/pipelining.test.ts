@@ -11,7 +11,7 @@ const GET = 'GET / HTTP/1.1\r\nHost: a\r\n\r\n';
 const LAST = 'GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n';
 
 describe('pipelined requests', () => {
-  it('pipelined requests leave no response open when their client disconnects', async (t) => {
+  it('the server closes all pending responses when a client disconnects after pipelining requests', async (t) => {
     const open = new Set<ServerResponse>();
     const server = new EventEmitter();
     const { url } = await serve(t, (_, response) => {

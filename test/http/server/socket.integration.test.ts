@@ -20,21 +20,25 @@ async function textFrom(path: string): Promise<string> {
 }
 
 describe('http.bindSocket', () => {
-  it("the server refuses and keeps another user's stale socket file", { skip: process.getuid?.() !== 0 }, (t) => {
-    const shared = mkdtempSync(join(tmpdir(), 'ippool-socket-'));
-    t.after(() => rmSync(shared, { recursive: true }));
-    chmodSync(shared, 0o1777);
-    const path = join(shared, 'a');
-    leaveStale(path);
-    chmodSync(path, 0o777);
-    const script = `import { createServer } from 'node:net';
+  it(
+    'the server refuses to listen on a stale Unix socket file that another user owns, and leaves the file in place',
+    { skip: process.getuid?.() !== 0 },
+    (t) => {
+      const shared = mkdtempSync(join(tmpdir(), 'ippool-socket-'));
+      t.after(() => rmSync(shared, { recursive: true }));
+      chmodSync(shared, 0o1777);
+      const path = join(shared, 'a');
+      leaveStale(path);
+      chmodSync(path, 0o777);
+      const script = `import { createServer } from 'node:net';
 import { bindSocket } from '${new URL('../../../src/http/server/socket.ts', import.meta.url).href}';
 process.setuid(65534);
 await bindSocket(createServer().unref(), process.argv[1]).catch(({ code, message }) => console.log(code, message));`;
-    const { stdout } = spawnSync(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script, path]);
-    assert.match(String(stdout), /^listen_failed .*may not replace the stale socket/);
-    assert.equal(statSync(path).uid, 0);
-  });
+      const { stdout } = spawnSync(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script, path]);
+      assert.match(String(stdout), /^listen_failed .*may not replace the stale socket/);
+      assert.equal(statSync(path).uid, 0);
+    },
+  );
 
   // Slow system calls, so that the processes meet between any two of them.
   const calls = 'rename,link,unlink,bind,listen';
