@@ -23,7 +23,7 @@ const CLOUDS: readonly [name: string, open: () => Promise<WritableSite>, firstFr
 
 describe('a realized network in the built server', { timeout: 600_000 }, () => {
   for (const [name, open, firstFree] of CLOUDS) {
-    it(`a server creates a cloud subnet for a network, allocates none of the cloud's addresses, and deletes both together: ${name}`, async (t) => {
+    it(`a server creates a network's cloud subnet, skips the addresses that the cloud reserves, and later deletes the subnet: ${name}`, async (t) => {
       const site = await open();
       const folder = mkdtempSync(join(tmpdir(), 'ippool-realize-'));
       const secrets = join(folder, 'secrets');

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { readSecretFile } from '../../src/provider/secrets.ts';
 
-it('readSecret reads the files of the secrets folder, and nothing else', async (t) => {
+it("a provider's secret can be read only from a non-hidden file directly inside the --secrets folder", async (t) => {
   const parent = mkdtempSync(join(tmpdir(), 'ippool-secrets-'));
   t.after(() => rmSync(parent, { recursive: true }));
   const folder = join(parent, 'secrets');

@@ -32,7 +32,7 @@ describe('a listing in steps', () => {
     }
   });
 
-  it('resuming a resource listing from a page token of an unknown step fails with "gone"', async () => {
+  it('resuming a listing of cloud resources with an unrecognized page token fails with the error "gone"', async () => {
     await assert.rejects(collect(pagesOf(STEPS, 'b:')), { failure: 'gone' });
   });
 

@@ -4,7 +4,7 @@ import { PROVIDER_TYPES } from '../../src/provider/types.ts';
 
 describe('types of providers', () => {
   for (const [name, load] of Object.entries(PROVIDER_TYPES)) {
-    it(`loading the provider type ${name} gives a provider type with that same name`, async () => {
+    it(`the provider module that is registered as ${name} loads, and reports the same name`, async () => {
       assert.equal((await load()).name, name);
     });
   }

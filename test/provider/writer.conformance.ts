@@ -79,7 +79,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       assert.deepEqual(context.attempts, []);
     });
 
-    it("a provider's writer changes nothing when it inspects a subnet", async () => {
+    it('checking which API call a subnet creation needs next creates no subnet at the provider', async () => {
       const [action, earlier] = [creation(), await listed()];
       const { subnet, next } = await read(action);
       assert.equal(subnet, undefined);
@@ -106,7 +106,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       assert.deepEqual((await read({ ...action, name: 'other', mark: randomUUID() })).subnet, subnet);
     });
 
-    it("a provider's writer deletes one subnet, and then no longer finds it", async () => {
+    it('deleting a subnet at a provider removes that subnet and no other', async () => {
       const [{ subnet, target }, other] = [await created(), await created()];
       const deletion = { kind: 'delete_subnet', ...target } as const;
       const found = await read(deletion);
@@ -116,7 +116,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       assert.deepEqual([ids.includes(subnet.id), ids.includes(other.subnet.id)], [false, true]);
     });
 
-    it("before deleting a cloud subnet, a provider reports the subnet's actual ownership tag, not the expected one", async () => {
+    it("inspecting a cloud subnet before its deletion returns the subnet's actual ownership tag, even if ippool expects another", async () => {
       const { action, target } = await created();
       const { subnet } = await read({ kind: 'delete_subnet', ...target, mark: randomUUID() });
       assert.equal(subnet?.tags?.[MARK_TAG], action.mark);
@@ -138,7 +138,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
     }
 
     if (gaps.tags === undefined) {
-      it('a writer sets and removes tags, and keeps the other tags and the ownership tag', async () => {
+      it("setting and removing tags of a cloud subnet keeps its other tags, including ippool's ownership tag", async () => {
         const { subnet, target } = await created();
         const tagged = await complete({ kind: 'tag_subnet', ...target, tags: { env: 'prod' }, untags: ['tier'] });
         const kept = Object.entries(subnet.tags ?? {}).filter(([tag]) => tag !== 'tier');
@@ -147,7 +147,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
     }
 
     if (gaps.ranges === undefined) {
-      it('a writer adds and removes ranges of a subnet, and keeps the other ranges', async () => {
+      it("adding or removing a secondary range of a cloud subnet keeps the subnet's other ranges", async () => {
         const { action, target } = await created();
         const a = site.onlyRange ?? site.cidr(++used);
         const others = site.onlyRange === undefined ? [site.cidr(++used)] : [];
@@ -159,7 +159,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       });
     }
 
-    it("a provider's writer sends nothing if its signal is already aborted", async () => {
+    it('a call to create a cloud subnet fails and creates nothing if its AbortSignal is already aborted', async () => {
       const [action, reason] = [creation(), new Error('cancelled')];
       await assert.rejects(connect().writer.inspect(action, AbortSignal.abort(reason)), (error) => error === reason);
       const { next } = await read(action);
@@ -169,7 +169,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
     });
 
     for (const fault of FAULTS.filter((each) => gaps[each] === undefined)) {
-      it(`a provider's writer classifies a failed call as ${fault}, shows no secret, and recovers`, async () => {
+      it(`a failed call to create a cloud subnet is reported as ${fault} without revealing a secret, and can be retried`, async () => {
         assert.ok(site.fail, `the site has no way to fail: add one, or the gap ${fault}`);
         const action = creation();
         const { next } = await read(action);
