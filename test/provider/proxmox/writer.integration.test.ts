@@ -70,7 +70,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     await assert.rejects(complete(creation), { failure: 'throttled' });
   });
 
-  it('the Proxmox writer keeps deriving the same vnet ID and alias from an ownership tag', async () => {
+  it('the vnet ID and alias that ippool derives for a new Proxmox subnet keep their exact format', async () => {
     const mark = '00000000-0000-4000-8000-000000000001';
     const tags = { vlan: '42', team: 'a=b', plain: '' };
     const action = { ...creation, mark, tags, zone: 'vlans', cidr: 'fd00:8::/64' };
@@ -82,7 +82,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.equal(fake.vnets.size, 0);
   });
 
-  it("a Proxmox subnet that is not applied yet is not listed, and can be deleted without applying others' pending SDN changes", async () => {
+  it("ippool can delete a Proxmox subnet that is still pending without applying other users' pending SDN changes", async () => {
     for (const calls of [1, 2]) {
       for (let at = 0; at < calls; at++) await sendNext(site, creation);
       assert.equal((await read(creation)).subnet?.tags?.ippool, creation.mark);
@@ -132,14 +132,14 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.match((await read(tagging)).waitsFor ?? '', new RegExp(`: vnet ${vnet}$`));
   });
 
-  it('Proxmox subnets can be created without support for SDN fabrics, but a token without SDN.Audit is denied', async () => {
+  it('managing Proxmox subnets requires the SDN.Audit privilege, but does not require support for SDN fabrics', async () => {
     fake.sdn.hasFabrics = false;
     await complete(creation);
     fake.privileges = { ...fake.privileges, 'SDN.Audit': 0 };
     await assert.rejects(read(deletion), { failure: 'denied', message: /SDN\.Audit/ });
   });
 
-  it('the Proxmox writer waits for the apply task, and then for the nodes that are online', async () => {
+  it('creating a Proxmox subnet waits until the SDN apply task has finished and the vnet is ready on every online node', async () => {
     fake.sdn.outcome = undefined;
     fake.nodes.set('pve2', 'online').set('pve3', 'offline');
     fake.sdn.statuses.set('pve2', 'error').set('pve3', 'pending');
@@ -152,7 +152,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.deepEqual(Object.keys(await read(creation)), ['subnet']);
   });
 
-  it('the Proxmox writer reports a failed apply with its UPID, until a later apply succeeds', async () => {
+  it("if applying the Proxmox SDN configuration fails, a subnet change stays pending and reports the failed task's ID", async () => {
     fake.sdn.outcome = 'cluster not ready - no quorum?';
     for (const action of [creation, deletion]) {
       for (let at = 0; at < 3; at++) await sendNext(site, action);
@@ -178,7 +178,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.match((await read(deletion)).usedBy ?? '', /a node is down/);
   });
 
-  it('the Proxmox writer does not adopt a subnet that somebody else adds to its vnet', async () => {
+  it('ippool does not treat a Proxmox subnet as its own just because somebody added it to a vnet that ippool created', async () => {
     await complete(creation);
     fake.vnets.get(vnet)?.subnets.push({ cidr: '10.9.0.0/24' });
     assert.deepEqual(
@@ -196,7 +196,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.deepEqual(fake.vnets.get(vnet)?.subnets, []);
   });
 
-  it('the Proxmox writer tells from the text of a 500 whether a call may have had an effect', async () => {
+  it('a Proxmox change that fails with HTTP 500 is classified as throttled, denied, or transient by the error message', async () => {
     for (const [message, failure] of [
       ['cluster not ready - no quorum?', 'throttled'],
       ['create sdn vnet object failed: invalid lock token provided!', 'throttled'],
@@ -213,7 +213,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     assert.equal(fake.changes.length, 5);
   });
 
-  it('the Proxmox writer refuses invalid input, and input that would change a path or the ownership tag', async () => {
+  it('a Proxmox subnet change is refused if a field is invalid, such as a path traversal or a forged ownership tag', async () => {
     for (const [field, action] of [
       ['zone', { ...creation, zone: '../x' }],
       ['parent', { ...creation, parent: 'lab' }],
