@@ -27,7 +27,7 @@ describe('a Proxmox node with existing VMs', { skip: missingHypervisor() }, () =
   });
   after(() => node.stop());
 
-  it('Proxmox adoption changes nothing while two VMs have the same address', async () => {
+  it('setup proxmox refuses to adopt the existing VMs while two of them have the same address', async () => {
     await assertFails(node, SETUP, /copy at 10\.1\.0\.20 \(web100 has the same address\)/);
     const { vms } = JSON.parse(
       await node.run(`qm set 104 --ipconfig0 ip=dhcp; ${SETUP} --dry-run --json; test ! -e /etc/ippool`),
@@ -44,7 +44,7 @@ describe('a Proxmox node with existing VMs', { skip: missingHypervisor() }, () =
     );
   });
 
-  it('setup proxmox asks once before it matches existing VMs to leases by name, and keeps every address', async () => {
+  it('setup proxmox keeps the addresses of existing VMs, and asks once before it trusts addresses matched by VM name', async () => {
     const output = await node.run(`echo y | script -qec '${SETUP}' /dev/null`);
     assert.equal(output.match(/web103\. Use them\?/g)?.length, 1);
     assert.equal(await node.lease('vmbr0', macOf(101)), '10.1.0.21');

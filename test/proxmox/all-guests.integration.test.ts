@@ -96,7 +96,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     await vmsBecome(6);
   });
 
-  it('ippool names both containers if a Proxmox clone has inherited a static address', async () => {
+  it('ippool reports a conflict between a Proxmox container and its clone if both have the same static address', async () => {
     await pve1.run('pct clone 300 302');
     await pve1.machine.until(`${API}/hosts/pve1 | grep claimed`);
     // pve2 may report the conflict first, but the service finds a VMID only in the report of its own node.
@@ -139,7 +139,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     assert.deepEqual(await settledOn('pve1'), original);
   });
 
-  it('Proxmox guests keep their addresses through a rollback, which removes a later NIC', async () => {
+  it('after a snapshot rollback, Proxmox guests keep their original addresses and lose those of NICs added since the snapshot', async () => {
     const device = ({ tool, vmid }: Guest) =>
       `${tool === 'qm' ? 'virtio' : 'name=eth1,ip=dhcp,hwaddr'}=${macOf(vmid, 1)},bridge=vmbr0`;
     await pve1.run(

@@ -33,7 +33,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
       jq -e '.host == "${host}" and .migrating_to == null and [.nics[].addresses[].ip] == ${JSON.stringify(ips)}'`);
   const unserved = (node: Hypervisor) => node.machine.until(`! grep -ri ${macOf(100)} /var/lib/ippool-dnsmasq/*/dhcp`);
 
-  it("a Proxmox VM's address is keyed by its UUID, and follows a rename", async () => {
+  it('a renamed Proxmox VM keeps its address, and the new name resolves on another node', async () => {
     await pve1.run(`${create(100)} --smbios1 uuid=${UUID.toUpperCase()}; qm start 100; qm set 100 --name shop`);
     await settled('pve1');
     await pve2.machine.until(`nslookup -type=A shop.vm.test 10.1.0.12 | grep ${FIRST}`);
@@ -93,7 +93,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     await settled('pve1');
   });
 
-  it('a hot-plugged Proxmox NIC is served, and keeps its address while a snapshot has it', async () => {
+  it('a hot-plugged Proxmox NIC gets an address, which stays allocated after unplugging while a snapshot contains the NIC', async () => {
     const device = `virtio=${macOf(100, 1)},bridge=vmbr0`;
     await pve1.run(`qm set 100 --net1 ${device}`);
     await settled('pve1', [FIRST, SECOND]);
@@ -122,7 +122,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(await reconciled(pve1), null);
   });
 
-  it("a destroyed VM's address goes to the next VM with its VMID and MAC, at the first try", async () => {
+  it('in a full network, a Proxmox VM that is destroyed and recreated with the same VMID and MAC gets the old address at once', async () => {
     await pve1.run(`${create(101)}; qm start 101; qm start 100`);
     assert.equal(await pve1.lease('vmbr0', macOf(100)), FIRST);
     await assertFails(pve1, `${create(102)}; qm start 102`, /is full .*destroy one/);
@@ -138,7 +138,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(await pve2.lease('vmbr0', macOf(103)), SECOND);
   });
 
-  it('the address of a Proxmox VM that becomes a template is freed, and goes to a running VM once that VM gets the hookscript', async () => {
+  it('converting a Proxmox VM to a template frees its address for another VM', async () => {
     await pve2.run(`qm stop 103; qm set 103 --template 1; ${create(104)} --delete hookscript; qm start 104`);
     await reconciled(pve2);
     assert.equal(await pve2.run('cat /var/lib/ippool-dnsmasq/*/dhcp/* 2>/dev/null || true'), '');

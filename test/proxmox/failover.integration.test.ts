@@ -45,7 +45,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
   });
   after(() => Promise.all([pve1.stop(), pve2.stop()]));
 
-  it("Proxmox nodes work with an older service, and write their VMs' addresses to failover files once the service is upgraded", async () => {
+  it('Proxmox agents work with an older service, and start saving VM addresses in /etc/pve for failover once it is upgraded', async () => {
     await pve2.run(`${create(100)} --smbios1 uuid=${UUID}; qm start 100; qm stop 100; qm migrate 100 pve1`);
     await pve1.run('qm start 100');
     assert.equal(await reconciled(pve1), null);
@@ -66,7 +66,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     assert.equal(await pve2.lease('vmbr0', macOf(100)), IP);
   });
 
-  it('a failed-over Proxmox VM keeps its address when a backup without that VM is restored', async () => {
+  it('a Proxmox VM keeps its address after a failover, even if ippool is restored from a backup that predates the VM', async () => {
     await pve1.run('ip link set eth0 up; ippool restore before.gz --db restored');
     await serve(PACKAGE, 'restored');
     await pve1.run('systemctl start ippool-agent');
@@ -75,7 +75,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     await offeredBy('pve2');
   });
 
-  it('a Proxmox VM moves to and from a node with an older agent, and leaves no outdated failover file', async () => {
+  it('migrating a Proxmox VM to and from a node with an older agent leaves no outdated failover data in /etc/pve', async () => {
     await pve1.run(`${IPPOOL} setup proxmox --filter off`);
     await pve1.install(earlier());
     await pve1.run('systemctl restart ippool-agent');
@@ -89,7 +89,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     await offeredBy('pve2');
   });
 
-  it("undoing a Proxmox node's setup removes its failover files", async () => {
+  it("setup proxmox --undo removes the failover data that the node's agent has saved in /etc/pve", async () => {
     await pve2.run(`qm stop 100; ${IPPOOL} setup proxmox --undo; test ! -e /etc/pve/nodes/pve2/ippool`);
   });
 });

@@ -30,7 +30,7 @@ describe('ippool force on Proxmox', { skip: missingHypervisor() }, () => {
     assert.match(await node.run('ippool force 101; qm start 101'), /without DHCP.*VM 101 has no address/s);
   });
 
-  it('ippool force starts a Proxmox VM once by its name while the agent is down too', async () => {
+  it('while both the service and the agent are down, "ippool force NAME" allows exactly one start of a Proxmox VM', async () => {
     await node.run('systemctl stop ippool-agent');
     await refused(100);
     await node.run('ippool force web100; qm start 100');
@@ -39,7 +39,7 @@ describe('ippool force on Proxmox', { skip: missingHypervisor() }, () => {
     await refused(100);
   });
 
-  it('the permission from ippool force is used up by a Proxmox start that fails after the hookscript has run', async () => {
+  it('"ippool force" allows only one attempt to start a Proxmox VM, even if that attempt fails after the hookscript has run', async () => {
     await node.run('ippool force 100; /var/lib/vz/snippets/ippool 100 pre-start');
     await refused(100);
   });
@@ -50,7 +50,7 @@ describe('ippool force on Proxmox', { skip: missingHypervisor() }, () => {
     await assertFails(node, 'qm set 102 --name web100; ippool force web100', /both named "web100"/);
   });
 
-  it('a forced Proxmox start is recorded when agent and service return, and a new VM gets an address', async () => {
+  it('after an outage, forced Proxmox starts appear in the audit log, and a VM that started without an address gets one', async () => {
     await node.run('systemctl start ippool; systemctl start ippool-agent');
     await node.machine.until("ippool audit --action start_forced --json | jq -e 'length == 2'");
     await node.machine.until(`grep -ri ${macOf(101)} /var/lib/ippool-dnsmasq/*/dhcp`);

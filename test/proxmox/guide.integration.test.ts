@@ -91,7 +91,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.match(await node.run(`${HOOK} 102 ipconfig; qm start 102; qm stop 102`), /has 10\.1\.0\.102/);
   });
 
-  it('the Proxmox hookscript warns of settings that ipconfig0 cannot hold, and an older hookscript is sent no such warning', async () => {
+  it("the Proxmox hookscript warns that ipconfig0 cannot hold the network's MTU, unless the hookscript is an older version", async () => {
     await node.run(`ippool network update 10.20.0.0/24 --mtu 1400
       sed "s/--header 'X-Hook-Version: 2'//" ${HOOK} > older-hook`);
     assert.match(await node.run(`${HOOK} 120 ipconfig 2>&1 >/dev/null`), /^ippool: warning: .* the MTU$/m);

@@ -165,7 +165,7 @@ describe('two Proxmox nodes on a LAN with a router', { skip: missingHypervisor()
     await assertHealthy();
   });
 
-  it("Proxmox guests and the router's devices are still served when the port filter enforces", async () => {
+  it('Proxmox guests and other devices on the LAN still work after setup proxmox --filter enforce turns on anti-spoofing', async () => {
     for (const node of nodes) {
       await node.run('ippool setup proxmox --filter enforce');
       await reconciled(node);
