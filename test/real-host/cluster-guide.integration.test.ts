@@ -139,7 +139,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
       await isComplete(others[0]);
     });
 
-  it('a recovery on the first cluster node is refused while the other nodes work', async () => {
+  it('disaster recovery on one cluster node is refused while the other nodes still run the service', async () => {
     await hv1.run('systemctl start ippool-backup; systemctl stop ippool');
     assert.match(await failure(hv1, recovery), /old service still (?:answers|runs) at https:\/\/10\.1\.0\.1[23]/);
     await hv1.run('systemctl start ippool');
@@ -197,7 +197,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     assert.match(await hv1.run(recovery), /^Nothing to do/);
   });
 
-  it('when the old nodes return after a recovery and their network comes up late, no address is given twice, and a VM that lost one is named', async () => {
+  it('no address is allocated twice when the old cluster nodes come back after a disaster recovery', async () => {
     const [kept, renumbered] = lateVms;
     const lost = addresses.get(renumbered)!;
     // The same happens if the surviving node lacks a VM.
@@ -276,7 +276,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     assert.deepEqual(listed.trim().split('\n').sort(), [...addresses.values()].sort());
   });
 
-  it('an agent uses the server that an operator names, and forgets the nodes that it has learned', async () => {
+  it('setup libvirt --server makes the agent use the given server and discard its cached list of cluster nodes', async () => {
     const setup = 'ippool setup libvirt --server https://10.1.0.12:8080';
     await hv1.run(`${setup}; systemctl stop ippool-agent`);
     const stale = { version: 1, given: ['https://10.1.0.12:8080'], nodes: [{ urls: ['https://10.1.0.13:8080'] }] };

@@ -65,7 +65,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     await hv1.run(`${ALLOCATE} meanwhile; ${SHOW_ETCD}`);
   });
 
-  it('converting a server to a cluster node keeps data, history, and tokens, and does not block allocation as a restore would', async () => {
+  it('converting a single server to a cluster node keeps its data, history, and tokens, and allocation works at once', async () => {
     const [address, history] = [await lease(hv1, 1, 'br0'), await allocations(hv1)];
     assert.match(history, /meanwhile[^]*gone/);
     // With a stopped agent, a restore would block the network.
@@ -130,7 +130,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     for (const host of [hv1, hv2]) await host.until(READY);
   });
 
-  it('a node leaves its cluster, and points its agent and its login to the other node', async () => {
+  it('after a node leaves its cluster, the agent and the CLI on that machine use the remaining node', async () => {
     await hv1.until('ippool cluster status | grep "hv2: https"');
     await hv1.run('ippool setup server --undo');
     assert.doesNotMatch(await hv1.run('ippool cluster status'), /Node hv1/);

@@ -51,7 +51,7 @@ describe('the hypervisor that survives the host of the service', { skip: missing
   });
   after(() => Promise.all([hv1?.stop(), hv2?.stop()]).finally(() => lan?.close()));
 
-  it("after the service's host fails, every command on the surviving host points to the recovery", async () => {
+  it('after the host that runs the service fails, errors on the surviving host advise "setup server --restore"', async () => {
     assert.match(await failure(hv2, scriptBelow('1. Restore the copies')), /still answers/);
     await lan.cutPower(hv1);
 

@@ -69,7 +69,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.equal(await complaints(host), '');
   });
 
-  it('a guest stays reachable when another guest takes its address, and ippool names both', async () => {
+  it('a guest stays reachable when another guest spoofs its address, and ippool reports which two VMs are involved', async () => {
     const kernel = '/var/lib/libvirt/images';
     await host.run(`cp /srv/small/{vmlinuz,initrd.cpio} ${kernel}`);
     await host.write(
@@ -148,7 +148,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     await host.until('ippool status --check --ignore address_conflict');
   });
 
-  it('a new VM has a short name on its NAT host after a reboot, while a LAN bridge gets no search domain', async () => {
+  it('after a reboot, a host resolves the short name of a VM on its NAT network, and has no search domain on its LAN bridge', async () => {
     await host.until(resolves('vm3', '10.20.0.3'));
     assert.match(await nameFindings(host), /^ok: ippool: this host resolves \w+ to 10\.20\.0\.\d$/m);
     assert.match(await host.run('resolvectl domain br0'), /\(br0\):$/m);

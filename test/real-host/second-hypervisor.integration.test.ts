@@ -97,7 +97,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     await assertUndisturbed();
   });
 
-  it("a laptop reaches a new guest by its short name, once the router has setup's lines", async () => {
+  it('a laptop reaches a new guest by its short name once the router has the DNS settings that setup printed', async () => {
     await failure(hv2, onLaptop('getent hosts web1'));
     await hv2.write('/run/lan/names.conf', [...routerLines].join('\n'));
     await lan.stopDhcp();
@@ -149,7 +149,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     assert.equal(await hv1.run(invocations), former);
   });
 
-  it('a package upgrade backs up the data in its old format once, even if the service starts between unpacking and configuring', async () => {
+  it('a package upgrade backs up the data before its format changes, even if the service starts in the middle of the upgrade', async () => {
     const old = '/usr/lib/ippool/node /srv/old/bin/ippool';
     await hv2.run(`${old} network add 10.9.0.0/24 --db /var/lib/ippool; dpkg --no-triggers --unpack /srv/ippool.deb`);
     // As before each of the restarts of a service that keeps failing.

@@ -70,7 +70,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.equal(await unitsInUse(host), '');
   });
 
-  it('setup warns of a server that was started by hand, and a running VM keeps its DNS name when the systemd service replaces that server', async () => {
+  it('a running VM keeps its DNS name when setup replaces a manually started server with the systemd service', async () => {
     await host.run('systemd-run --unit trial --slice user ippool serve --memory');
     await host.until('ippool status');
     assert.match(await host.run(SETUP), /started by hand/);
@@ -166,7 +166,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.equal(await complaints(host), '');
   });
 
-  it("undoing setup restores a network's DHCP range beside a static host, and removes AppArmor rules", async () => {
+  it("setup --undo restores libvirt's DHCP range, preserves a static DHCP entry, and removes ippool's AppArmor rules", async () => {
     await addStaticHost(4, '192.168.122.44');
     await host.run(`virsh destroy vm1; ${SETUP} --undo`);
     assert.equal(await lease(host, 4, 'virbr0'), '192.168.122.44');
@@ -174,7 +174,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.equal(await host.run('cat /etc/apparmor.d/local/usr.sbin.dnsmasq'), '/opt/own r,\n');
   });
 
-  it('setup names libnss-libvirt on a host without systemd-resolved, which then resolves a VM', async () => {
+  it('on a host without systemd-resolved, setup recommends libnss-libvirt, and installing it makes VM names resolve', async () => {
     assert.match(await host.run(SETUP), /systemd-resolved is not running.* libnss-libvirt/);
     await define(host, 6, 'network', 'ippool');
     await host.run('virsh start --paused vm6');
@@ -199,7 +199,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.match(await host.run(SETUP), /^Nothing to do/);
   });
 
-  it("the host's resolver gets its domain from --domain, and never from the service", async () => {
+  it("a host's DNS search domain changes with setup --domain, but not when the network's domain is edited in the service", async () => {
     await host.run(`ippool network update ippool --domain example.com; ${SETUP}`);
     assert.match(await host.run('resolvectl domain ippool0'), /: vm\.internal$/m);
     await host.run(`${SETUP} --domain lab.test --dedicated-domain`);
@@ -211,7 +211,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.equal(await host.run('jq .version /etc/ippool/setup.json'), '1\n');
   });
 
-  it("the host resolves an adopted network's names only after doctor's advice, and until the undo", async () => {
+  it('a host resolves VM names in an adopted libvirt network once the user runs the command that doctor suggests', async () => {
     await host.run(`virsh destroy vm6; ${SETUP} --adopt default --domain old.test`);
     assert.doesNotMatch(await host.run('resolvectl domain'), /old\.test/);
     const findings = await nameFindings(host);
