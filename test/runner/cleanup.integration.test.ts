@@ -73,16 +73,20 @@ describe('the test runner leaves nothing behind', { skip: missingTools({ setsid:
   });
 
   const skip = missingTools({ mount: 'mount' }) || (process.getuid?.() !== 0 && 'mounting needs root');
-  it('the test runner removes a mount that a file has left, and keeps what was mounted', { skip }, async (t) => {
-    const mounts = `it('mounts', () => {
+  it(
+    "the test runner unmounts a folder that a test left mounted, and keeps the folder's contents",
+    { skip },
+    async (t) => {
+      const mounts = `it('mounts', () => {
       execSync('mkdir "$TMPDIR/a b" && mount --bind ' + path('kept') + ' "$TMPDIR/a b"');
       publish();
     });`;
-    const fixture = new Fixture(t, { 'a.integration.test.ts': `${LITTERS} ${mounts}` });
-    mkdirSync(join(fixture.folder, 'kept'));
-    writeFileSync(join(fixture.folder, 'kept/file'), '');
-    assert.equal((await fixture.run(INTEGRATION)).status, 0);
-    assertClean(fixture);
-    assert.ok(existsSync(join(fixture.folder, 'kept/file')));
-  });
+      const fixture = new Fixture(t, { 'a.integration.test.ts': `${LITTERS} ${mounts}` });
+      mkdirSync(join(fixture.folder, 'kept'));
+      writeFileSync(join(fixture.folder, 'kept/file'), '');
+      assert.equal((await fixture.run(INTEGRATION)).status, 0);
+      assertClean(fixture);
+      assert.ok(existsSync(join(fixture.folder, 'kept/file')));
+    },
+  );
 });

@@ -6,14 +6,14 @@ import { describe, it } from 'node:test';
 import { limitOf, readCosts, saveCosts } from './costs.ts';
 
 describe('the costs of the test files', () => {
-  it('the table of test costs names only files that exist', () => {
+  it("the test runner's table of recorded durations (costs.json) lists only test files that exist", () => {
     const missing = Object.values(readCosts())
       .flatMap((costs) => Object.keys(costs))
       .filter((file) => !existsSync(file));
     assert.deepEqual(missing, [], `Rename or remove these in test/runner/costs.json: ${missing.join(' ')}`);
   });
 
-  it('saving measured test durations replaces only the entries of the measured files, at the measured test size', (t) => {
+  it('saving the durations of a quick test run leaves the recorded durations of other files and of full runs unchanged', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-costs-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const [path, a, b] = [join(folder, 'costs.json'), 'test/errors.test.ts', 'test/timing/retry.test.ts'];

@@ -94,7 +94,7 @@ describe('a failed test', { skip: missingMachine() }, () => {
     assert.deepEqual([saved(fixture, /state\/file$/), fixture.leftovers()], [['hv1\n'], []]);
   });
 
-  it('a failed test shows the logs of ippool and its databases, and keeps a journal that it deleted', async (t) => {
+  it("when a test fails, the runner shows the server and database logs, and keeps ippool's journal even if the test deleted it", async (t) => {
     const test = `import { startServer } from '${SUPPORT}/server.ts';
       import { startEtcd } from '${SUPPORT}/programs/etcd.ts';
       import { Postgres } from '${SUPPORT}/programs/postgres.ts';

@@ -52,7 +52,7 @@ describe('the test runner', () => {
     assert.match(stderr, /a\.test\.ts: fails\n +Error: a reason( \| a log line){7}\n +at .*a\.test\.ts:3:\d+\)?\n$/);
   });
 
-  it('the runner runs an isolated file without tsx, and as if from its own folder', async (t) => {
+  it('a test file that runs in its own process needs no tsx loader, and sees its source paths in import.meta.url and stack traces', async (t) => {
     const test = `import { url } from './helper.ts';
       it('fails', () => { console.log(process.execArgv.includes('tsx'), url, 'import.meta.url'); throw new Error(); });`;
     const fixture = new Fixture(t, {

@@ -57,7 +57,7 @@ describe('the plan of a run', () => {
     ]);
   });
 
-  it('the test runner gives large-ranges.extended.test.ts, which counts execution steps, a process of its own', () => {
+  it('the test runner runs large-ranges.extended.test.ts and the simulation tests in separate processes', () => {
     const files = [
       'a.test.ts',
       'test/http/large-ranges.extended.test.ts',

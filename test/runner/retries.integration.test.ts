@@ -25,9 +25,21 @@ const LOSES_JOURNAL = `const { open } = await import('${join(SUPPORT, '../../src
 
 describe('after the crash of an outside program, the runner', () => {
   const cases = {
-    'retries a file after an outside crash': [crash('SIGSEGV') + failsOnce(), ['a RETRY', 'a passed'], 0],
-    'retries a file only once after outside crashes': [crash('SIGABRT') + FAILS, ['a RETRY', 'a FAILED'], 1],
-    'does not retry if an outside program was killed': [crash('SIGKILL') + failsOnce(), ['a FAILED'], 1],
+    'retries a test file after an external program such as QEMU crashes': [
+      crash('SIGSEGV') + failsOnce(),
+      ['a RETRY', 'a passed'],
+      0,
+    ],
+    'retries a test file only once if an external program crashes every time': [
+      crash('SIGABRT') + FAILS,
+      ['a RETRY', 'a FAILED'],
+      1,
+    ],
+    'does not retry a test file if an external program was killed with SIGKILL': [
+      crash('SIGKILL') + failsOnce(),
+      ['a FAILED'],
+      1,
+    ],
     'does not retry if the test itself crashed': [`process.kill(process.pid, 'SIGBUS');`, ['a FAILED'], 1],
   } as const;
   for (const [name, [test, ends, code]] of Object.entries(cases)) {

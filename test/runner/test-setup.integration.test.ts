@@ -126,7 +126,7 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
     assert.deepEqual(programs, ['release-568267cc', 'npm-568267cc']);
   });
 
-  it('test-setup.sh installs the programs for the given test folders and files, but not for the files beside them', () => {
+  it('test-setup.sh installs only the programs that the given test folders and files need', () => {
     const programs = programsFor('./test/provider/neighbor/', 'test/site-dns/powerdns.integration.test.ts');
     const some = ['iproute2', 'chroot-neighbor', 'powerdns', 'bind', 'chroot-openstack', 'moto', 'valgrind'];
     assert.deepEqual(
@@ -138,7 +138,7 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
   it('every program that test-setup.sh installs is needed by a test or by CI', () =>
     assert.deepEqual(programsFor('test', '.ci'), programsFor()));
 
-  it('test-setup.sh knows every program that test code takes from the cache', () => {
+  it('test-setup.sh can install every external program that a test expects to find in the download cache', () => {
     const [known, reached] = [[...programsFor(), ...Object.keys(COMPUTED)], wordsOf('sources_of test', [])];
     const files = readdirSync('test', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
     for (const file of files.map((name) => join('test', name))) {

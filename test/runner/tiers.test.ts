@@ -8,7 +8,7 @@ import { kindOf, MODULES } from './kinds.ts';
 import { filesOf, needsOnlyNode, type Size, type Tier, tierOf } from './tiers.ts';
 
 describe('the tiers', () => {
-  it("the test runner selects a tier's files in a folder by their suffix, and always includes a file that is named explicitly", (t) => {
+  it('the test runner selects default, integration, or fault tests by file suffix, and always runs an explicitly named file', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-tiers-'));
     t.after(() => rmSync(folder, { recursive: true }));
     for (const name of ['a.test.ts', 'b.integration.test.ts', 'c.faults.test.ts', 'helper.ts'])
@@ -25,7 +25,7 @@ describe('the tiers', () => {
     assert.throws(() => names('default', 'quick', join(folder, 'missing')), /missing does not exist/);
   });
 
-  it('an extended test is left out of npm test, may share a process, and always runs in CI', () => {
+  it('a file named *.extended.test.ts is left out of npm test, but always runs in CI', () => {
     const file = 'test/new/a.extended.test.ts';
     assert.deepEqual([tierOf(file), needsOnlyNode(file), isEssential(file)], ['integration', true, true]);
   });

@@ -26,7 +26,7 @@ describe('the workflows', () => {
     for (const [name, job] of Object.entries(release)) assert.ok(followsTests(job), name);
   });
 
-  it('the CI workflows run the long tiers on the Node.js that we ship', () => {
+  it('the CI workflows run the long test suites on the Node.js version that the Docker image ships', () => {
     const shipped = Number(/BASE=\S*node:(\d+)/.exec(read('Dockerfile'))?.[1]);
     assert.deepEqual(test.quick?.strategy?.matrix.node, [shipped]);
     for (const job of [test.full, release.package]) assert.equal(imageOf(job), `node:${shipped}-bookworm`);
