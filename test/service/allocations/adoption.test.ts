@@ -35,7 +35,7 @@ describe('an allocation that a VM adopts, before that is durable', () => {
     });
   }
 
-  it('a VM that requests an address while taking over an existing allocation gets that address, not a second one', async () => {
+  it("a VM that requests an address while an existing allocation is being assigned to it gets that allocation's address", async () => {
     const { adopt, allocate, durable } = await start();
     const one = adopt('vm-1');
     await settled();

@@ -37,7 +37,7 @@ describe('bulk.allocate', () => {
     assert.equal((await durable(first)).value.length, 50);
   });
 
-  it('a bulk allocation request makes progress even if other requests keep its VMs busy all the time', async () => {
+  it('a bulk allocation request is not starved by other requests that keep arriving for the same VMs', async () => {
     const { allocate, bulk, hold, store } = await startService();
     for (const vm of ['a', 'b']) await hold(vm);
     // While one change of an owner is in flight, the next one waits, so both owners are always busy.

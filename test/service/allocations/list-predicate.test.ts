@@ -140,13 +140,13 @@ describe('a filtered list of allocations', () => {
     assert.deepEqual(found, ['vm-3001', 'v']);
   });
 
-  it('listing allocations with a filter counts the skipped ones when it decides whether to pause for other requests', async () => {
+  it('allocations that a list filter skips count toward the work limit after which the listing yields to other requests', async () => {
     const { network } = await startSite(4000);
     const work = workOf(network, { tag: 'gold' });
     assert.ok(work >= 500 && work < 550, `${work} glances`);
   });
 
-  it('listing allocations with a filter counts the gaps between scattered addresses when it decides whether to pause for other requests', async () => {
+  it('scanning the gaps between scattered addresses counts toward the work limit after which a listing yields to other requests', async () => {
     const { pool } = await createTestApp({ cidr: '10.0.0.0/8' });
     for (let n = 0; n < 100; n++)
       pool.apply({ type: 'ip_allocated', ...ELSEWHERE, ip: `10.${n}.0.5`, vm_id: `vm-${n}` });
@@ -154,7 +154,7 @@ describe('a filtered list of allocations', () => {
     assert.ok(work >= 100 * 32, `${work} glances`);
   });
 
-  it('the first text search of allocations counts the work of building its index when it decides whether to pause for other requests', async () => {
+  it('building the text search index counts toward the work limit after which a search yields to other requests', async () => {
     const { network } = await startSite(5);
     const [first, second] = [workOf(network, { text: 'none' }), workOf(network, { text: 'none' })];
     assert.ok(first > second + 1000, `${first} glances, and then ${second}`);
@@ -166,7 +166,7 @@ describe('a filtered list of allocations', () => {
     assert.equal((await list({ expiresWithin: 60 })).length, 4100);
   });
 
-  it('a repeated text search skips allocations that cannot match, unless the caller is limited to some networks', async (t) => {
+  it('a repeated text search uses an index instead of scanning every allocation, unless the caller is limited to some networks', async (t) => {
     const { list } = await startSite(3000);
     for (const text of ['needle', 'needle']) await list({ text });
     const contains = t.mock.method(RecordCursor.prototype, 'contains');
