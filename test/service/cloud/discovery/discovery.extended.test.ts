@@ -86,7 +86,7 @@ describe('a hostile push', () => {
     assert.ok(!typesSince(commits).includes('resources_observed'));
   });
 
-  it('a client that pushes discovery results cannot create more than 5,000 resource listings for one provider', async () => {
+  it('pushed discovery results are rejected once a provider would have more than 5,000 separate resource lists', async () => {
     const { push, observed } = await start();
     const emptyIn = (batch: number) =>
       Array.from({ length: 1000 }, (_, at) => ({

@@ -53,12 +53,12 @@ describe('a sync', () => {
   });
   const harmless: Record<string, Faults> = {
     throttled: { throttleEvery: 4 },
-    'cut off for longer than its attempts last': cutOff(4),
-    'given ragged pages': { hasRaggedPages: true },
+    'disconnected until the retries for one page run out': cutOff(4),
+    'given pages of uneven size': { hasRaggedPages: true },
     'refused for clock skew': { skewMs: 3_600_000 },
   };
   for (const [name, faults] of Object.entries(harmless)) {
-    it(`a sync ends in the same state when it is ${name}`, async () => {
+    it(`a cloud sync gives the same result when it is ${name}`, async () => {
       const { sync, ids, fake } = await startLab();
       fake.faults = faults;
       assert.deepEqual([(await sync()).status, ids()], ['succeeded', ALL]);

@@ -73,7 +73,7 @@ describe('reclaim by the VMs of a provider', () => {
     assert.equal(owners(), 'a b c other unknown');
   });
 
-  it('a sync that resumes after a storage failure does not count one VM list as two reports that a VM has vanished', async () => {
+  it('a cloud sync that resumes after a storage failure counts only once toward the two syncs needed to reclaim a missing VM', async () => {
     const store = new RecordingStore();
     const { sync, pass, owners, settled, last } = await start(undefined, store);
     pass(GRACE_MS);
