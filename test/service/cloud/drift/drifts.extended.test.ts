@@ -103,7 +103,7 @@ describe('the summary of the site', () => {
 });
 
 describe('mappings and rules', () => {
-  it('a discovered VPC gets its VRF from a manual mapping or a rule, but the VRF is fixed once the VPC is imported', async () => {
+  it('a discovered VPC can be mapped to a VRF manually or by a rule, but cannot be remapped after it is imported', async () => {
     const site = await startDriftSite();
     await site.see([vpc('10.0.0.0/16')]);
     const map = (vrf: string | null) => site.post<Mapping>('/drift/vrfs', { observation: keyOf(vpc('')), vrf });

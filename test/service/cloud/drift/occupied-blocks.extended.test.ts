@@ -53,7 +53,7 @@ describe('a block that a provider reports in use', () => {
     assert.match(body.error, /that a provider reports in use/);
   });
 
-  it('new networks avoid a discovered VPC or single address only in the VRF in which it was discovered', async () => {
+  it('a discovered VPC or address keeps new networks from overlapping it only within the same VRF', async () => {
     const site = await startDriftSite();
     await site.see([vpc('10.0.0.0/16'), address('10.1.0.9', { network: 'bridge' })]);
     for (const vrf of ['default', 'red']) await site.add('10.0.0.0/8', { kind: 'container', name: `in-${vrf}`, vrf });

@@ -25,7 +25,7 @@ describe('the remedies of networks', () => {
     assert.deepEqual(site.pool.network(id).settings.excluded, ['10.0.1.1-10.0.1.2', '10.0.1.100']);
   });
 
-  it('when a cloud subnet\'s gateway moves to a free address, the "link" fix for that drift excludes the address', async () => {
+  it("if a cloud subnet's gateway moves to an address that is free in ippool, fixing the drift excludes that address", async () => {
     const site = await imported();
     await site.see([{ ...WEB, gateway: '10.0.1.2' }, address('10.0.1.2')]);
     assert.deepEqual(await site.lines(), ['in_use_but_free 10.0.1.2']);

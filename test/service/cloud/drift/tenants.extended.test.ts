@@ -48,7 +48,7 @@ it('a caller that is limited to some networks sees only the drift between those 
   for (const path of ['/drift/vrfs', '/drift/rules']) assertError(await site.get(path), 403, 'forbidden');
 });
 
-it('a caller that is limited to some networks can unblock an address that it has blocked because an unknown device used it', async () => {
+it('a limited token can block an address that an unknown device uses, and unblock the address once the device is gone', async () => {
   let limit: Partial<Scope> = {};
   const site = await startDriftSite({ identify: () => ({ actor: 'anna', requestId: 'r', ...limit }) });
   await site.see([subnet('own', '10.0.1.0/24')]);
