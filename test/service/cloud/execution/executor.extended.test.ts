@@ -101,7 +101,7 @@ describe('the executor', () => {
     assert.equal((await finish(id))?.status, 'done');
   });
 
-  it('an approved cloud change fails if the cloud denies reads beforehand, and is marked half done if it denies them only afterwards', async () => {
+  it('a cloud change is marked failed if reads are denied before its first write, and half done if they are denied after it', async () => {
     const { fake, creation, execute } = await startLab();
     fake.faults.intercept = () => (fake.control.calls.length > 0 ? 'denied' : undefined);
     assert.deepEqual(

@@ -20,7 +20,7 @@ describe('a freeze', () => {
     assert.deepEqual(ids.map(status), ['done', 'done']);
   });
 
-  it('a freeze on cloud changes survives re-adding the provider, and a freeze of all providers cannot be lifted for just one', async () => {
+  it('a freeze on cloud changes cannot be bypassed by re-adding the provider, or by unfreezing one provider during a global freeze', async () => {
     const { interventions, providers, creation, propose, workFor, log } = await startLab();
     await interventions.freeze(SCOPE, { provider: 'test' });
     await providers.remove(SCOPE, 'test');
@@ -117,7 +117,7 @@ describe('the limits of a provider', () => {
     assert.equal(status(later), 'done');
   });
 
-  it("a provider's quiet hours are refused with an unknown time zone, and its change limits are stored only if they differ", async () => {
+  it("setting a provider's limits on cloud changes refuses an unknown time zone, and writes nothing if the limits are unchanged", async () => {
     const { interventions, world } = await startLab();
     const { length } = world.commits;
     await assert.rejects(

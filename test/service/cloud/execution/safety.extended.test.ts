@@ -62,7 +62,7 @@ describe('the safety of the executor', () => {
     assert.deepEqual(await attempt(DELETE, OURS, '10.0.1.9', ['s']), ['failed', '(DeleteSubnet)']);
   });
 
-  it("a subnet creation does not take over a cloud subnet with another CIDR that carries a copy of ippool's ownership tag", async () => {
+  it('while creating a cloud subnet, ippool does not adopt a subnet that has the expected ownership tag but a different CIDR', async () => {
     const { fake, doom, propose, work, finish } = await startLab();
     doom({ CreateSubnet: ['lost_request'] });
     const id = await propose(CREATE);
