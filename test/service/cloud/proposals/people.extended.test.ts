@@ -60,7 +60,7 @@ describe('the approval of a proposal', () => {
     assert.equal((await show(id)).cannot_approve, null);
   });
 
-  it('approving a proposal is refused to every user who has had the secret of the token that made the proposal', async () => {
+  it("a user who created or rotated a token is refused as an approver of that token's proposals", async () => {
     const { admin: ada, token, propose, approve, person } = await startReviewSite();
     const [bea, carl] = [await person('bea', 'admin'), await person('carl', 'admin')];
     const statuses = (id: string) =>
