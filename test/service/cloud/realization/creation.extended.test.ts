@@ -47,7 +47,7 @@ describe('a network that is realized', () => {
     assert.equal((await lab.stats('web')).available_ips, 256 - 5);
   });
 
-  it('a network becomes active once ippool has created its cloud subnet, and is not reported as drift while the cloud lags', async () => {
+  it('a network becomes active once its cloud subnet is created, and stale reads from the cloud cause no drift', async () => {
     const lab = await startLab();
     await lab.add(WEB.cidr, { ...WEB, ...REALIZE });
     assert.deepEqual(await lab.lines(), []);

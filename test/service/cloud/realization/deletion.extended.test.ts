@@ -120,7 +120,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([await isGone(lab), lab.calls(), lab.proposalTable.realizations.all.size], [true, [], 0]);
   });
 
-  it('a network whose cloud subnet was deleted outside ippool can be deleted normally, and the ownership record is dropped later', async () => {
+  it('correcting drift deletes a network whose ippool-created cloud subnet was deleted outside ippool', async () => {
     const lab = await start();
     lab.fake.remove(LAB, 'subnet', lab.subnet);
     await lab.sync();
@@ -150,7 +150,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([lab.subnets(), await isGone(lab)], [[], true]);
   });
 
-  it("a lost call to delete a network's cloud subnet is not repeated once the network has allocations again", async () => {
+  it("an unanswered call to delete a cloud subnet is not retried if the subnet's network has gained allocations meanwhile", async () => {
     const lab = await start();
     await lab.decommission('web');
     lab.fake.control.faults.fate = () => 'lost_request';
@@ -210,7 +210,7 @@ describe('a realized network', () => {
     assert.equal(lab.store.commits.length, before);
   });
 
-  it("a network with a cloud subnet survives its container's deletion and an import of its CIDR", async () => {
+  it('a network stays attached to its cloud subnet when its container is deleted or a network with the same CIDR is imported', async () => {
     const [lab, other] = [await start(), await startLab()];
     await other.add(CIDR, { name: 'other' });
     await lab.ok(lab.post('/import', await other.ok(other.get<object>('/export'))));

@@ -38,22 +38,22 @@ describe('the destination of a subnet', async () => {
   const preview = await start();
 
   const found = {
-    'follows from the link of a container, although another VPC has room': [
+    'goes into the VPC that its container is linked to, even if another VPC has room': [
       { cidr: '10.0.9.0/24' },
       ['north', 'vpc', null],
     ],
-    'is the only VPC of the VRF that has room, in its only zone': [
+    'goes into the only VPC of its VRF that has room, and into the only zone of that VPC': [
       { cidr: '10.1.9.0/24' },
       ['north', 'twin', 'north-a'],
     ],
-    'can be named, and has no zone if there are several': [
+    'goes into the requested VPC, and gets no zone if that VPC has several': [
       { cidr: '10.2.9.0/24', provider_network: 'Far' },
       ['south', 'far', null],
     ],
-    'has the zone that is named': [{ cidr: '10.1.9.0/24', zone: 'north-b' }, ['north', 'twin', 'north-b']],
+    'goes into the requested zone': [{ cidr: '10.1.9.0/24', zone: 'north-b' }, ['north', 'twin', 'north-b']],
   } as const;
   for (const [name, [body, expected]] of Object.entries(found)) {
-    it(`the location chosen for a new cloud subnet ${name}`, async () => {
+    it(`a new cloud subnet ${name}`, async () => {
       const { body: network, text } = await preview(body);
       const { region, provider_network, zone } = network.realization ?? assert.fail(text);
       assert.deepEqual([region, provider_network, zone], expected);
@@ -74,6 +74,6 @@ describe('the destination of a subnet', async () => {
     [{ cidr: '10.0.9.0/24', provider: undefined }, /^provider is missing/],
   ] as const;
   for (const [body, message] of unknown)
-    it(`the error asks where in the cloud to create the subnet for the request ${JSON.stringify(body)}`, () =>
+    it(`creating a cloud subnet is rejected if its location cannot be determined from the request ${JSON.stringify(body)}`, () =>
       refused(preview(body), 'invalid_request', message));
 });
