@@ -79,7 +79,7 @@ async function boot(earlier: readonly PoolEvent[] = []) {
 }
 
 describe('a clock that is set after the start', () => {
-  it('when the clock is set, a lease made in 1970 restarts with its full duration', async () => {
+  it('when the system clock is corrected from 1970 to the real date, an existing lease restarts with its full duration', async () => {
     const { ask, pass, setClock, sweep, expiryOf } = await boot();
     await ask('vm-1', 3600);
     await ask('vm-2');
@@ -117,7 +117,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(expiryOf('vm-1'), undefined);
   });
 
-  it('when a system clock that said 1970 is set, a reservation made before then restarts with the same ID and duration', async () => {
+  it('when the system clock is corrected from 1970, a temporary reservation restarts with the same ID and its full duration', async () => {
     const { reservations, setClock, sweep, network, events } = await boot();
     const reserve = async (range: string, expires_at: number) => {
       const spec = { range: parseRange(range)!, reason: 'test', owner: undefined, expires_at };
@@ -131,7 +131,7 @@ describe('a clock that is set after the start', () => {
     assert.deepEqual(replayed(events), [...network.reservations.values()]);
   });
 
-  it('when a system clock that said 1970 is set, a temporarily reserved network keeps its duration, unless its end was a real date', async () => {
+  it('when the system clock is corrected from 1970, a reserved network keeps its lifetime, or its expiry if that is a real date', async () => {
     const { networks, setClock, sweep } = await boot();
     const reserve = (id: string, cidr: string, expires_at: number) =>
       networks.add(SCOPE, { cidr: parseCidr(cidr)!, gateway: 'first', status: 'reserved', expires_at }, id);
@@ -190,7 +190,7 @@ describe('a clock that is set after the start', () => {
     assert.deepEqual([expiryOf('old'), expiryOf('new')], [TODAY + 7 * DAY, TODAY + 3 * DAY + HOUR]);
   });
 
-  it('a clock correction also applies to a data folder that was last used before the clock was set', async () => {
+  it('correcting the system clock from 1970 also extends a lease that was created before the service last restarted', async () => {
     const first = await boot();
     await first.ask('vm-1', 3600);
     const { setClock, sweep, expiryOf } = await boot(first.events);

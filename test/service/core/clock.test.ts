@@ -24,7 +24,7 @@ describe('clock.now', () => {
     assert.equal(clock.now(), 1_001_501);
   });
 
-  it('clock.now is not ahead after a pause between reading the wall and monotonic clocks', () => {
+  it("the service's clock does not run ahead if the process pauses between reading the wall clock and the monotonic clock", () => {
     let time = 0;
     const pauses = [0, 0, 50]; // of a busy machine, before a reading
     const read = () => (time += pauses.shift() ?? 0);
@@ -83,7 +83,7 @@ describe('clock.now', () => {
 });
 
 describe('clock.notBefore', () => {
-  it('after a restart with a clock that was set back, time starts at clock.notBefore', () => {
+  it("if the system clock is behind at startup, the service's clock counts on from a given lower bound (clock.notBefore)", () => {
     const { clock, pass } = start(1_000_000);
     clock.notBefore(9_000_000);
     assert.equal(clock.now(), 9_000_000);
@@ -91,7 +91,7 @@ describe('clock.notBefore', () => {
     assert.equal(clock.now(), 9_000_700);
   });
 
-  it('clock.notBefore changes nothing if the given time is in the past', () => {
+  it("a lower bound in the past (clock.notBefore) does not change the service's clock", () => {
     const { clock, time, pass } = start();
     pass(5_000);
     clock.now();
@@ -102,7 +102,7 @@ describe('clock.notBefore', () => {
 });
 
 describe('clock.ahead', () => {
-  it("clock.ahead is 0 while the service's time equals the wall clock", () => {
+  it("the service's clock reports no lead over the system clock (clock.ahead) while the system clock only moves forward", () => {
     const { clock, time, pass } = start(1_000_000.9);
     assert.equal(clock.ahead(), 0);
     pass(1500.3);
@@ -110,7 +110,7 @@ describe('clock.ahead', () => {
     assert.equal(clock.ahead(), 0);
   });
 
-  it("clock.ahead is the wall clock's lag behind the newest event, until it has caught up", () => {
+  it("clock.ahead reports how far the service's clock is ahead of the system clock, and 0 once the system clock catches up", () => {
     const { clock, time, pass } = start(1_000_000);
     clock.notBefore(9_000_000);
     assert.equal(clock.ahead(), 8_000_000);
@@ -127,7 +127,7 @@ describe('clock.jump', () => {
   const YEAR = 365 * 24 * 3_600_000;
   const RIGHT = 56 * YEAR; // 2025
 
-  it('when an unset system clock is set, clock.jump reports the step, and clock.now ignores the step until clock.follow is called', () => {
+  it("the service's clock detects a correction of the system clock from 1970, but adopts the new time only when told to", () => {
     const { clock, time, pass } = start(1_000_000);
     clock.now();
     pass(5_000);
@@ -139,7 +139,7 @@ describe('clock.jump', () => {
     assert.deepEqual([clock.jump, clock.now()], [undefined, RIGHT]);
   });
 
-  it('clock.jump measures a forward step of the system clock from the time of the newest stored record', () => {
+  it('a correction of the system clock from 1970 is measured from the time of the newest stored record', () => {
     const { clock, time } = start(1_000_000);
     clock.now();
     clock.notBefore(RIGHT);
@@ -147,7 +147,7 @@ describe('clock.jump', () => {
     assert.deepEqual(clock.jump, { from: RIGHT, to: RIGHT + YEAR });
   });
 
-  it('clock.jump reports nothing if the system clock is corrected to a time before the newest stored record', () => {
+  it("the service's clock reports no jump if the system clock is corrected to a time before the newest stored record", () => {
     const { clock, time } = start(1_000_000);
     clock.notBefore(RIGHT);
     clock.now();

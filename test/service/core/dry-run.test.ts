@@ -17,7 +17,7 @@ describe('a dry run', () => {
 });
 
 describe('a shared store that was full', () => {
-  it('an allocation request fails at once with "store_unavailable" if the store is unreachable, even if it was full earlier', async () => {
+  it('an allocation on an unwritable store fails with "store_unavailable", not with an earlier "storage_full" error', async () => {
     const { ask, commit, durable, pass, store } = await startService('10.0.0.0/29', { timeoutMs: 60_000 });
     const refused = rejects(ask('a'), 'storage_full');
     await settled();

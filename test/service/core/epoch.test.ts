@@ -25,7 +25,7 @@ async function start(more: object = {}) {
 }
 
 describe('the epoch of an allocation', () => {
-  it("an allocation's internal version number (epoch) survives updates and a snapshot", async () => {
+  it('the VM epoch that is stored with an allocation survives updates and a snapshot', async () => {
     const { id, patch, post, pool, reducers } = await start();
     assert.equal((await patch(`/allocations/${id}`, { hostname: 'web1' })).status, 200);
     assert.equal((await post('/allocations', { network: 'default', vm_id: 'web', nic: 'eth0' })).status, 200);
@@ -36,7 +36,7 @@ describe('the epoch of an allocation', () => {
     assert.deepEqual(epochsOf(copy, 'web'), [EPOCH]);
   });
 
-  it("renumbering copies an allocation's internal version number (epoch) to the VM's new address", async () => {
+  it("renumbering copies a VM's epoch to the allocation of its new address", async () => {
     const { add, post, renumberingJob, pool } = await start();
     const { id } = await add('10.2.0.0/24');
     const response = await post('/networks/default/renumbering', { to: id });
@@ -45,13 +45,13 @@ describe('the epoch of an allocation', () => {
     assert.deepEqual(epochsOf(pool, 'web'), [EPOCH, EPOCH]);
   });
 
-  it("a floating address that moves to another VM does not take the first VM's version number (epoch) along", async () => {
+  it("a floating address that moves to another VM does not carry over the previous VM's epoch", async () => {
     const { post, pool } = await start({ floating: true });
     await post('/allocations', { network: 'default', vm_id: 'db', nic: 'eth0', ip: IP, floating: true });
     assert.deepEqual(epochsOf(pool, 'db'), [undefined]);
   });
 
-  it("a user cannot set an allocation's internal version number (epoch) through the API or an import", async () => {
+  it("a user cannot set a VM's epoch through the allocations API or an import", async () => {
     const { id, get, patch, post, pool } = await start();
     const exported = (await get<{ allocations: object[] }>('/export')).body;
     const row = { ...exported.allocations[0], id: undefined, vm_id: 'db', ip: '172.16.0.9', epoch: 1 };
@@ -63,7 +63,7 @@ describe('the epoch of an allocation', () => {
     assert.ok(!epochsOf(pool, 'db').includes(1));
   });
 
-  it("an allocation's internal version number (epoch) appears in no user-facing API response", async () => {
+  it("a VM's epoch appears in no user-facing API response", async () => {
     const { id, get } = await start();
     for (const path of [
       ...['/allocations', `/allocations/${id}`, '/vms', '/vms/web', '/export', '/search?q=web'],

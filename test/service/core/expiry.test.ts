@@ -175,7 +175,7 @@ describe('the sweeper', () => {
     await swept;
   });
 
-  it('a request in a full network waits for only one release of expired leases, even if more leases expire meanwhile', async () => {
+  it('an allocation in a full network proceeds once an expired lease is released, without waiting for leases that expire later', async () => {
     const { ask, pass, commit, durable, hold } = await startService();
     await durable(ask('a', { ttl: 10 }));
     await durable(ask('b', { ttl: 20 }));

@@ -162,7 +162,7 @@ describe('service.feed', () => {
     assert.deepEqual(seen, [1]);
   });
 
-  it('the event feed matches a model while listeners subscribe, unsubscribe, lag, and fail', async () => {
+  it('in random runs, every event subscriber receives each commit once and in order, even if subscribers are slow or throw', async () => {
     for (let seed = 1; seed <= sized(10, 100); seed++) {
       const random = new Random(seed);
       const pick = (limit: number) => Math.floor(random.next() * limit);

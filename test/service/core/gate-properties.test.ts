@@ -64,7 +64,7 @@ describe(`the checks of the gate, seed ${SEED}`, () => {
     assert.ok(Math.min(counts.accepted, counts.refused) > 10, JSON.stringify(counts));
   });
 
-  it('commits are written concurrently only if they can be replayed after a restart, whichever of them fails', () => {
+  it('commits that are allowed to be written concurrently leave a replayable journal, even if any one of them fails', () => {
     const counts = { together: 0, conflicts: 0 };
     forEachState((history, decide) => {
       const stored = replayed(history);

@@ -50,7 +50,7 @@ describe('the gate', () => {
   });
 
   for (const outcome of ['succeed', 'fail'] as const) {
-    it(`a commit that conflicts with one being written is rejected only when that write has ended (${outcome})`, async () => {
+    it(`a commit that conflicts with a write in progress waits for that write to ${outcome}, and is then rejected`, async () => {
       const { gate, store, commit } = await startService();
       gate.commit([allocated('10.0.0.2', 'a')]).catch(() => undefined);
       const second = rejects(gate.commit([allocated('10.0.0.2', 'b')]), 'conflict');

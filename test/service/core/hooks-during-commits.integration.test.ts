@@ -83,7 +83,7 @@ describe('while half of a large commit is applied', () => {
     assert.equal(ipOf(await last), ips.at(-1));
   });
 
-  it('while a large commit is partly applied, the history returns no position that the event feed would refuse to resume from', async (t) => {
+  it('an event subscription is not refused a position that was read from the history while a large commit was partly applied', async (t) => {
     const { store, feed, applyHalf } = await start(t);
     const before = feed.position;
     const applyRest = await applyHalf();

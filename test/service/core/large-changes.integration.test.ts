@@ -52,7 +52,7 @@ describe('a change of a network with many allocations', () => {
     resize: ({ reshaping }: Service) => reshaping.resize(SCOPE, 'large', { cidr: parseCidr('10.1.0.0/21')! }, COMMIT),
   };
   for (const [name, change] of Object.entries(changes)) {
-    it(`reshaping a large network spreads the reading of its allocations over several turns of the event loop: ${name}`, async (t) => {
+    it(`restructuring a large network yields to the event loop while it reads the allocations: ${name}`, async (t) => {
       const service = await start();
       assert.ok((await mostReads(t, service, () => change(service))) < COUNT);
       assert.equal(service.pool.network('large').count, name === 'merge' ? 2 * COUNT : COUNT);
@@ -92,7 +92,7 @@ describe('a change of a network with many allocations', () => {
     assert.deepEqual([service.pool.network('large').count, service.pool.ofVm('late').length], [COUNT + 1, 1]);
   });
 
-  it('moving a large network leaves no prepared allocation IDs behind if the commit fails', async () => {
+  it('a failed move of a large network to another VRF leaves no stale entries in the index of allocation IDs', async () => {
     const service = await start();
     const moved = rejects(changes.move(service), 'storage_full');
     await service.store.untilCommit();

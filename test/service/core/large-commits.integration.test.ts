@@ -223,7 +223,7 @@ describe('a large commit in a store that the test controls', () => {
     assert.deepEqual([pool.network('large').count, pool.network('large').free.count], [1, 4093n]);
   });
 
-  it('the addresses chosen for a large import that is refused are freed in small steps, and count as available meanwhile', async () => {
+  it('after a large import is refused, the addresses set aside for it count as available even before the cleanup has finished', async () => {
     const { imports, pool } = await start();
     const { free } = pool.network('large');
     const rows = importRows();

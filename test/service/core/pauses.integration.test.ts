@@ -36,7 +36,7 @@ describe('a list of allocations that is decided in slices', () => {
     await finished(service, Promise.all([all, refused]));
   });
 
-  it("during a renumbering, an address chosen for a large batch of one VM's repeated requests goes to no other VM", async () => {
+  it('during a renumbering, a VM does not get an address that a large batch in progress has chosen for another VM', async () => {
     const service = await startService('10.0.0.0/20');
     const { add, ask, askAll, durable, renumberings } = service;
     await add('10.1.0.0/20', 'new');
@@ -116,7 +116,7 @@ describe('a read of networks that are replaced meanwhile', () => {
     assert.deepEqual(listed.slice(listed.indexOf(ips[MANY]!)), ips.slice(MANY));
   });
 
-  it('an address list ends if its network is replaced, rather than show allocated addresses as free', async () => {
+  it('listing a network\'s addresses fails with "conflict" if the network is split while the list is being read', async () => {
     const { service } = await start();
     const slices = service.addressList.list(SCOPE, 'low', {});
     await slices.next();

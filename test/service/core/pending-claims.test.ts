@@ -12,9 +12,9 @@ const commitOf = (requirements: Requirements) => ({ ...requirements, ended: Prom
 type Pairs = Record<string, [inFlight: Requirements, later: Requirements]>;
 
 const CONFLICTING: Pairs = {
-  'two changes of an aspect': [changing('a'), changing('a')],
-  'a claim on an aspect that is changing': [changing('a'), claiming(['same', 'a'])],
-  'one key twice': [claiming(['own', 'space', 'k']), claiming(['own', 'space', 'k'])],
+  'both change the same state': [changing('a'), changing('a')],
+  'one depends on state that the other changes': [changing('a'), claiming(['same', 'a'])],
+  'the same unique key is claimed twice': [claiming(['own', 'space', 'k']), claiming(['own', 'space', 'k'])],
   'one address twice': [claiming([INTACT, 'n', 5]), claiming(['take', 'n', 5])],
   'the first address of a range': [claiming(['take', 'n', 5, 9]), claiming(['take', 'n', 5])],
   'a range that begins at an address': [claiming(['take', 'n', '5']), claiming(['clear', 'n', '5', '9'])],
@@ -27,8 +27,8 @@ const CONFLICTING: Pairs = {
 };
 
 const INDEPENDENT: Pairs = {
-  'two claims on an aspect that neither changes': [claiming(['same', 'a']), claiming(['same', 'a'])],
-  'one key in two spaces': [claiming(['own', 'space', 'k']), claiming(['own', 'other', 'k'])],
+  'both depend on state that neither changes': [claiming(['same', 'a']), claiming(['same', 'a'])],
+  'they claim the same key in different namespaces': [claiming(['own', 'space', 'k']), claiming(['own', 'other', 'k'])],
   'one range in two networks': [claiming(['take', 'n', 5, 9]), claiming(['take', 'm', 5, 9])],
   'adjacent ranges': [claiming(['take', 'n', 5, 9]), claiming(['take', 'n', 10, 12])],
   'a stored ID after a change outside the pool': [claiming(['same', 'tokens']), claiming(['own', IDS, 'id'])],
@@ -36,7 +36,7 @@ const INDEPENDENT: Pairs = {
 
 describe('PendingClaims', () => {
   for (const [name, [inFlight, later]] of Object.entries(CONFLICTING)) {
-    it(`a commit that is being written conflicts with a later commit until the write has ended: ${name}`, () => {
+    it(`a new commit conflicts with a commit that is still being written: ${name}`, () => {
       const pending = new PendingClaims();
       const commit = commitOf(inFlight);
       pending.add(commit);

@@ -32,7 +32,7 @@ function site() {
 }
 
 describe('SearchOrigin', () => {
-  it('a snapshot stores the position of the last allocation, not the place where one cluster node looks for free IPs', () => {
+  it("a cluster node's own starting point for finding free IPs is not stored in snapshots", () => {
     const { pool, scatter, at } = site();
     const before = JSON.stringify([...snapshotOf(pool)]);
     scatter.moveAll();
@@ -40,7 +40,7 @@ describe('SearchOrigin', () => {
     assert.equal(JSON.stringify([...snapshotOf(pool)]), before);
   });
 
-  it('after a cluster node has jumped elsewhere to look for free IPs, it continues from its next allocation', () => {
+  it('after a cluster node picks a new starting point for finding free IPs, each allocation advances that point', () => {
     const { pool, scatter, at } = site();
     scatter.moveAll();
     pool.apply(allocated('10.0.128.1'));

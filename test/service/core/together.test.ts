@@ -215,7 +215,7 @@ describe('an idempotency key', () => {
     assert.deepEqual([(await first).created, (await second).created], [true, false]);
   });
 
-  it('an idempotency key is not the same owner as a VM with that name', async () => {
+  it('a request with the idempotency key "a" and a request for the VM "a" get different IPs', async () => {
     const { ask, durable, get } = await startService();
     const keyed = await durable(ask('', key('a')));
     const named = await durable(ask('a'));

@@ -53,7 +53,7 @@ describe('Visibility', () => {
     assert.equal(find(only('n-3'), 'six'), 'n-3');
   });
 
-  it('computes which events a tenant or token may see, also after the tenant gains a network', () => {
+  it('the event filter of a limited token covers only its networks and VRFs, and is updated when its tenant gains a network', () => {
     const tenants = new TenantTable();
     const visibility = new Visibility(new AddressSpace(), tenants);
     const set = (networks: Record<string, number>) => {
