@@ -62,7 +62,7 @@ const reportOf = (table: HostTable, name: string) => table.all.get(name)?.report
 const valueOf = (ip: string) => parseAddress(ip)?.value ?? assert.fail(ip);
 
 describe('the table of hosts', () => {
-  it("the host table lists a network's hosts in order, and knows whether any of them keeps an existing DHCP server", () =>
+  it('the service lists the hosts of a network in alphabetical order, and knows whether any of them keeps an existing DHCP server', () =>
     always((table, network) => {
       const names = table.namesServing(network);
       const keeps = (name: string) => reportOf(table, name).settings?.some((each) => each.network === network);
@@ -111,7 +111,7 @@ describe('the table of hosts', () => {
         assert.deepEqual(table.namesDisputing(network, { addresses: [valueOf(ip)] }), disputing('ip', ip));
     }));
 
-  it("the host table's recoveryRevision changes whenever the hosts that must report after a restore, or their conflicts, change", () => {
+  it('after a restore, a revision counter changes whenever the hosts that have yet to report, or the conflicts they report, change', () => {
     const seen = new WeakMap<HostTable, Map<string, string>>();
     always((table, network) => {
       const disputes = table.namesDisputing(network).map((name) => [name, reportOf(table, name).disputed]);

@@ -8,7 +8,7 @@ const SECOND = { hostname: 'www-admin', ip: '10.9.0.6', mac: macOf(2) };
 
 describe('an address that was entered with a MAC, but without a VM', () => {
   for (const reason of ['start', 'attach', 'migrate'] as const) {
-    it(`an address entered with only a MAC goes to the libvirt domain with that MAC on "${reason}", and can be imported again`, async (t) => {
+    it(`an address entered with only a MAC goes to the libvirt domain with that MAC when its host reports the event "${reason}"`, async (t) => {
       const { hv1, hv2, enter, list } = await start(t, [ROW]);
       const [before] = await list();
       assert.deepEqual(ipsOf(await hv1.start({ reason })), [IP]);
@@ -53,7 +53,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     });
   }
 
-  it('an address entered with a MAC but no VM ID is not added to a VM of the same name in a network hidden from the host', async (t) => {
+  it('a guest whose address was entered by MAC is not merged with a VM of the same name in a network that its host cannot access', async (t) => {
     const { admin, clientWith } = await start(t, [ROW, { vm_id: 'www', ip: '10.8.0.9' }]);
     const { secret } = await admin.tokens.create({ name: 'hv3', role: 'allocator', own: true, networks: ['lan'] });
     const { hosts } = clientWith(secret);
@@ -88,7 +88,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.deepEqual(ipsOf(await hv1.start({ nics })), ips);
   });
 
-  it('a libvirt domain that replaces one on a dead host gets both the address entered for its MAC and the one an agent allocated', async (t) => {
+  it("a libvirt domain with the MACs of a dead host's VM takes over both its manually entered and its automatically allocated address", async (t) => {
     const { admin, hv1, hv2 } = await start(t, [SECOND]);
     const nics = [nicOf(1), nicOf(2)];
     await hv1.start();
@@ -105,14 +105,14 @@ describe('an address that was entered with a MAC, but without a VM', () => {
   });
 
   for (const host of ['hv1', 'HV2']) {
-    it(`an address entered with a MAC for the host ${host} goes to a guest on hv2 only by a forced start`, async (t) => {
+    it(`if an address was entered with a MAC and the host ${host}, a guest with that MAC on host hv2 needs a forced start to get it`, async (t) => {
       const { hv2 } = await start(t, [{ ...ROW, host }]);
       await assert.rejects(hv2.start(), { ...REFUSED, message: /not on hv2: if it is this guest, force the start/ });
       assert.deepEqual(ipsOf(await hv2.start({ force: true })), [IP]);
     });
   }
 
-  it("a deleted VM's guest needs a forced start to get an address that was entered again with a MAC derived from that address", async (t) => {
+  it("if a deleted VM's address is allocated again with the same generated MAC, the old guest gets it back only by a forced start", async (t) => {
     const mac = '02:69:0a:09:00:05';
     const { admin, hv1 } = await start(t, [{ ...ROW, mac }]);
     const nics = [{ mac, networks: ['lan'] }];
@@ -138,7 +138,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.deepEqual(await list(), before);
   });
 
-  it("an address entered with only a MAC does not keep DHCP from serving a VM's own address for the same MAC", async (t) => {
+  it("if a VM's address and an address without a VM have the same MAC, DHCP serves the VM's address", async (t) => {
     const { app, hv1, enter } = await start(t, [ROW]);
     app.pass(1000);
     await enter({ vm_id: UUID, ip: '10.9.0.6', mac: macOf(1) });

@@ -43,7 +43,7 @@ describe('replacing an address that an agent serves', () => {
     );
   });
 
-  it("replacing the address of a user-entered VM keeps its libvirt domain, can be undone, and is denied to the host's token", async (t) => {
+  it("an administrator can replace a VM's address without unlinking its libvirt domain, but a host token may not replace it", async (t) => {
     const { vms, hv1, startDomain } = await start(t);
     await startDomain(1);
     const declaration = { nics: [{ ...nicsOf(2)[0], ips: [NEW] }], replace: true };
@@ -134,7 +134,7 @@ describe('restoring a VM that an agent has served', () => {
     await assert.rejects(startDomain(2), MISMATCH);
   });
 
-  it('a deleted VM that is restored after its address was unblocked is linked to its libvirt domain at the next start', async (t) => {
+  it('a deleted VM that is restored after the hold on its address has ended is linked to its libvirt domain again at the next start', async (t) => {
     const { vms, startDomain, kill } = await start(t);
     await startDomain(1);
     await vms.delete('web');
@@ -152,7 +152,7 @@ describe('restoring a VM that an agent has served', () => {
     await assert.rejects(vms.restore('web'), { code: 'address_mismatch', message: new RegExp(UUID) });
   });
 
-  it('restoring a VM that was deleted during a migration does not let it start a second time', async (t) => {
+  it('if a VM is deleted during a migration and then restored, neither the source nor the target host may start it a second time', async (t) => {
     const { vms, hv1, hv2, epoch } = await start(t);
     await hv2.declare(1, { reason: 'migrate' }, epoch);
     await vms.delete('vm1');

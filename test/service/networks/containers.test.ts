@@ -41,7 +41,7 @@ const isAround = (outer: Block, { cidr }: Block) =>
   outer.cidr.base <= cidr.base && lastAddress(cidr) <= lastAddress(outer.cidr);
 
 describe('the tree of many networks', () => {
-  it('the network tree has the same order, parents, and free space as a naive comparison', async () => {
+  it("the network tree's order, parents, and free space match a brute-force computation", async () => {
     const container = fc.tuple(fc.nat(PLACES - 1), fc.integer({ min: 18, max: 28 })).map((args) => cidrAt(...args));
     await fc.assert(
       fc.asyncProperty(fc.array(container), async (cidrs) => {
@@ -70,7 +70,7 @@ describe('the tree of many networks', () => {
     );
   });
 
-  it('building the network tree does not search the index for each network', async (t) => {
+  it('building the network tree takes only a few index lookups, not one for each network', async (t) => {
     const { pool, tree } = await startSite([]);
     const searches = (['next', 'batch'] as const).map((name) => t.mock.method(NetworkIndex.prototype, name).mock);
     await tree();

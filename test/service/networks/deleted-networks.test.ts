@@ -71,7 +71,7 @@ describe('a restore that takes several commits', () => {
     assert.deepEqual([(await restore()).status, pool.find('old')?.count], [200, 3]);
   });
 
-  it("restoring a deleted network brings each VM back once, even if an earlier interrupted deletion also released that VM's address", async (t) => {
+  it('restoring a network that took two attempts to delete gives each VM one address, even if both attempts released one for that VM', async (t) => {
     const { networks, allocations, pool, afterFirstCommit, restore } = await start(t);
     await restore();
     afterFirstCommit(() => networks.update(SCOPE, 'old', { drain: false }));

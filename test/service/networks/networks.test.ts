@@ -24,7 +24,7 @@ describe('a forced deletion in several commits', () => {
     assert.equal(pool.find('default'), undefined);
   });
 
-  it('a forced network deletion finishes even if its own releases falsify a precondition that held when it began', async () => {
+  it("a forced network deletion finishes even if the request's precondition stops being true as the allocations are released", async () => {
     const { drain, networks, durable, pool } = await start();
     await drain();
     const isUntouched = ({ count }) => (count === 3 ? undefined : new PoolError('precondition_failed', 'changed'));

@@ -13,7 +13,7 @@ const countsIn = (network: Network) => countsOf(network, []);
 const textOf = ({ block, parent, depth }: TreeEntry) => `${block.id} in ${parent?.id} at ${depth}`;
 
 describe('sortTree', () => {
-  it('sortTree returns the first networks of the sorted tree without building entries for most of the others', async () => {
+  it('the first page of a sorted network tree is computed without building the rows of most other networks', async () => {
     const { containers, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
     for (const cidr of ['10.0.0.0/14', '10.1.0.0/16', '10.6.0.0/16'])
       pool.apply({ type: 'container_added', network: cidr, cidr, ...ORIGIN });

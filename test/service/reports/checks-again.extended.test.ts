@@ -75,17 +75,17 @@ describe('a check after another one', () => {
 
   const usual: Change = { kind: 'allocate', network: 0, place: 0, size: 1, contents: { vm_id: 'a' } };
   const RARE: Record<string, Partial<Change>[]> = {
-    'a domain that makes two names the same': [
+    'a new DNS domain that makes two names the same': [
       { network: 1, contents: { vm_id: 'a', hostname: 'host-0-0.example.org' } },
       { kind: 'domain' },
     ],
-    'a range that reaches into the next part': [
+    'a new range that spans two separately cached parts of a network': [
       { kind: 'fill', size: 200 },
       { kind: 'release', place: 128, size: 20 },
       { place: 120, size: 20, contents: { vm_id: '' } },
       { place: 150, contents: { vm_id: '' } },
     ],
-    'an address below those that the network had': [{ kind: 'grow' }, { contents: { vm_id: '' } }],
+    'an allocation at a lower address after the network was enlarged': [{ kind: 'grow' }, { contents: { vm_id: '' } }],
   };
   for (const [name, steps] of Object.entries(RARE)) {
     it(`a repeated health check notices ${name}`, async () => {
@@ -126,7 +126,7 @@ describe('a check after another one', () => {
 });
 
 describe('surveys.partsOf', () => {
-  it("the health check's cached counts cover a whole network correctly, even if runs interleave, stop early, or meet changes", async () => {
+  it("the health check's cached allocation counts stay correct when checks overlap or stop early, or allocations change meanwhile", async () => {
     const round = fc.tuple(changes, fc.constantFrom('stop', 'finish'));
     await fc.assert(
       fc.asyncProperty(fc.array(round, { minLength: 8, maxLength: 8 }), async (rounds) => {

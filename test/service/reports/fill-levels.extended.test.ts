@@ -41,7 +41,7 @@ describe('FillLevels', () => {
     ]);
   });
 
-  it("a network's fill level does not count allocations outside the ranges", () => {
+  it("a network's utilization warning does not count allocations outside its allocation ranges", () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/24', { ranges: [parseRange('10.0.0.200-10.0.0.203')!] });
     setting.apply(setting.decide(network, 'old', { ip: '10.0.0.10', count: 100, outsideRanges: true }));

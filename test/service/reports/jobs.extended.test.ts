@@ -14,7 +14,7 @@ const MIDNIGHT = Date.parse('2026-01-02T00:00:00Z');
 const SCHEDULES = new Map(JOB_NAMES.map((name) => [name, scheduleOf(DEFAULT_SCHEDULES[name])]));
 
 describe('jobs', () => {
-  it('scheduled jobs run at the same times as in DotMac', () => {
+  it('the default schedules of the maintenance jobs match those of the DotMac IPAM', () => {
     for (const [name, runs, some] of [
       ['expired_allocations', 6, '04:00'],
       ['expired_reservations', 12, '00:15'],

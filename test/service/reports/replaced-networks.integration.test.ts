@@ -27,8 +27,8 @@ async function start(): Promise<App> {
 }
 
 const CHANGES = {
-  'a split': ({ reshaping }: App) => reshaping.split(SCOPE, 'high', { prefixLength: 24 }, COMMIT),
-  'a merge': ({ reshaping }: App) => reshaping.merge(SCOPE, 'low', { prefixLength: 22 }, COMMIT),
+  'a network split': ({ reshaping }: App) => reshaping.split(SCOPE, 'high', { prefixLength: 24 }, COMMIT),
+  'a network merge': ({ reshaping }: App) => reshaping.merge(SCOPE, 'low', { prefixLength: 22 }, COMMIT),
   'a move': ({ reshaping }: App) => reshaping.move(SCOPE, 'high', 'blue', COMMIT),
 };
 
@@ -44,9 +44,9 @@ async function found({ search }: App, text: string): Promise<number> {
 const READS = {
   'a search for a text': (app: App) => found(app, 'web-'),
   'a search for an address': (app: App) => found(app, '10.1.'),
-  'the usage': async ({ usage }: App) =>
+  'the usage history': async ({ usage }: App) =>
     sum((await usage.by(SCOPE, 'network', {})).map(({ steps }) => steps.at(-1)?.allocated ?? 0)),
-  'the report': async ({ reports }: App) => {
+  'the utilization report': async ({ reports }: App) => {
     let [allocated, recent] = [0, 0];
     for await (const row of reports.utilization(SCOPE)) {
       allocated += Number(row.allocated);
@@ -55,10 +55,10 @@ const READS = {
     assert.equal(recent, allocated);
     return allocated;
   },
-  'a scrape': async ({ addressCounts }: App) =>
+  'a metrics scrape': async ({ addressCounts }: App) =>
     sum((await addressCounts.count(SCOPE)).map(({ allocated }) => allocated)),
-  'a check': async ({ checks }: App) => (await checks.run(SCOPE, {})).allocations,
-  'a verification': async ({ verification }: App) => (await verification.run(SCOPE)).allocations,
+  'the health check': async ({ checks }: App) => (await checks.run(SCOPE, {})).allocations,
+  'the consistency check': async ({ verification }: App) => (await verification.run(SCOPE)).allocations,
 };
 
 /** Makes a read pause at every step, and runs a whole change in its first pause, then in its second one, and so on. */
@@ -85,7 +85,7 @@ async function atEachPause<T>(t: TestContext, read: (app: App) => Promise<T>, ch
 describe('a read of networks that are replaced in one of its pauses', () => {
   for (const [readName, read] of Object.entries(READS)) {
     for (const [changeName, change] of Object.entries(CHANGES)) {
-      it(`${readName} sees each allocation once despite ${changeName} during the read`, async (t) => {
+      it(`${readName} counts each allocation once, even if ${changeName} happens while it runs`, async (t) => {
         assert.deepEqual(new Set(await atEachPause(t, read, change)), new Set([2 * EACH]));
       });
     }

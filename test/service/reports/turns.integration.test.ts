@@ -35,7 +35,7 @@ function start() {
 }
 
 describe('the networks of a large tenant', () => {
-  it("listing a tenant's many networks sorts them by age in small steps, and still includes a network that is deleted meanwhile", () => {
+  it("listing a tenant's many networks pauses for other requests, and still includes a network that is deleted during a pause", () => {
     const { pool, reads, visibility } = start();
     const steps = visibility.listNetworks(TENANT);
     let step = steps.next();
@@ -50,7 +50,7 @@ describe('the networks of a large tenant', () => {
     );
   });
 
-  it('the first page of the tree does not read all networks of a large tenant', async () => {
+  it('the first page of the network tree is returned without reading all networks of a large tenant', async () => {
     const { pool, reads, visibility } = start();
     const containers = new Containers({ pool, visibility, transactions: { local: () => pool } });
     const { value: entries } = await containers.tree(TENANT, {}).next();
@@ -60,7 +60,7 @@ describe('the networks of a large tenant', () => {
 });
 
 describe('the containers of an export or a snapshot', () => {
-  it('an export or snapshot reads a container only when needed, yet shows it as it was when the export or snapshot began', () => {
+  it("an export or snapshot shows a container's old name if the container is renamed after the export or snapshot began", () => {
     const pool = new AddressSpace();
     const event = { network: 'c', cidr: '10.0.0.0/8', ...ORIGIN };
     pool.apply({ type: 'container_added', ...event, name: 'before', at: 1 });
@@ -106,7 +106,7 @@ describe('a list of events', () => {
 });
 
 describe('the index of a part of the history', () => {
-  it('the history index finds the blocks of a whole VRF without reading those of each network', () => {
+  it('the history index locates all events of a VRF without reading the index entry of each network in it', () => {
     let reads = 0;
     const blocks = new Proxy([1, 5], { get: (target, name) => (reads++, Reflect.get(target, name)) });
     const index = new BlockIndex([['blue', [['n-1', blocks]]]]);

@@ -98,7 +98,7 @@ describe('verification.run', () => {
     assert.deepEqual(await found(app), [`history_mismatch ${ipOf(located)}`]);
   });
 
-  it("the consistency check reports the same problems as DotMac's audit, with the same severities", async () => {
+  it('the consistency check reports a day-old reservation with low severity, and an allocation in a deprecated network with medium', async () => {
     const app = await start();
     await app.networks.update(SCOPE, 'v6', { status: 'deprecated' });
     const range = { first: 0x0a0000c8n, last: 0x0a0000c8n, family: 4 } as const;

@@ -33,7 +33,7 @@ describe('export and import of random states in two VRFs', () => {
     ['in one commit', undefined],
     ['in parts, as in a cluster', 5],
   ] as const) {
-    it(`export and import of a random state give the same bytes again ${how}`, async (t) => {
+    it(`an export of random data is reproduced byte for byte after it is imported ${how}`, async (t) => {
       for (let seed = SEED; seed < SEED + sized(8, STATES); seed++) {
         await checkRoundTrip(randomState(seed), undefined, atOnce).catch((error: unknown) => {
           t.diagnostic(`seed ${seed}`);

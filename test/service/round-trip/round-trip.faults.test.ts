@@ -27,10 +27,10 @@ async function checkEverySeed(check: (seed: number) => Promise<void>): Promise<v
 }
 
 describe(`export and import of ${ROUNDS} random states, seed ${SEED}`, () => {
-  it('export and import of random states give the same bytes again in memory', () =>
+  it('an export of random data is reproduced byte for byte after it is imported into an in-memory server', () =>
     checkEverySeed((seed) => checkRoundTrip(randomState(seed), undefined, seed % 2 === 0 ? AT_ONCE : undefined)));
 
-  it('random exports round-trip through a data folder and a cluster', { skip: missingEtcd() }, async (t) => {
+  it('many random exports are unchanged after import into a cluster', { skip: missingEtcd() }, async (t) => {
     const site = await Site.start();
     t.after(() => site.stop());
     await checkEverySeed((seed) => checkClusterTrip(site, randomState(seed)));

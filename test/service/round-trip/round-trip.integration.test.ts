@@ -4,7 +4,7 @@ import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { checkClusterTrip } from './cluster-trip.ts';
 import { randomState } from './random-state.ts';
 
-it('export and import give the same bytes through a data folder and a cluster', { skip: missingEtcd() }, async (t) => {
+it('data imported into a cluster is exported again byte for byte', { skip: missingEtcd() }, async (t) => {
   const site = await Site.start();
   t.after(() => site.stop());
   for (const seed of [3, 4, 5]) await checkClusterTrip(site, randomState(seed));

@@ -50,7 +50,7 @@ describe('doubt', () => {
     assert.equal(await take('large'), '10.8.0.70');
   });
 
-  it("16 unknown devices that a host sees at a pool's last free addresses still block those addresses", async (t) => {
+  it('a pool counts as exhausted if a host sees unknown devices at its last 16 free addresses', async (t) => {
     const { claim, take } = await startWideSite(t);
     await take('large', 84);
     await claim(94, 16);

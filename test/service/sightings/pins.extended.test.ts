@@ -34,7 +34,7 @@ describe('a pinned address', () => {
     assert.deepEqual([await admin.networks.reservations('lan'), await drift()], [[], []]);
   });
 
-  it("an address in a host's static DHCP entry can be requested explicitly, but the entry overrides a mere preference", async (t) => {
+  it("a host's static DHCP entry overrides a request's preferred address, but not a request that requires that exact address", async (t) => {
     const { hv1, allocate, shortCall } = await start(t);
     await hv1.report(pinning([2, 1], [4, 2]));
     const other = await shortCall({ vm_id: 'other', ip: ip(2) });
@@ -44,7 +44,7 @@ describe('a pinned address', () => {
     assert.equal((await allocate({ ip: ip(2) })).ip, ip(2));
   });
 
-  it("the warning about an address in a host's static DHCP entry hides the MAC, with which another host could take over the VM", async (t) => {
+  it("the warning that an address is in a host's static DHCP entry does not reveal the entry's MAC to another host", async (t) => {
     const { hv1, hv2 } = await start(t);
     await hv1.report(pinning([2, 1]));
     const warnings = String((await hv2.client.ip.allocate({ vm_id: 'other', ip: ip(2) })).warnings);
@@ -107,7 +107,7 @@ describe('a pinned address', () => {
     assert.deepEqual(await fill(), [3]);
   });
 
-  it('once a static DHCP entry outside the allocation ranges is no longer reported, its address returns to the previous owner', async (t) => {
+  it('a sticky address outside the allocation ranges returns to its previous owner once no host reports a static DHCP entry for it', async (t) => {
     const { app, admin, hv1, allocate } = await start(t);
     await admin.networks.update('lan', { ranges: [`${ip(2)}-${ip(3)}`], sticky_seconds: 7 * 86_400 });
     await admin.allocations.release((await allocate({ vm_id: 'former', ip: ip(4), outside_ranges: true })).id);

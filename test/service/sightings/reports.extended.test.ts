@@ -64,7 +64,7 @@ describe('the sightings of agents', () => {
     assert.deepEqual(await drift(), ['critical in_use_but_free 10.9.0.2', 'critical mac_mismatch 10.9.0.3']);
   });
 
-  it("a host's reports locate a guest by its MAC for a day, but not a MAC that the host sees only as a neighbor", async (t) => {
+  it("ippool remembers for a day on which host a guest's MAC was reported, but ignores MACs that are only in a host's neighbor table", async (t) => {
     const { app, hv1, hv2 } = await startObservedSite(t);
     const hosts = () => [1, 2, 3].map((vm) => app.sightings.lastHostOf(app.pool.labelled('lan')[0]!, macOf(vm)));
     await hv1.tell({ guests: [{ vrf: 'default', mac: macOf(1) }] });
@@ -113,7 +113,7 @@ describe('the sightings of agents', () => {
     assert.equal(app.observed.unexpected.size, 4);
   });
 
-  it('only 256 unexpected IPs are stored for one MAC, and removing the provider ippool-agents forgets them all', async (t) => {
+  it('at most 256 sightings of unexpected IPs are stored for one MAC, and removing the built-in provider for agents deletes them', async (t) => {
     const { app, admin, hv1 } = await startObservedSite(t);
     await admin.networks.add({ name: 'six', cidr: 'fd00::/64', unique_mac: true });
     await hv1.report({ bindings: [{ networks: ['six'] }] });

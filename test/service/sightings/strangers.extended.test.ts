@@ -29,7 +29,7 @@ describe('the address of a stranger', () => {
     assert.deepEqual([await drift(), await fill()], [[], [2]]);
   });
 
-  it("an unknown device's address is never part of an allocated range, but can be recorded", async (t) => {
+  it("a range allocation skips an address that an unknown device uses, and that address can be imported as the device's allocation", async (t) => {
     const { admin, hv1, allocate, drift } = await startObservedSite(t);
     await hv1.see(seen(3, 9));
     assert.equal((await allocate({ count: 2 })).ip, '10.9.0.4');
@@ -74,7 +74,7 @@ describe('the address of a stranger', () => {
     assert.equal(app.observed.hasAddresses, false);
   });
 
-  it('an unknown device at an address does not stop the VM that owns it, has it reserved, or registers it after a restore from getting it', async (t) => {
+  it('a VM still gets its allocated, reserved, or recovered address even if an unknown device was seen using it', async (t) => {
     const { admin, hv1, hv2, restore } = await startObservedSite(t);
     await hv1.declare(1);
     await hv1.see(seen(2, 7), seen(3, 8));
@@ -104,7 +104,7 @@ describe('the address of a stranger', () => {
     ['a router', [8, 8, 8, 8]],
     ['a faulty host', [5, 6, 7, 8]],
   ] as const) {
-    it(`addresses at which devices were seen are given out last, not withheld, if ${who} claims most of the network`, async (t) => {
+    it(`if ${who} makes most of a network appear to be in use, those addresses are allocated last instead of being withheld`, async (t) => {
       const { hv1, hv2, fill, drift } = await startObservedSite(t);
       await hv1.see(...macs.map((mac, at) => seen(2 + at, mac)));
       await (who === 'a router' ? hv1 : hv2).see(seen(3, 9));

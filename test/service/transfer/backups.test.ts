@@ -11,7 +11,7 @@ interface Line {
 }
 
 describe('a backup of a running service', () => {
-  it('a backup has everything up to its position, and no change made while it is read', async () => {
+  it('a backup contains every change made before it began, and none made while it runs', async () => {
     const { backups, allocations } = await createTestApp({ cidr: '10.0.0.0/16' });
     const allocate = (vm_id: string) => allocations.allocate(SCOPE, requestOf(vm_id));
     for (let n = 0; n < 1000; n++) await allocate(`before-${n}`);

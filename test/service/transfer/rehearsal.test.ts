@@ -38,7 +38,7 @@ describe('the dry run of an import', () => {
     ['with addresses', (index: number) => ipAt(1000 + index)],
     ['without addresses', () => undefined],
   ] as const) {
-    it(`an import's dry run neither delays a VM nor keeps an address from it, for rows ${kind}`, async () => {
+    it(`a dry run of importing rows ${kind} neither delays a concurrent allocation nor withholds an address from it`, async () => {
       const service = await startService('10.0.0.0/16', { strategy: 'lowest' });
       const rows = listed(many((index) => requestOf(`vm-${index}`, { ip: ipOfRow(index) })));
       const dryRun = service.imports.import(SCOPE, rows, true);

@@ -81,7 +81,7 @@ describe('the response that accepts a setting', () => {
     assert.match(await warningOf('six', { networks: ['lan6'] }), /DHCPv6 cannot give only the primary/);
   });
 
-  it('setting a MAC warns about an address that DHCP will not give to that MAC', async () => {
+  it('allocating an address for a MAC returns a warning if DHCP cannot give the address to that MAC', async () => {
     const { add, patch, post, put } = await startVmSite();
     await add('fd07::/56', { name: 'wide', unique_mac: true });
     const declared = await put('a', { nics: [nic('eth0', { networks: ['wide'], mac: OTHER_MAC })] });
@@ -136,7 +136,7 @@ describe('the response that accepts a setting', () => {
 });
 
 describe('a declared NIC', () => {
-  it("a NIC keeps its number in the guest configuration when an earlier NIC's address is released", async () => {
+  it("a VM's second NIC stays ipconfig1 in its Proxmox configuration after the first NIC's address is released", async () => {
     const { api, declare } = await startVmSite();
     const { nics } = await declare('a', [nic('front', { mac: MAC }), nic('back', { mac: OTHER_MAC })]);
     await api.post(`${V1}/allocations/${nics[0]!.addresses[0]!.allocation_id}/release`);

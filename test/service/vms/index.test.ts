@@ -16,7 +16,7 @@ const VMS = ['a', 'b', UUID, UUID.toUpperCase()];
 /** At this step, so many networks are added that the index is built from the existing allocations. */
 const INDEXED_FROM = 60;
 
-it('the index by VM finds what a full scan finds, after any mix of changes', async () => {
+it("an indexed lookup of a VM's allocations matches a full scan after any sequence of changes", async () => {
   const { pool, networks, allocations, vmChanges, pass } = await createTestApp({ cidr: '10.1.0.0/28' });
   await networks.add(SCOPE, { cidr: parseCidr('fd00:1::/64')! }, 'six');
   const random = seededRandom(SEED);

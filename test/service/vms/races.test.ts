@@ -34,7 +34,7 @@ describe('changes of one VM on one node', () => {
     assert.deepEqual(pool.ofVm('a'), []);
   });
 
-  it("a late deletion of a VM's old instance keeps the address of the new instance that is being stored", async () => {
+  it('a recreated VM keeps its address if a late request to delete its previous instance arrives while the new one is being stored', async () => {
     const { vmChanges, durable, pool } = await startService();
     const declare = (instance: string) => vmChanges.declare(SCOPE, declarationOf('eth0', 'default', { instance }));
     await durable(declare('old'));

@@ -46,7 +46,7 @@ async function start() {
 }
 
 describe('the pages of a sorted list of VMs', () => {
-  it('after the first sort, a page of the VM list reads only its own VMs and the changed ones', async (t) => {
+  it('once the VM list has been sorted, fetching a page reads only the VMs on that page and the VMs that have changed', async (t) => {
     const { fill, page, firstIds, allocations, pool } = await start();
     fill('web', 2 * WINDOW_SIZE);
     const first = await page(100);

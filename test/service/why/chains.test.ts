@@ -69,7 +69,7 @@ describe('the chain of a VM', () => {
   });
 
   for (const cidr of ['fd00::/56', '192.0.2.7/32'])
-    it(`"ippool why" expects no lease in ${cidr}, which dnsmasq cannot serve`, async (t) => {
+    it(`"ippool why" skips the dnsmasq check for a VM in ${cidr}, where dnsmasq cannot give a DHCP lease`, async (t) => {
       const { admin, register, statuses } = await startVm(t);
       await admin.networks.add({ name: 'odd', cidr, unique_mac: true });
       await register(2, { networks: ['odd'] });
@@ -120,7 +120,7 @@ describe('the chain of a VM', () => {
       assert.match((await admin.vms.why(text)).links[0].text, /VM vm6 was refused on hv1/);
   });
 
-  it('"ippool why" suggests commands that a shell takes literally, and that name the VRF', async (t) => {
+  it('the commands that "ippool why" suggests have their VM IDs quoted for the shell, and include the VRF', async (t) => {
     const { admin } = await startVm(t);
     const remedyOf = async (id: string, vrf?: string) =>
       (await admin.vms.why(id, { vrf })).links.map(({ remedy }) => remedy).join();
@@ -179,7 +179,7 @@ describe('the chain of a VM', () => {
 });
 
 describe('a report about guests', () => {
-  it("a host's report on its guests is stored only if it has news about that host's addresses, and is dropped on their release", async (t) => {
+  it("a host's report on its guests is stored only if it changes what is known about an address of that host", async (t) => {
     const { app, hv1, register, tell, stored } = await startVm(t);
     const hv2 = await register(2);
     await tell({ addresses: [LEASED] });
@@ -193,7 +193,7 @@ describe('a report about guests', () => {
     assert.deepEqual(stored().get('hv1')?.addresses, []);
   });
 
-  it("storing a host's guest report keeps no other change to the host waiting", { timeout: 30_000 }, async (t) => {
+  it("storing a host's guest report does not hold up other updates of the host", { timeout: 30_000 }, async (t) => {
     const store = new MemoryStore();
     const { admin, hv1, tell } = await startVm(t, store);
     const commit = store.commit.bind(store);

@@ -71,7 +71,7 @@ describe('a lease of another DHCP server', () => {
     assert.doesNotMatch(await run('status'), /gave it/);
   });
 
-  it('"ippool why" blames another DHCP server, not the guest, for a blocked address that it leased', async (t) => {
+  it('if a guest is blocked for using an address that another DHCP server gave it, "ippool why" blames that server, not the guest', async (t) => {
     const { run, tell, catchAt } = await start(t);
     await tell(leased('10.1.0.150'));
     await catchAt('10.1.0.150');
@@ -88,7 +88,7 @@ describe('a lease of another DHCP server', () => {
     assert.doesNotMatch(await run('status'), /gave it/);
   });
 
-  it("another DHCP server's lease is not stored while a cluster has an older node", async (t) => {
+  it('a report that a guest has a lease from another DHCP server is not stored until all cluster nodes are upgraded', async (t) => {
     const { app, tell, catchAt } = await start(t, Object.assign(new MemoryStore(), { sharedFormat: 10 }));
     await tell({ ...leased('10.1.0.150'), external: true });
     await catchAt('10.1.0.150', { past: true });
@@ -98,7 +98,7 @@ describe('a lease of another DHCP server', () => {
     assert.doesNotMatch(stored, /"(?:other_lease|external|past)"/);
   });
 
-  it('"ippool why" only suspects another DHCP server if the host has not seen its lease', async (t) => {
+  it('"ippool why" names another DHCP server only as a possible cause if a guest has a wrong address but no such lease was seen', async (t) => {
     const { run, tell, see } = await start(t);
     await tell({ answer: null });
     await see('10.1.0.97', macOf(1));
@@ -126,7 +126,7 @@ describe('an address outside the range', () => {
     }
   });
 
-  it('if a laptop takes a stopped VM\'s address outside the allocation ranges, "ippool why" advises recording the VM\'s new address', async (t) => {
+  it('"ippool why" advises recording a VM\'s new address if another DHCP server assigned it after a device took the old one', async (t) => {
     const { admin, run, tell, see, follow } = await startOutside(t);
     await tell({ ...OUTSIDE, guest: 'stopped', lease: undefined });
     await see(OUTSIDE.ip, macOf(9));
@@ -136,7 +136,7 @@ describe('an address outside the range', () => {
     assert.equal((await admin.vms.get(UUID)).nics[0].addresses[0].ip, '10.1.0.38');
   });
 
-  it('is replaced by the line that status prints, which names the VM on a terminal', async (t) => {
+  it('"ippool status" prints a working command to record the new IP that another DHCP server gave a VM', async (t) => {
     const { admin, run, tell, see, follow } = await startOutside(t);
     await tell({ ...OUTSIDE, guest: 'stopped', lease: undefined });
     await see(OUTSIDE.ip, macOf(9));
@@ -178,7 +178,7 @@ describe('the use of a wrong address', () => {
     await follow(text.replace('FIRST', '10.1.0.160').replace('SIZE', '8'), /MetalLB.*?ippool (allocate .*? --count 8)/);
   });
 
-  it('"ippool why" distinguishes a guest from another VM that has the guest\'s name as its ID', async (t) => {
+  it('"ippool why" distinguishes a VM named web1 from a separate VM with the ID web1', async (t) => {
     const { admin, run, catchAt, follow } = await start(t);
     await run('allocate --vm web1 --network office --ip 10.1.0.150');
     await catchAt('10.1.0.150');
@@ -225,7 +225,7 @@ describe('a conflict that an agent has seen', () => {
     assert.doesNotMatch(await run('why web1'), /Past/);
   });
 
-  it('an address conflict stays current while the host that saw it is silent', async (t) => {
+  it('an address conflict is still shown as ongoing while the host that reported it is offline', async (t) => {
     const { app, run, register, report } = await start(t);
     const hv2 = await register(2, { networks: ['office'] });
     await hv2.client.hosts.reportSightings('hv2', {});
@@ -240,7 +240,7 @@ describe('a conflict that an agent has seen', () => {
     assert.match(await run('why web1'), /Past \(10 min ago\).*exit 0$/s);
   });
 
-  it('an address conflict is stored less often the longer it lasts, and still counts as current', async (t) => {
+  it('repeated reports of a long-lasting address conflict are stored only every few minutes, but it is still shown as ongoing', async (t) => {
     const { app, run, see, report } = await start(t);
     const storedAt = new Set<number>();
     for (let round = 0; round < 240; round++) {
