@@ -17,7 +17,7 @@ describe('dist/', () => {
     components: { name: string; version: string }[];
   };
 
-  it("dist/ contains only `dependencies` in their locked versions, and the console's libraries", () => {
+  it('the build bundles only production dependencies in their locked versions, plus preact and uplot for the console', () => {
     const { packages } = JSON.parse(read('package-lock.json')) as {
       packages: Record<string, { version: string; dev?: boolean }>;
     };
@@ -38,7 +38,7 @@ describe('dist/', () => {
   });
 
   // esbuild gives such a file only a default export, so any other name would work in the sources and be undefined here.
-  it('dist/ loads CommonJS through import() only where the sources use its default export', () => {
+  it("the build dynamically imports a CommonJS package only if ippool needs nothing but the package's default export", () => {
     const wrapped = readdirSync(join(ROOT, 'dist')).filter(
       (file) => file.endsWith('.js') && /export default\s+require_/.test(read(`dist/${file}`)),
     );
@@ -99,7 +99,7 @@ describe('the compiled server', () => {
     );
   });
 
-  it("the compiled server loads no Redis client for the image's default rate limits", async () => {
+  it('the compiled server loads the rate limiter, but no Redis client, with --limits shared', async () => {
     const { packages } = await loadedByPlainStart('--limits', 'shared');
     assert.ok(packages.includes('rate-limiter-flexible'));
     assert.ok(!packages.includes('ioredis'));

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { cloneCheckout } from './checkout.ts';
 
 describe('a git URL, installed globally', () => {
-  it('a global installation from a git URL fails, names a working method, and leaves no dead link', async (t) => {
+  it('a global npm install from a git URL fails with instructions for installing from a clone, and leaves no broken symlink', async (t) => {
     const checkout = cloneCheckout();
     t.after(() => checkout.remove());
     const prefix = join(checkout.beside, 'prefix');

@@ -23,7 +23,7 @@ describe('the Makefile', { skip: missingTools({ make: 'make' }) }, () => {
     });
   }
 
-  it('make build creates ./ipam', () => {
+  it('make build creates an executable ./ipam that runs ippool', () => {
     execFileSync('make', ['build'], { cwd: ROOT, stdio: 'pipe' });
     assert.match(execFileSync(join(ROOT, 'ipam'), ['--version'], { encoding: 'utf8' }), /^ippool, \d/);
   });
