@@ -174,7 +174,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.expect(FORWARD, marked('c', 'A', '10.88.0.4'));
   });
 
-  it("DNS updates remove no records after a start with an empty data folder, but all of them when a network's DNS domain is cleared", async (t) => {
+  it("a server with an empty data folder leaves existing records in BIND, whereas clearing a network's DNS domain removes them", async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD);
     await site.call('PATCH /networks/default', DOMAIN);
@@ -252,7 +252,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     );
   });
 
-  it('DNS updates name the cause of a refusal, and continue with the other zones and names', async (t) => {
+  it('when BIND refuses an update, ippool reports the cause, and still updates the other names', async (t) => {
     const zones = {
       [FORWARD]: OPEN.replace('grant', 'deny ippool name denied.vm.test. ANY; grant'),
       'static.test': 'allow-transfer { key ippool; };',

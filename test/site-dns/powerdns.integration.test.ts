@@ -56,7 +56,7 @@ describe('updates of PowerDNS', { skip: missingSite() || missingProgram(() => ca
     await site.expect(ZONE, marked('www', 'A', '10.88.0.3'));
   });
 
-  it('updates to PowerDNS report a name that always gets NXRRSET, serve the others, and recover', async (t) => {
+  it('if PowerDNS always rejects one name with NXRRSET, ippool reports it, publishes the other names, and retries it later', async (t) => {
     const { site, sql } = await start(t);
     // PowerDNS splits a long text for a transfer, but compares a prerequisite with the text as it is stored.
     await sql(`INSERT INTO records (domain_id, name, type, content, ttl, auth)

@@ -223,7 +223,7 @@ describe('SiteDns', () => {
     });
   }
 
-  it('the DNS updater keeps a name for the tenant that has it, across a restart and a change of address, until the tenant releases it', async () => {
+  it('if VMs of two tenants have the same DNS name, the tenant that already has the record keeps it until its VM releases the name', async () => {
     const { dns, state, apply, tenants } = setUp();
     apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm.test' }));
     tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [], networks: [['lab', 0]], ...COMMON });
@@ -245,7 +245,7 @@ describe('SiteDns', () => {
     assert.deepEqual([state.changes, dns.status.zones[0]?.problems], [['-10.1.0.6', '+10.0.0.1'], []]);
   });
 
-  it("the DNS updater publishes a VM's name that equals another tenant's DNS domain, but keeps other tenants' names out of that domain", async () => {
+  it("if vm1.vm.test is a tenant's DNS domain, the DNS updater publishes an outside VM as vm1.vm.test, but refuses db.vm1.vm.test", async () => {
     const { dns, state, apply, tenants } = setUp();
     apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm1.vm.test' }));
     apply(allocated(1), { ...allocated(2), hostname: 'db.vm1.vm.test' } as PoolEvent);
@@ -258,7 +258,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.sent, ['+vm1.vm.test']);
   });
 
-  it('the DNS updater gives a name that is in use as an alias to a VM with that host name only if both VMs belong to the same tenant', async () => {
+  it("in DNS, a VM's host name displaces another VM's existing alias only if both VMs belong to the same tenant", async () => {
     const { dns, state, apply, tenants } = setUp();
     apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm.test' }));
     tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [], networks: [['lab', 0]], ...COMMON });

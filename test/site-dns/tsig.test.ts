@@ -55,7 +55,7 @@ describe('the signature of a DNS response', () => {
     assert.match(String(verify([...TRANSFER.slice(0, 2), Buffer.alloc(12)])), /without a signature/);
   });
 
-  it('a TSIG signature is required at least on every hundredth message', () => {
+  it('a DNS zone transfer is rejected if 100 consecutive messages have no TSIG signature', () => {
     const withUnsigned = (length: number) =>
       String(verify(TRANSFER.toSpliced(1, 0, ...Array.from({ length }, () => Buffer.alloc(12)))));
     assert.match(withUnsigned(99), /invalid signature/);
