@@ -17,12 +17,12 @@ export interface Subject {
 /** The rules of the Store port for every implementation. */
 export function conformance({ name, place, forgets }: Subject): void {
   describe(`Store: ${name}`, () => {
-    it('an empty store delivers no events', async (t) => {
+    it('opening an empty store passes no events to its listener', async (t) => {
       const { delivered } = await opened(await place(t));
       assert.deepEqual(delivered, []);
     });
 
-    it("a store resolves a commit only after it has delivered the commit's events", async (t) => {
+    it("a store's commit() resolves only after the store has passed the events to its listener", async (t) => {
       const { store, delivered } = await opened(await place(t));
       const event = allocated(1);
       await store.commit([event]);
@@ -48,7 +48,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       }
     });
 
-    it('a store delivers each commit once, in the order of the calls', async (t) => {
+    it('a store passes each commit to its listener once, in the order of the commit() calls', async (t) => {
       const { store, delivered } = await opened(await place(t));
       const resolved: number[] = [];
       const all = Array.from({ length: 100 }, async (_, n) => {
@@ -93,7 +93,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       for (const position of positions) assert.notEqual(parsePosition(position), undefined, position);
     });
 
-    it('a store labels the commits that it made itself with the source "own" when it delivers them', async (t) => {
+    it('a store tells its listener that a commit was made locally by labeling it with the source "own"', async (t) => {
       const { store, batches } = await opened(await place(t));
       await Promise.all([store.commit([allocated(1)]), store.commit([allocated(2), allocated(3)])]);
       await store.commit([allocated(4)]);
@@ -109,7 +109,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       assert.deepEqual(found, [...delivered].reverse());
     });
 
-    it('store.barrier() resolves only after all earlier commits have been delivered', async (t) => {
+    it('waiting for a store to catch up ends only after its listener has received all earlier commits', async (t) => {
       const { store, delivered } = await opened(await place(t));
       await store.barrier();
       for (let n = 1; n <= 3; n++) {

@@ -70,22 +70,30 @@ export function conformance({ name, place }: Subject): void {
   const searches: readonly [string, HistorySearch, number[]][] = [
     ['everything, newest first', {}, [9, 8, 7, 6, 5, 4, 3, 2, 1]],
     ['who had an address', { ip: '10.0.0.2' }, [6, 5, 2]],
-    ['an address whose text is part of another', { ip: '10.0.0' }, []],
+    ['nothing for a partial address such as 10.0.0', { ip: '10.0.0' }, []],
     ['an address inside a range', { ip: '10.0.0.20' }, [7]],
-    ['the first and the last address of a range', { ip: '10.0.0.31' }, [7]],
+    ['a range by its last address', { ip: '10.0.0.31' }, [7]],
     ['nothing for an address after a range', { ip: '10.0.0.32' }, []],
-    ['what a VM had', { vm_id: 'vm1' }, [8, 6, 4, 1]],
+    ['the events of a VM', { vm_id: 'vm1' }, [8, 6, 4, 1]],
     ['nothing for an unknown VM', { vm_id: 'vm' }, []],
     ['an allocation with a stored id', { about: { id: 'old-1', texts: [] } }, [8]],
-    ['a stored id, or an address', { about: { id: 'old-1', ip: '10.0.0.2', texts: [] } }, [8, 6, 5, 2]],
+    [
+      'events that match either an allocation ID or an address',
+      { about: { id: 'old-1', ip: '10.0.0.2', texts: [] } },
+      [8, 6, 5, 2],
+    ],
     ['nothing for an unknown stored id', { about: { id: 'old', texts: [] } }, []],
     ['the events of a network', { network: 'net-b' }, [8]],
     ['a VM in a network', { vm_id: 'vm1', network: 'default' }, [6, 4, 1]],
-    ['the events of several networks', { within: within({ 'net-b': 0 }, {}) }, [8]],
-    ['some networks from a time on', { within: within({ 'net-b': 8001, default: 9000 }, {}) }, [9]],
+    ['only the events of the permitted networks', { within: within({ 'net-b': 0 }, {}) }, [8]],
+    [
+      'the events of several networks, each from its own start time',
+      { within: within({ 'net-b': 8001, default: 9000 }, {}) },
+      [9],
+    ],
     ['all networks of a VRF from a time on', { within: within({}, { default: 7000, blue: 0 }) }, [9, 8, 7]],
-    ['a VM in some networks', { vm_id: 'vm1', within: within({ default: 5000 }, {}) }, [6]],
-    ['one of some networks', { network: 'net-b', within: within({ default: 0 }, {}) }, []],
+    ['the events of a VM only in the permitted networks', { vm_id: 'vm1', within: within({ default: 5000 }, {}) }, [6]],
+    ['nothing for a network that is not permitted', { network: 'net-b', within: within({ default: 0 }, {}) }, []],
     ['nothing for an empty list of networks', { within: within({}, {}) }, []],
     ['one kind of event', { types: ['ip_released'] }, [5, 4]],
     ['several kinds of events', { types: ['network_updated', 'ip_released'] }, [9, 5, 4]],
@@ -94,12 +102,12 @@ export function conformance({ name, place }: Subject): void {
     ['events until a given time', { until: 2000 }, [2, 1]],
     ['events between two times, both included', { since: 4000, until: 6000 }, [6, 5, 4]],
     ['nothing in a period without events', { since: 4001, until: 4999 }, []],
-    ['an address at a time', { ip: '10.0.0.2', until: 5500 }, [5, 2]],
-    ['what is older than a record', { after: '4' }, [3, 2, 1]],
-    ['an address before a record', { ip: '10.0.0.2', after: '6' }, [5, 2]],
-    ['what is older than the first record', { after: '1' }, []],
-    ['events older than a future record', { after: '1000' }, [9, 8, 7, 6, 5, 4, 3, 2, 1]],
-    ['nothing before an invalid id', { after: 'x' }, []],
+    ['the events of an address up to a given time', { ip: '10.0.0.2', until: 5500 }, [5, 2]],
+    ['events older than a given record', { after: '4' }, [3, 2, 1]],
+    ['the events of an address before a given record', { ip: '10.0.0.2', after: '6' }, [5, 2]],
+    ['nothing before the first record', { after: '1' }, []],
+    ['all events if its cursor is past the newest record', { after: '1000' }, [9, 8, 7, 6, 5, 4, 3, 2, 1]],
+    ['nothing if its cursor is invalid', { after: 'x' }, []],
   ];
 
   describe(`History: ${name}`, () => {
@@ -198,7 +206,7 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(await found(store.history, { vm_id: 'vm7' }), []);
     });
 
-    it('a history search finds events about an address, a network, or a range or CIDR as written', async (t) => {
+    it('a history search finds events by address, by network, or by the exact text of a range or CIDR', async (t) => {
       const store = await written(t);
       await store.commit([event({ type: 'reservation_added', network: 'net-c', range: '10.0.0.2-10.0.0.5' })]);
       await store.commit([event({ type: 'network_removed', network: 'net-d', cidr: '10.8.0.0/16' })]);

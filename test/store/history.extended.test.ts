@@ -43,7 +43,7 @@ describe('History: includesAddress', () => {
     );
   });
 
-  it("the history's check for addresses inside a range does not match an event about a single address", () => {
+  it('a history search does not treat an event about a single address as an event about a range', () => {
     assert.equal(includesAddress(event({ ip: '172.16.0.9' }), '172.16.0.9'), false);
   });
 });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { formatPosition, parsePosition } from '../../src/store/position.ts';
 
 describe('store.position', () => {
-  it('store positions sort as text in numeric order', () => {
+  it('positions in the event log are formatted so that sorting them as text gives their numeric order', () => {
     const numbers = [0, 1, 9, 10, 99, 100, 12_345, 2 ** 32, 10 ** 15 - 1, 10 ** 15, Number.MAX_SAFE_INTEGER];
     const positions = numbers.map(formatPosition);
     assert.deepEqual(positions, [...positions].sort());

@@ -54,7 +54,7 @@ describe('Families', () => {
     assert.throws(() => reducers.requireKnown(['pool', 'notes']), { code: 'data_mismatch' });
   });
 
-  it('a snapshot contains the state at the moment of the call, and names the subsystems that have events', () => {
+  it('a snapshot excludes changes made after it was requested, and lists which kinds of data it contains', () => {
     const pool = new AddressSpace();
     const reducers = new Reducers([new PoolReducer(pool), new NoteReducer()]);
     assert.deepEqual(reducers.snapshot().families, []);

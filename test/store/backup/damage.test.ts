@@ -63,7 +63,7 @@ describe('a damaged backup', () => {
     }
   });
 
-  it('a backup with any changed byte is refused, unless that byte has no meaning', async () => {
+  it('a backup with a changed byte is refused, unless the byte is in an unused field of the gzip header', async () => {
     const sound = await read(compressed);
     for (const whole of [compressed, text]) {
       for (let at = 0; at < whole.length; at += sized(5, 1) * (whole === text ? 89 : 5)) {

@@ -61,7 +61,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     assert.deepEqual(await settled(), [VM1]);
   });
 
-  it('a delayed etcd commit fails with a conflict, and never takes effect when it arrives later', async (t) => {
+  it('a commit that is delayed on its way to etcd is reported as a conflict, and has no effect when it finally arrives', async (t) => {
     const { proxy, store, settled } = await behindProxy(t, { timeLimits: LONG_COMMIT });
     proxy.hold();
     const commit = store.commit([VM1]);

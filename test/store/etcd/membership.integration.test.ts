@@ -35,7 +35,7 @@ describe('EtcdMembership', { skip: missingEtcd() }, () => {
     assert.deepEqual(await membership.nodes(), [{ node: 'n5', ...told, process: '' }]);
   });
 
-  it('an etcd member that has not started yet keeps the node name from its accepted join request, not one from a refused request', async (t) => {
+  it('a joining etcd member is listed under the right node name, even if an earlier join from the same endpoint was refused', async (t) => {
     const site = await Site.start();
     t.after(() => site.stop());
     const { membership } = place(t, site);

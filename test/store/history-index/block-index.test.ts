@@ -16,7 +16,7 @@ describe('Places', () => {
   places.add({ type: 'a', network: 'x', vrf: 'blue' }, 4);
   places.add({ type: 'a', network: 'x' }, 4);
 
-  it('the history index lists each file block with events of a network or VRF once, also after the index was saved and loaded', () => {
+  it('the history index finds the parts of a file that have events of a given network or VRF, also after it is saved and reloaded', () => {
     const copy = new BlockIndex(JSON.parse(JSON.stringify(places.stored())) as StoredPlaces);
     for (const each of [places, copy]) {
       assert.equal(each.find({}), undefined, 'all');
@@ -29,12 +29,12 @@ describe('Places', () => {
     }
   });
 
-  it("the history index skips a network's file blocks that are older than the tenant's ownership of that network", () => {
+  it("a tenant's history search skips the parts of a file that were written before the tenant owned the network", () => {
     assert.deepEqual(places.find(within({ x: 7 }, { blue: 8 }), 7), [0, 4]);
     assert.deepEqual(places.find(within({ x: 8 }, { blue: 8 }), 7), []);
   });
 
-  it('block indexes are cached for the most recently used parts of the history, up to 8 MiB', () => {
+  it('the cache of history indexes evicts the least recently used index when it exceeds 8 MiB', () => {
     const known = new BlockIndexCache();
     const large = () => new BlockIndex([['default', [['x', Array.from({ length: 400_000 }, (_, n) => n)]]]]);
     for (const part of [1, 2]) known.add(part, { places: large() });

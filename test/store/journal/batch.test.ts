@@ -49,7 +49,7 @@ describe('journal: group commit', () => {
     );
   });
 
-  it('the journal numbers records without gaps, and marks all records of a commit but the last', async (t) => {
+  it('the journal numbers records consecutively, and flags each record that is followed by another of the same commit', async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
     await session.commit(added, allocated(2), allocated(3));

@@ -90,7 +90,7 @@ describe('journal: two event families', () => {
     }
   });
 
-  it("history searches find the events of two subsystems, also through a history file's index", async (t) => {
+  it('a history search finds both allocation events and other kinds of events in archived journal files', async (t) => {
     const { place } = await written(t);
     for (let round = 0; round < 2; round++) {
       const { journal, compacted } = await open(place, { compact: true });

@@ -169,7 +169,7 @@ describe('journal: a byte that changed', () => {
 
 describe('journal: a byte that became zero in the last batch', () => {
   // Zeros from one block boundary to the next are a torn write. One byte can be that by chance, in two places only.
-  it("a zeroed byte in the journal's last write counts as corruption, except at the two sector boundaries where a crash can cause it", async (t) => {
+  it("a zeroed byte in the journal's last write counts as corruption, unless an unwritten disk sector could explain it", async (t) => {
     const place = await Place.make(t);
     await place.restore(new Map());
     const path = place.path('journal-0.jsonl');

@@ -66,13 +66,13 @@ describe('journal: generations', () => {
     ['all but the newest journal', ['snapshot-21.json', 'snapshot-11.json', 'journal-11.jsonl'], 'journal-21.jsonl'],
     ['the newest snapshot and the journal before it', ['snapshot-21.json', 'journal-11.jsonl'], 'journal-21.jsonl'],
     [
-      'the newest generation but its header',
+      'both snapshots and the newest journal',
       ['snapshot-21.json', 'snapshot-11.json', 'journal-21.jsonl'],
       'journal-11.jsonl',
     ],
   ];
   for (const [what, names, file] of missing) {
-    it(`a data folder is refused without ${what}`, async (t) => {
+    it(`a data folder is refused if it lacks ${what}`, async (t) => {
       const { place, files } = await written(t);
       await refused(place, without(files, ...names), 'data_corrupt', file);
     });
@@ -98,7 +98,7 @@ describe('journal: generations', () => {
     }
   });
 
-  it('a data folder is refused if a journal in the middle has a torn tail', async (t) => {
+  it('a data folder is refused if a journal other than the newest ends in a partly written record', async (t) => {
     const { place, files } = await written(t);
     const longer = Buffer.concat([files.get('journal-11.jsonl')!, Buffer.from('{"seq":22,')]);
     const chain = new Map([...without(files, 'snapshot-21.json'), ['journal-11.jsonl', longer]]);
@@ -158,8 +158,8 @@ describe('journal: a history that contradicts itself', () => {
   const histories: Readonly<Record<string, PoolEvent[]>> = {
     'an address given twice': [added, allocated(2), { ...allocated(2), vm_id: 'vm3' }],
     'two addresses for one VM': [added, allocated(2), { ...allocated(3), vm_id: 'vm2' }],
-    'a release of what is free': [added, released(2)],
-    'no network': [allocated(2)],
+    'the release of an unallocated IP': [added, released(2)],
+    'an allocation without a network': [allocated(2)],
   };
   for (const [what, events] of Object.entries(histories)) {
     it(`a journal whose events contradict each other is refused although its checksums are correct: ${what}`, async (t) => {

@@ -89,7 +89,7 @@ async function folders(t: TestContext, generations: number) {
 
 describe('journal: a crash in a compaction', () => {
   for (const generations of [2, 3, 4]) {
-    it(`a crash at any step of a compaction into generation ${generations} loses nothing`, async (t) => {
+    it(`no data is lost by a crash at any step of the compaction that creates journal file number ${generations}`, async (t) => {
       const { place, before, after, state } = await folders(t, generations);
       // The last commit is in the old journal until the compaction, so the earlier states need it, too.
       const old = newest(before, JOURNAL);
@@ -117,7 +117,7 @@ describe('journal: a crash in a compaction', () => {
     );
   });
 
-  it('repeated crashes in compactions lose nothing: the chain of journals just grows', async (t) => {
+  it('no data is lost if several compactions in a row crash before writing their snapshots', async (t) => {
     const place = await Place.make(t);
     await place.compact(added);
     let kept = await place.files();

@@ -7,7 +7,7 @@ import { nextSlice } from '../../../src/timing/time-slicer.ts';
 import { Place } from './place.ts';
 
 describe('journal.Log', () => {
-  it('the journal encodes a large batch before other long work, because later commits wait for it', async (t) => {
+  it('the journal gives the encoding of a large commit priority over background work, because later commits wait for it', async (t) => {
     const { dir } = await Place.make(t);
     await mkdir(dir);
     const log = await JournalLog.create(dir, 0, 0, 'now');

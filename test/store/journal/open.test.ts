@@ -31,7 +31,7 @@ describe('journal.open', () => {
     for (const folder of [dir, dirname(dir), place.dir]) assert.equal(await modeOf(folder), '700', folder);
   });
 
-  it('the copy of a torn journal tail is readable by its owner only', async (t) => {
+  it('the file in which startup saves a partly written journal record is readable only by its owner', async (t) => {
     const place = await Place.make(t);
     await place.compact(added);
     const files = await place.files();
@@ -45,7 +45,7 @@ describe('journal.open', () => {
     assert.equal(await modeOf(place.path(copy)), '600');
   });
 
-  it('the journal writes to no file outside its folder, whatever links the folder contains', async (t) => {
+  it('the journal does not follow a symlink in the data folder to write to a file outside it', async (t) => {
     const place = await Place.make(t);
     await (await place.open()).close();
     const other = join(dirname(place.dir), 'other');

@@ -151,7 +151,7 @@ describe('journal: a folder of an earlier format version', () => {
     }
   });
 
-  it("a format upgrade first cuts off the old journal's torn tail", async (t) => {
+  it('a format upgrade first removes a partly written record from the end of the old journal', async (t) => {
     const { place, files, state } = await older(t, 'records');
     const name = 'journal-5.jsonl';
     await place.restore(new Map([...files, [name, Buffer.concat([files.get(name)!, Buffer.from('{"seq":8,"ev')])]]));

@@ -57,7 +57,7 @@ async function written(t: TestContext) {
 const stateIn = (reducers: Reducers) => Array.from(reducers.snapshot().events, (event) => JSON.stringify(event));
 
 describe('journal: setTime', () => {
-  it('a preview of journal set-time counts the entries dated in the future, and changes nothing', async (t) => {
+  it('a preview of "ippool journal set-time" counts the entries dated in the future, and changes nothing', async (t) => {
     const place = await written(t);
     const files = await place.files();
     const { counts, isAny } = await later(place.dir, reducersOf(), RIGHT);
@@ -65,7 +65,7 @@ describe('journal: setTime', () => {
     assert.deepEqual([...(await place.files()).keys()], [...files.keys()]);
   });
 
-  it('journal set-time moves start times that lie in the future to now, and leaves the rest unchanged', async (t) => {
+  it('"ippool journal set-time" moves allocations and reservations dated in the future to the present, and leaves older ones unchanged', async (t) => {
     const place = await written(t);
     const { pool: before } = await place.open().then(async (session) => (await session.close(), session));
     await setTime(place.dir, reducersOf(), RIGHT);

@@ -87,7 +87,7 @@ describe('journal: a last batch that is cut off', () => {
     }
   });
 
-  it("a torn write never affects the journal's header, which is written under a temporary name", async (t) => {
+  it('a journal that is cut off inside its header counts as corrupt, not as an interrupted write', async (t) => {
     const { place, text } = await written(t);
     for (let cut = text.headerEnd - 1; cut >= 0; cut--) {
       await truncate(place.path(NAME), cut);

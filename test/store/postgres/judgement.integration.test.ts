@@ -75,11 +75,11 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
     for (const [name, places] of expected) assert.deepEqual(admitted.get(name), places, name);
   };
   for (let format = 1; format <= FORMAT; format++) {
-    it(`PostgreSQL accepts and rejects the same records as the recorded cluster log of format ${format}`, () =>
+    it(`when a saved cluster log of format ${format} is replayed, PostgreSQL accepts and rejects the same changes as the original cluster`, () =>
       comesToTheSame(format));
   }
 
-  it('like a node, PostgreSQL accepts a change that counts against no limit, and rejects one that needs an unknown uniqueness rule', async () => {
+  it('PostgreSQL accepts a commit whose precondition names an undefined quota, but rejects one that names an unknown uniqueness rule', async () => {
     const claims: Claim[] = [['count', 'x', 1], ['own', 'other/x', 'key']]; // prettier-ignore
     const units = claims.map((claim): CommitUnit => ({ on: 1024, claims: [claim], changes: [], events: [] }));
     const { admitted } = await judged([

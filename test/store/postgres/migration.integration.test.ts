@@ -63,7 +63,7 @@ function testUpgrade(step: number): void {
     );
   });
 
-  it('an upgraded database accepts a network without a status, as a node of schema step 1 writes it', async () => {
+  it('an upgraded PostgreSQL database accepts a network without a status from a node that still uses the first schema version', async () => {
     const times = { created_at: 'now', updated_at: 'now' };
     const event = {
       type: 'network_added',

@@ -81,7 +81,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     }
   });
 
-  it("a node that has stopped writing to PostgreSQL reads the other nodes' new records after a pause, and is notified of later ones", async (t) => {
+  it("after a node stops writing to PostgreSQL, it soon fetches the other nodes' new records and listens for notifications again", async (t) => {
     const { b, news } = await overtaken(t);
     await append(b, 'b1');
     t.mock.timers.tick(PAUSE_MS);

@@ -224,7 +224,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assert.deepEqual(await sql(who), expected);
   });
 
-  it('the PostgreSQL tables refuse a conflicting change, but not the others in the same record', async (t) => {
+  it('if PostgreSQL refuses one of several concurrent commits because its VM ID is too long to index, the others still succeed', async (t) => {
     const { store, sql } = await started(t);
     const owners = ['vm3', randomBytes(4000).toString('hex'), 'vm4']; // an index takes up to 2,704 bytes
     const commits = owners.map((vm_id, n) => store.commit([allocated(`10.0.0.${20 + n}`, vm_id)]));

@@ -75,7 +75,7 @@ describe('an archive in a database that limits the size of a document', () => {
     for (const event of events) assert.deepEqual(await search({ network: event.network }), [event]);
   });
 
-  it("a cluster's log archive is split into chunks as in an earlier release while the log still has that release's format", async (t) => {
+  it('a cluster writes its archived history in the old chunk layout until its log format is upgraded', async (t) => {
     const commits = times(2, (n) => [{ ...added(`n${n}`, `10.${n}.0.0/16`), description: 'x'.repeat(3000) }]);
     const older = await archive(t, commits, { format: FORMATS.kinds.log });
     const current = await archive(t, commits);
@@ -92,7 +92,7 @@ describe('an archive in a database that limits the size of a document', () => {
     for (const { network } of events) assert.ok(counted.has(network), network);
   });
 
-  it('a log archive answers searches although its index has no room for the Bloom filter', async (t) => {
+  it("a cluster's archived history can be searched even if its Bloom filter was too large to store", async (t) => {
     const events = times(1000, (n) => allocated(`vm${n}`, `10.0.${n >> 8}.${n & 255}`, { hostname: `web${n}` }));
     const { search, parts } = await archive(t, inCommitsOf(20, events));
     assert.deepEqual(parts, ['use', 'places']);

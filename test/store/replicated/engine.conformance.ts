@@ -57,7 +57,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.ok(second.position > first.position && view.position >= second.position);
     });
 
-    it('a storage engine removes a document, or all documents below a name, and no others', async (t) => {
+    it("a cluster's storage backend deletes one key, or all keys under a prefix, and no others", async (t) => {
       const engine = await opened(place(t).engine());
       const names = ['a', 'a/1', 'a/2/3', 'a0', 'ab', 'b'];
       await engine.change({ put: names.map((each) => [each, 'x']) });
@@ -86,7 +86,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.deepEqual(await view.list('b/'), []);
     });
 
-    it('a storage engine appends a log record only once, only to the open segment, and only for a process with the current fencing token', async (t) => {
+    it("a cluster's storage backend ignores a repeated log append, and rejects one with a stale fencing token or to a closed log segment", async (t) => {
       const engine = await opened(place(t).engine());
       await engine.change({ put: [['log/fence/n', 'w']] });
       const record = (n: number, word = 'w') =>
@@ -108,7 +108,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.deepEqual((await (await engine.view()).list('log/record/')).length, 1);
     });
 
-    it("a storage engine's watch delivers every put below log/ after a position, and nothing else", async (t) => {
+    it("a watch on a cluster's storage backend delivers every write under the prefix log/ after a given revision, and nothing else", async (t) => {
       const { engine: make } = place(t);
       const engine = await opened(make());
       const { position } = await engine.change({ put: [['log/a', '0']] });

@@ -46,7 +46,7 @@ for (let format = 1; format <= FORMAT; format++) {
       .split('\n')
       .map((line) => JSON.parse(line) as Line);
 
-    it('every record of the recorded cluster log is accepted or rejected just as when it was written', () => {
+    it('replaying the cluster log fixture accepts and rejects the same changes as when the fixture was recorded', () => {
       const reader = new Reader();
       for (const { name, position, text, digest, units = [], admitted } of lines) {
         const document = {
@@ -63,7 +63,7 @@ for (let format = 1; format <= FORMAT; format++) {
     const unitsOf = (isAdmitted: boolean) =>
       lines.flatMap(({ units = [], admitted = [] }) => units.filter((_, i) => admitted.includes(i) === isAdmitted));
 
-    it('the recorded cluster log has an accepted and a refused change for every kind of precondition', () => {
+    it('the cluster log fixture for compatibility tests has an accepted and a refused change for each of five kinds of precondition', () => {
       const kinds = (isAdmitted: boolean) =>
         [...new Set(unitsOf(isAdmitted).flatMap(({ claims }) => claims.map(([kind]) => kind)))].sort();
       const all = ['clear', 'hold', 'own', 'same', 'take'];
@@ -71,7 +71,7 @@ for (let format = 1; format <= FORMAT; format++) {
     });
 
     if (format === 10) {
-      it('the recorded cluster log has a reservation with a kind, and an event that retires an address', () => {
+      it("the cluster log fixture for compatibility tests contains a user's reservation, and an event that retires an address", () => {
         const events = unitsOf(true).flatMap((unit) => unit.events);
         assert.ok(events.some((event) => event.type === 'reservation_added' && event.kind === 'user'));
         assert.ok(events.some((event) => 'retired' in event));

@@ -75,7 +75,7 @@ describe('Follower', () => {
     assert.deepEqual([delivered, state.reads], [['log/3', 'log/1', 'log/2', 'log/4'], 1]);
   });
 
-  it('a log follower waits for an unreachable store while it catches up', async (t) => {
+  it("a node that is catching up with the cluster's log retries until the store is reachable again", async (t) => {
     const { shelf, state, events, follower, delivered, deaths, put } = place(t);
     const first = put('log/0');
     put('log/1');
@@ -88,7 +88,7 @@ describe('Follower', () => {
     assert.deepEqual([delivered, deaths], [['log/1'], []]);
   });
 
-  it("a node that follows the cluster's log need not reload when the store compacts only documents outside the log", async (t) => {
+  it('a cluster node does not reload its data after a compaction of the store that removed no unread log records', async (t) => {
     const { shelf, state, events, follower, delivered, put } = place(t);
     follower.open(put('log/0'));
     for (const name of ['a', 'b', 'c']) put(name);
@@ -112,7 +112,7 @@ describe('Follower', () => {
     assert.deepEqual(delivered, ['a', 'b']);
   });
 
-  it('a log follower stops when the store has gone back to an older copy of its data', async (t) => {
+  it("a node stops reading the cluster's log if the store is rolled back to an older copy", async (t) => {
     const { shelf, follower, deaths, put } = place(t);
     const first = put('log/0');
     follower.open(first);
@@ -150,7 +150,7 @@ describe('Follower', () => {
     assert.deepEqual(deaths, []);
   });
 
-  it('a log follower stops when an older copy of the store has advanced past its position', async (t) => {
+  it("a cluster node detects a rollback of the store and stops, even if new writes have raised the store's revision past its own", async (t) => {
     const { shelf, state, events, follower, deaths, put } = place(t);
     follower.open(put('log/0'));
     put('log/1');
@@ -165,7 +165,7 @@ describe('Follower', () => {
     assert.match(deaths[0]?.message ?? '', /reverted to an older copy/);
   });
 
-  it("a node that follows the cluster's log reloads the data when the newest record that it has read is gone", async (t) => {
+  it('a cluster node reloads its data if the last log record that it read has disappeared from the store', async (t) => {
     const { shelf, state, events, follower, delivered, put } = place(t);
     follower.open(put('log/0'));
     put('log/1');

@@ -9,7 +9,7 @@ import { SCOPE } from '../../support/service.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
 
-it('a job runs once when two nodes begin it at the same time', async (t) => {
+it('a scheduled job runs only once if two nodes start it at the same time', async (t) => {
   const shelf = new Shelf();
   const schedules = new Map([['ip_conflicts', scheduleOf('0 * * * *')]]);
   const start = async (node: string) => {

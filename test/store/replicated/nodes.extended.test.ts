@@ -72,7 +72,7 @@ describe('two nodes with one log', () => {
   const races: readonly [string, readonly PoolEvent[], PoolEvent, PoolEvent, string[]][] = [
     ['different addresses and owners', [NETWORK], allocated('vm1', '10.0.0.5'), allocated('vm2', '10.0.0.6'), BOTH],
     ['the same address', [NETWORK], allocated('vm1', '10.0.0.5'), allocated('vm2', '10.0.0.5'), ONE],
-    ['the same owner', [NETWORK], allocated('vm1', '10.0.0.5'), allocated('vm1', '10.0.0.6'), ONE],
+    ['two allocations for the same owner', [NETWORK], allocated('vm1', '10.0.0.5'), allocated('vm1', '10.0.0.6'), ONE],
     ['a range and an address in it', [NETWORK], allocated('vm1', '10.0.0.4', RANGE), allocated('vm2', '10.0.0.9'), ONE],
     ['ranges that overlap', [NETWORK], allocated('vm1', '10.0.0.4', RANGE), allocated('vm2', '10.0.0.8', RANGE), ONE],
     [
@@ -105,7 +105,7 @@ describe('two nodes with one log', () => {
     ],
     ['two releases of one address', ONE_OWNER, released('vm1', '10.0.0.5'), released('vm1', '10.0.0.5'), ONE],
     [
-      'a release and a change of it',
+      'a release and an update of one allocation',
       ONE_OWNER,
       released('vm1', '10.0.0.5'),
       { ...allocated('vm1', '10.0.0.5'), type: 'ip_updated' },
@@ -113,7 +113,7 @@ describe('two nodes with one log', () => {
     ],
     ['two VMs that adopt one address', ONE_OWNER, adopted('vm2', '10.0.0.5'), adopted('vm3', '10.0.0.5'), ONE],
     [
-      'an adoption and an address for the same VM',
+      'a reassigned and a new address for the same VM',
       ONE_OWNER,
       adopted('vm2', '10.0.0.5'),
       allocated('vm2', '10.0.0.9'),
@@ -126,7 +126,7 @@ describe('two nodes with one log', () => {
       allocated('vm1', '10.0.0.9'),
       ONE,
     ],
-    ['two networks that may overlap', [], added('n1', '10.1.0.0/16'), added('n2', '10.1.2.0/24'), ONE],
+    ['two overlapping networks', [], added('n1', '10.1.0.0/16'), added('n2', '10.1.2.0/24'), ONE],
     ['the same network', [], added('n1', '10.1.0.0/16'), added('n1', '10.1.0.0/16'), ONE],
     [
       'the removal of a network and an address in it',

@@ -42,7 +42,7 @@ async function place(t: TestContext) {
 }
 
 describe('Registration', () => {
-  it("a node estimates another node's clock from the time that it last published, plus the time since", async (t) => {
+  it("a node estimates another node's clock by adding the elapsed time to the last timestamp that the other node published", async (t) => {
     const { beside, pass, publish } = await place(t);
     await pass(60_000);
     assert.deepEqual(beside(), [0, 0]);

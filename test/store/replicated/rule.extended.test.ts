@@ -48,7 +48,7 @@ describe('rule', () => {
     assert.deepEqual(allAdmitted(allocate('vm-a', '10.0.0.5'), allocate('vm-r', '10.0.0.8', 4)), [true, true]);
   });
 
-  it("checking a commit's preconditions takes no more passes for 50 ranges that must be empty than for one", (t) => {
+  it("a cluster scans a commit's preconditions equally often whether they require one range or 50 ranges to be empty", (t) => {
     const ip = place('10.0.0.5');
     const walksFor = (spans: number) => {
       const claims = Array.from({ length: 1 + spans }, (): Claim => ['clear', 'n', ip, ip]);
@@ -61,7 +61,7 @@ describe('rule', () => {
     assert.equal(walksFor(50), walksFor(1));
   });
 
-  it('a commit\'s "take" precondition holds only if the addresses are free, and have not changed since the commit was prepared', () => {
+  it('a cluster accepts an allocation only if its addresses are free, and have not changed since the commit was prepared', () => {
     const before = log.position;
     assert.ok(holds(['take', 'n', place('10.0.0.6')]));
     assert.ok(holds(['take', 'n', place('10.0.0.6'), place('10.0.0.7')]));
@@ -77,7 +77,7 @@ describe('rule', () => {
     assert.ok(holds(['take', 'n', place('10.0.0.6')], before));
   });
 
-  it('a commit\'s "own" precondition holds only if its unique key, such as a VM\'s NIC in a network, is not in use', () => {
+  it("a commit's uniqueness precondition holds only if the key, such as a VM's NIC in a network, is not yet in use", () => {
     assert.ok(holds(['own', 'owner/n', 'vm-b']));
     assert.ok(!holds(['own', 'owner/n', 'vm-a']));
     assert.ok(holds(['own', 'owner/n', 'vm-a\0eth1']), 'another NIC');
@@ -87,12 +87,12 @@ describe('rule', () => {
     assert.ok(!holds(['own', 'tokens', 't']), 'a space that nobody knows');
   });
 
-  it('a commit\'s "own" precondition treats a UUID in upper and lower case as one owner', () => {
+  it('a cluster rejects a second allocation for the same VM even if the UUID is written in another letter case', () => {
     const [lower, upper] = [allocate(UUID), allocate(UUID.toUpperCase(), '10.0.0.7')];
     assert.deepEqual(allAdmitted(lower, upper), [true, false]);
   });
 
-  it('a commit\'s "hold" precondition requires that the allocation still exists, unchanged', () => {
+  it("a commit's precondition on an existing allocation holds only if the allocation still exists and is unchanged", () => {
     const [first, last] = [place('10.0.0.8'), place('10.0.0.11')];
     assert.ok(holds(['hold', 'n', first, last]));
     assert.ok(!holds(['hold', 'n', first]), 'its first address alone');
@@ -104,7 +104,7 @@ describe('rule', () => {
     assert.ok(holds(['hold', 'n', first, last]));
   });
 
-  it('a commit\'s "clear" precondition holds only if a range has no allocations besides those that the commit names', () => {
+  it("a commit's precondition that a range is empty holds only if the commit itself lists every allocation in that range", () => {
     const clear = ['clear', 'n', place('10.0.0.1'), place('10.0.0.9')] as const;
     const both: Claim[] = [
       ['hold', 'n', place('10.0.0.5')],
@@ -118,7 +118,7 @@ describe('rule', () => {
     assert.ok(!isClear([['clear', 'other', 1, 2]]));
   });
 
-  it('a commit\'s "same" precondition fails if the network\'s settings have changed since the commit was prepared', () => {
+  it("a cluster rejects an allocation if the network's settings have changed since the commit was prepared", () => {
     const before = log.position;
     assert.ok(holds(['same', 'shape/n'], before));
     const busy = allocate('vm-b');
@@ -128,7 +128,7 @@ describe('rule', () => {
     assert.ok(log.admit(allocate('vm-b')));
   });
 
-  it('a commit\'s "count" precondition holds only if a counter stays within its limit', () => {
+  it("a commit's quota precondition holds only if the requested amount fits in the remaining quota", () => {
     const left = (n: number | undefined, wanted: number) =>
       isAdmissible(
         { on: 1, claims: [['count', 'tenant/t', wanted]], changes: [], events: [] },
@@ -138,7 +138,7 @@ describe('rule', () => {
     assert.deepEqual([left(2, 2), left(2, 3), left(undefined, 1e9), left(0, 0)], [true, false, true, true]);
   });
 
-  it("the cluster's log refuses a change prepared in an earlier log segment, and fails on a precondition from a later release", () => {
+  it("a cluster refuses a commit that was prepared before the log's current segment began, and an unknown precondition is an error", () => {
     const state = log.reducer.claimed;
     assert.ok(!isAdmissible({ on: 6, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));
     assert.ok(isAdmissible({ on: 7, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));

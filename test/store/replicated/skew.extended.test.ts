@@ -6,7 +6,7 @@ const DAY = 86_400_000;
 const NOON = Date.parse('2026-07-01T12:00:00Z');
 
 describe('skewOf', () => {
-  it("clock skew is zero while the nodes' clocks agree within the reporting delay", () => {
+  it("a node detects no clock skew if the other nodes' reported times are within 14 seconds of its own", () => {
     assert.equal(skewOf(NOON, [NOON - 5_000, NOON + 14_000, NOON - 14_000]), 0);
   });
 

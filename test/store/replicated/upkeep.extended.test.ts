@@ -65,7 +65,7 @@ describe('upkeep of a shared log', () => {
       await commit(shelf, store, allocated(owner, `10.0.0.${10 + n}`, { at: NOON }));
   }
 
-  it('log upkeep removes history that is older than the retention period, but no allocation', async (t) => {
+  it('a cluster deletes history that is older than the retention period, but no current allocation', async (t) => {
     const { shelf, one } = await aged(t, 30 * DAY);
     assert.deepEqual(await ownersIn(one), ['old', ...NEW]);
     await one.close();
@@ -86,7 +86,7 @@ describe('upkeep of a shared log', () => {
     assert.equal(pool.network('default').count, 4 + LAST.length);
   });
 
-  it('log upkeep removes the oldest history when there is too much, however recent it is', async (t) => {
+  it('a cluster deletes its oldest history when the size limit is exceeded, even within the retention period', async (t) => {
     const { shelf, one } = await aged(t, 30 * DAY);
     await one.close();
     const next = await nodeOn(t, shelf, { node: 'next', now: () => NOON, retentionMs: 30 * DAY, historyBytes: 2000 });
@@ -105,7 +105,7 @@ describe('upkeep of a shared log', () => {
     assert.deepEqual(await ownersIn(one), [...NEW, ...LAST]);
   });
 
-  it("a node corrects a clock that differs from most other nodes' clocks, from the start", async (t) => {
+  it("a node that starts with its clock nine days ahead uses the other nodes' time immediately", async (t) => {
     const shelf = new Shelf();
     const nodes = ['one', 'two'].map((node, n) => nodeOn(t, shelf, { node, now: () => NOON - n * 900 }));
     for (const store of await Promise.all(nodes)) store.register(() => ({}));

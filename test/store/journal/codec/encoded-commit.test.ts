@@ -12,7 +12,7 @@ describe('a commit that was encoded in advance', () => {
     [1000, 0],
     [1001, 99_500],
   ] as const) {
-    it(`a commit that is encoded in advance yields the same journal lines as any other: ${count} events after record ${before}`, () => {
+    it(`encoding a commit of ${count} events in advance gives the same journal lines as encoding them one by one after record ${before}`, () => {
       const events = Array.from({ length: count }, (_, n) => {
         const [vm_id, ip] = [`${TEXTS[n % TEXTS.length]}-${n}`, `10.0.${n >> 8}.${n % 256}`];
         return { type: 'ip_allocated', network: 'n', ip, vm_id, nic: '', at: 1, actor: 'a', request_id: 'r' };

@@ -24,7 +24,7 @@ async function written(t: TestContext) {
 }
 
 describe('the index of a segment with many networks', () => {
-  it('the index of a segment with many networks has several lines, and is read back whole', async (t) => {
+  it('the index of a history file with many networks is written as several lines, and is read back completely', async (t) => {
     const { dir, segment, index, lines } = await written(t);
     assert.equal(lines.length, 3);
     const read = (await readIndex(dir, segment))!;
@@ -33,7 +33,7 @@ describe('the index of a segment with many networks', () => {
     assert.ok((await readIndexHead(dir, segment))?.filter.mayHold('network', 'n1199'));
   });
 
-  it("a segment's index file is invalid if a line is missing", async (t) => {
+  it("a history file's index is rejected if any of its lines is missing", async (t) => {
     const { dir, segment, path, lines } = await written(t);
     for (const missing of lines.keys()) {
       await writeFile(path, lines.toSpliced(missing, 1).join(''));

@@ -59,7 +59,7 @@ describe('history: a search by host name, by MAC, or without some types', () => 
     }
   });
 
-  it("a history search by name finds everything with an earlier release's index files, and opens fewer files once they are rebuilt", async (t) => {
+  it('a history search by host name works with index files from an earlier release, and opens fewer files after they are rebuilt', async (t) => {
     const place = await written(t);
     const history = await stillHistory(place);
     const current = await place.files();

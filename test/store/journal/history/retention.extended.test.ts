@@ -48,7 +48,7 @@ describe('history: a segment', () => {
     assert.ok(!after.has('journal-1.jsonl') && !after.has('snapshot-1.json'));
   });
 
-  it('a history segment has an index that describes its content', async (t) => {
+  it("a history file's index records the file's size, record numbers, time range, and networks", async (t) => {
     const place = await written(t);
     const { bloom, crc, ...facts } = JSON.parse(readFileSync(place.path('history-2.index.json'), 'utf8')) as {
       bloom: string;
@@ -76,7 +76,7 @@ describe('history: a segment', () => {
     assert.match(crc, /^[0-9a-f]{8}$/);
   });
 
-  it("a history segment's index equals one that is rebuilt from its file", async (t) => {
+  it('the history index that is built during commits equals an index that is rebuilt from the history file', async (t) => {
     const place = await Place.make(t);
     const logged: string[] = [];
     const log = (_level: string, _facts: unknown, message: string) => logged.push(message);
@@ -118,7 +118,7 @@ describe('history: a segment', () => {
     assert.ok((await names(place)).filter((name) => SEGMENT.test(name)).length >= 4);
   });
 
-  it("an expired history segment is deleted even if a journal's index cannot be written", async (t) => {
+  it('an expired history file is deleted even if the index of another file cannot be written', async (t) => {
     const place = await written(t);
     await mkdir(place.path('history-6.index.json.tmp'));
     const logs: string[] = [];
@@ -138,7 +138,7 @@ describe('history: a segment', () => {
     assert.ok(!(await place.files()).has('history-8.index.json'));
   });
 
-  it('a history segment gets its index at the next start after a crash, or if the index is corrupt', async (t) => {
+  it("a history file's missing, corrupt, or outdated index is rebuilt at the next start", async (t) => {
     const place = await written(t);
     const whole = await place.files();
     const name = 'history-2.index.json';
@@ -167,14 +167,14 @@ describe('history: a segment', () => {
     }
   });
 
-  it('a history segment gets a new index if its index belongs to another segment', async (t) => {
+  it('a history file is indexed again if its content no longer matches its index', async (t) => {
     const place = await written(t);
     await writeFile(place.path('history-2.jsonl'), readFileSync(place.path('history-4.jsonl')).subarray(0, -5));
     assert.deepEqual(await tidied(place), ['history-2.jsonl: history indexed']);
     assert.deepEqual(await found(await history(place), { vm_id: 'vm5' }), [5, 5]);
   });
 
-  it('an index file without its history segment is deleted', async (t) => {
+  it('an index file is deleted if its history file no longer exists', async (t) => {
     const place = await written(t);
     await unlink(place.path('history-2.jsonl'));
     await tidied(place);
@@ -184,7 +184,7 @@ describe('history: a segment', () => {
     );
   });
 
-  it('a history segment stays as long as its newest event is within the retention period', async (t) => {
+  it('a history file is retained as long as its newest event is within the retention period', async (t) => {
     const place = await written(t);
     const kept = async (now: number) => {
       await tidied(place, { now, auditRetentionMs: 1000 });
@@ -232,7 +232,7 @@ describe('history: a segment', () => {
     assert.deepEqual(await kept(0), ['history-2.jsonl', 'history-4.jsonl'], 'nothing is known');
   });
 
-  it('a damaged history segment does not prevent a start, and its readable part is indexed', async (t) => {
+  it('a damaged history file does not prevent a start, and the rest of the history can still be searched', async (t) => {
     const place = await written(t);
     await spoil(place, 'history-2.jsonl', 150);
     await unlink(place.path('history-2.index.json'));

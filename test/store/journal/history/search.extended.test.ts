@@ -29,7 +29,7 @@ describe('history: a search', () => {
     assert.deepEqual(await found(await history(place), {}), range(1, 40).reverse());
   });
 
-  it('a history search skips a segment that certainly lacks the address or VM', async (t) => {
+  it('a history search does not open a file whose index rules out the requested address or VM', async (t) => {
     const place = await written(t);
     const name = 'history-10.jsonl';
     const whole = readFileSync(place.path(name));
@@ -48,7 +48,7 @@ describe('history: a search', () => {
     assert.deepEqual(opened, [name, name], 'and these are the only ones, the live journals aside');
   });
 
-  it("a history search opens a segment that has the VM's UUID in the other letter case", async (t) => {
+  it('a history search for an uppercase UUID finds an archived event that has the UUID in lowercase', async (t) => {
     const place = await Place.make(t);
     const uuid = '550e8400-e29b-41d4-a716-446655440000';
     const known = event({ at: 1000, vm_id: uuid, ip: ipOf(1) });
@@ -56,7 +56,7 @@ describe('history: a search', () => {
     assert.deepEqual(await found(await history(place), { vm_id: uuid.toUpperCase() }), [1]);
   });
 
-  it('a history search does not open a segment outside the time range', async (t) => {
+  it('a history search does not open a file whose events are all outside the requested time range', async (t) => {
     const place = await written(t);
     const past = await history(place);
     const opened = await openedBy(place, async () => {
@@ -66,7 +66,7 @@ describe('history: a search', () => {
     assert.deepEqual(opened, ['history-20.jsonl', 'history-10.jsonl', 'history-0.jsonl']);
   });
 
-  it('a history search opens no segment that is newer than the cursor or beyond the page', async (t) => {
+  it('a paged history search opens only the files that contain the requested page', async (t) => {
     const place = await written(t);
     const past = await history(place);
     const opened = await openedBy(place, async () => {
@@ -76,7 +76,7 @@ describe('history: a search', () => {
     assert.deepEqual(opened, ['history-10.jsonl', 'history-0.jsonl', 'history-0.jsonl']);
   });
 
-  it('a history search opens segments with ranges even if the address is not in the Bloom filter', async (t) => {
+  it("a history search finds an address inside an allocated range, although the file's Bloom filter does not list that address", async (t) => {
     const place = await Place.make(t);
     const ranged = event({ at: 2000, vm_id: 'vm2', ip: '10.0.0.16', end_ip: '10.0.0.31' });
     await segments(place, [[allocated(1)], [ranged], [allocated(3)], [allocated(4)]]);
@@ -90,7 +90,7 @@ describe('history: a search', () => {
     assert.deepEqual(opened, ['history-1.jsonl', 'history-1.jsonl']);
   });
 
-  it('a history search skips a segment without events of the requested type, network, or text', async (t) => {
+  it('a history search does not open a file that has no events of the requested type, network, range, or CIDR', async (t) => {
     const place = await Place.make(t);
     const reserved = event({ type: 'reservation_added', network: 'net-b', range: '10.0.0.2-10.0.0.5' });
     const removed = event({ type: 'network_removed', network: 'net-c', cidr: '10.8.0.0/16' });
@@ -150,7 +150,7 @@ describe('history: a search', () => {
     assert.deepEqual(await search('net-c'), []);
   });
 
-  it('a history search reads a segment whose index is missing, corrupt, or of another file', async (t) => {
+  it("a history search still finds a file's events if the file's index is missing, is corrupt, or belongs to another file", async (t) => {
     const place = await written(t);
     const past = await history(place);
     const name = 'history-10.index.json';

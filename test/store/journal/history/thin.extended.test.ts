@@ -120,7 +120,7 @@ async function assertReadsKept(history: History): Promise<void> {
 }
 
 describe('history: thinning', () => {
-  it('dropping repeated host reports from the history keeps every change, and the first and last of equal reports, with their IDs', async (t) => {
+  it('removing duplicate host reports from the history keeps all other events, and the first and last report of each identical series', async (t) => {
     const place = await written(t);
     assert.equal(await thin(place), REPEATS.size);
     await assertReadsKept(historyOf(place.dir));
@@ -175,7 +175,7 @@ describe('history: thinning', () => {
     }
   });
 
-  it('the cleanup of repeated host reports leaves a history file unchanged if the file is damaged or old, or if the cleanup is aborted', async (t) => {
+  it('duplicate host reports are not removed from a history file that is damaged or in an old format, or if the cleanup is aborted', async (t) => {
     const place = await written(t);
     const text = await readFile(place.path(SEGMENT), 'utf8');
     const unchangedBy = async (content: string, work: () => Promise<unknown>) => {

@@ -20,7 +20,7 @@ describe('journal verify and repair: the history', () => {
     await tidied(place);
   });
 
-  it('verify accepts a valid history, and counts its records', async (t) => {
+  it('"ippool journal verify" accepts valid history files, and counts their records', async (t) => {
     const place = await sound(t);
     const { findings, files, records } = await verifyFolder(place.dir, reducersOf());
     assert.deepEqual(findings, []);
@@ -29,19 +29,19 @@ describe('journal verify and repair: the history', () => {
 
   const faults: readonly [string, (place: Place) => Promise<void>, string][] = [
     ['a changed byte', (place) => change(place, 'history-5.jsonl', '"vm7"', '"vm8"'), 'history-5.jsonl'],
-    ['a spoiled header', (place) => spoil(place, 'history-0.jsonl'), 'history-0.jsonl'],
-    ['a cut end', (place) => change(place, 'history-5.jsonl', /.{20}\n$/, ''), 'history-5.jsonl'],
-    ['a segment that is missing', (place) => unlink(place.path('history-5.jsonl')), 'history-10.jsonl'],
-    ['a newest segment that is missing', (place) => unlink(place.path('history-10.jsonl')), 'journal-15.jsonl'],
+    ['a corrupt header', (place) => spoil(place, 'history-0.jsonl'), 'history-0.jsonl'],
+    ['a truncated file', (place) => change(place, 'history-5.jsonl', /.{20}\n$/, ''), 'history-5.jsonl'],
+    ['a missing file', (place) => unlink(place.path('history-5.jsonl')), 'history-10.jsonl'],
+    ['the loss of the newest file', (place) => unlink(place.path('history-10.jsonl')), 'journal-15.jsonl'],
     [
-      'a segment of a later release',
+      'a file from a later release',
       (place) => change(place, 'history-0.jsonl', headOf(), headOf(FORMAT_VERSION + 1)),
       'history-0.jsonl',
     ],
-    ['a segment in the place of another', (place) => swap(place), 'history-5.jsonl'],
+    ['a file in the place of another', (place) => swap(place), 'history-5.jsonl'],
   ];
   for (const [what, spoilIt, file] of faults) {
-    it(`verify notes ${what} in the history, which neither prevents a start nor is repaired`, async (t) => {
+    it(`"ippool journal verify" reports ${what} in the history as a non-fatal problem, and the data folder still opens`, async (t) => {
       const place = await sound(t);
       await spoilIt(place);
       const { findings } = await verifyFolder(place.dir, reducersOf());
@@ -59,7 +59,7 @@ describe('journal verify and repair: the history', () => {
     });
   }
 
-  it('verify notes a valid history segment that comes from another folder', async (t) => {
+  it('"ippool journal verify" detects that a history file was replaced with one from another data folder', async (t) => {
     const place = await sound(t);
     const other = await Place.make(t);
     await other.compact(added, allocated(2, 'other'), ...allocatedAll(3, 5));
