@@ -25,7 +25,7 @@ async function recovered(t: TestContext, ...servers: number[]) {
 }
 
 describe('an agent after a recovery', () => {
-  it('after a recovery, an agent never returns to the former service until an operator reconnects it', async (t) => {
+  it('after a disaster recovery, an agent does not use the old server again until an operator reconnects the agent', async (t) => {
     const { site, settings, startAgent } = await recovered(t, 1, 2);
     const agent = startAgent();
     await agent.networks.list();
@@ -39,7 +39,7 @@ describe('an agent after a recovery', () => {
     await startAgent().networks.list();
   });
 
-  it('an agent follows the service to another machine after an ordinary restore of the recovered service, and after a second recovery', async (t) => {
+  it('an agent finds the service each time it moves to another machine, whether by disaster recovery or by restoring a backup', async (t) => {
     const { site, startAgent } = await recovered(t, 2, 3, 4);
     const agent = startAgent();
     await agent.networks.list();
@@ -53,7 +53,7 @@ describe('an agent after a recovery', () => {
     assert.equal(agent.server, site.url(4));
   });
 
-  it("an agent follows a replaced service's pointer to the recovered service, once the recovered service is ready", async (t) => {
+  it("an agent learns the new server's URL from the server that a disaster recovery replaced, and switches once the new one is ready", async (t) => {
     const { site, settings, startAgent } = await recovered(t, 1);
     await site.start(1);
     await site.stop(2);

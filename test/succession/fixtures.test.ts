@@ -23,7 +23,7 @@ function serviceWithRank(rank: number): Fetch {
 }
 
 describe('the files of version 1', () => {
-  it("a version 1 succession.json yields the service's recovery rank, the service that replaced it, and the URLs to check for a replacement", () => {
+  it('succession.json, which records which server replaced which in a disaster recovery, is still read correctly in format version 1', () => {
     const { ca = '', ...rest } = readSuccession(FOLDER);
     assert.equal(new X509Certificate(ca).ca, true);
     assert.deepEqual(rest, {

@@ -129,7 +129,7 @@ describe('after a recovery', { skip: missingMachine() || missingEtcd() }, () => 
     );
   });
 
-  it('after a recovery on another machine, two returning old nodes give out no address, and the recovered service can become a cluster', async (t) => {
+  it('two old cluster nodes that come back after a disaster recovery on another machine step down, and allocate no address', async (t) => {
     const hosts = await Hosts.make(t);
     const members = HOSTS.map((host) => `${host}:192.0.2.${host}:7380`).join(',');
     const node = (folder: string) => `--cluster --config ${folder}/cluster.json`;

@@ -11,7 +11,7 @@ function dueIn(rounds: SuccessionRounds, ticks: number): number[] {
 
 describe('the rounds in which a service asks for a successor', () => {
   for (const address of ['10.1.0.12', 'fd00::13'])
-    it(`a service often checks whether a recovery has replaced it until the host ${address} makes contact, and then checks less often`, () => {
+    it(`a server polls often for a disaster recovery that may have replaced it, and less often once the host ${address} has contacted it`, () => {
       const rounds = new SuccessionRounds(() => CANDIDATES);
       dueIn(rounds, 1000);
       rounds.hear('10.1.0.1');
@@ -22,7 +22,7 @@ describe('the rounds in which a service asks for a successor', () => {
       assert.deepEqual(dueIn(rounds, 120), [60, 120]);
     });
 
-  it('a service checks less often whether a recovery has replaced it if the site has no other machines', () => {
+  it('a server that knows of no other machines uses the slow interval to check whether a disaster recovery has replaced it', () => {
     assert.deepEqual(dueIn(new SuccessionRounds(() => []), 120), USUAL);
   });
 });

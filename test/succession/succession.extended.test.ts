@@ -53,7 +53,7 @@ function ask(command: string, site: Site, host: number) {
 }
 
 describe('a service that a recovery has replaced', () => {
-  it('a service that a recovery has replaced refuses requests from its start on, even later with the new service off or without TLS', async (t) => {
+  it('a server that was replaced in a disaster recovery refuses requests, even after it restarts while its replacement is down', async (t) => {
     const { site } = await recovered(t);
     await site.start(1);
     const refusal = { code: 'service_replaced', status: 503, details: { successor: site.url(2) } };
@@ -76,7 +76,7 @@ describe('a service that a recovery has replaced', () => {
     assert.deepEqual(contents(), before);
   });
 
-  it('a replaced service that no host contacts keeps working and searching for the recovered service, and steps down when it finds it', async (t) => {
+  it('an old server keeps serving while its replacement from a disaster recovery is unreachable, and steps down once it reaches it', async (t) => {
     const { site } = await recovered(t);
     await site.stop(2);
     const challenges = await serveWithCertificate(t, site, 3);
@@ -116,7 +116,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(challenges.length, 1);
   });
 
-  it("a service does not step down for a supposed replacement that has a certificate but not the CA's key, even if it replays a real proof", async (t) => {
+  it("a server does not step down for an impostor that claims to replace it but lacks the CA's key, even if it replays a real signature", async (t) => {
     const { site } = await recovered(t);
     const fetch = nodeFetch(undefined, { ca: readFileSync(site.caFile) });
     const real = await fetch(`${site.url(2)}/livez`, {
@@ -159,7 +159,7 @@ describe('a service that a recovery has replaced', () => {
     assert.match((await ask('doctor --memory', site, 2)).stdout, /Old service.*has stepped down, but still runs/);
   });
 
-  it("a recovered service warns that the old service may give out addresses if the old one's release cannot step down", async (t) => {
+  it('after a disaster recovery, the new server warns that the old server may allocate addresses if it answers without stepping down', async (t) => {
     const { site } = await recovered(t);
     await serveWithCertificate(t, site, 1);
     await until('it is reported', async () => (await site.client(2).health()).replaced_services);
@@ -182,7 +182,7 @@ describe('a service that a recovery has replaced', () => {
 });
 
 describe('a plain restore', () => {
-  it('unlike a recovery, an ordinary restore makes no other service step down, even if the backup is from a recovered service', async (t) => {
+  it('unlike a disaster recovery, restoring a backup on another machine does not make the original server step down', async (t) => {
     const { site, backup } = await recovered(t);
     await site.report(3, 2);
     await site.restore(await site.backUp(2), 3);
@@ -198,7 +198,7 @@ describe('a plain restore', () => {
     assert.equal(await site.stateOf(1), 'healthy');
   });
 
-  it('a recovered service keeps precedence over the old one after an ordinary restore, even of a backup from before the recovery', async (t) => {
+  it('after a disaster recovery, the new server keeps precedence over the old server even if it is restored from an earlier backup', async (t) => {
     const { site, backup } = await recovered(t);
     await site.stop(2);
     await site.restore(backup, 2);
@@ -222,7 +222,7 @@ describe('several recoveries', () => {
     assert.equal(await site.stateOf(1), site.url(3));
   });
 
-  it('a later recovery can return the service to the first machine', async (t) => {
+  it('a second disaster recovery can move the service back to its original machine', async (t) => {
     const { site } = await recovered(t);
     await site.start(1);
     const backup = await site.backUp(2);
@@ -232,7 +232,7 @@ describe('several recoveries', () => {
     assert.deepEqual([await site.stateOf(1), await site.stateOf(2)], ['healthy', site.url(1)]);
   });
 
-  it('of two recoveries from the same backup, the later one wins', async (t) => {
+  it('if two servers are recovered from the same backup, the one that was recovered first steps down', async (t) => {
     const { site, backup } = await recovered(t);
     await site.stop(2);
     await site.recover(backup, 3, Date.now() + 1);
@@ -259,7 +259,7 @@ describe('ippool reinstate', () => {
     assert.equal((await reinstate(site.dir(4))).code, 2);
   });
 
-  it('after ippool reinstate, the old service waits for its hosts and makes its replacement step down, but yields to a later recovery', async (t) => {
+  it('"ippool reinstate" reactivates a server that a disaster recovery replaced, and makes its replacement step down', async (t) => {
     const site = await Site.make(t);
     await site.client(1).networks.update('default', { unique_mac: true });
     await site.report(2, 1, { bindings: [{ networks: ['default'] }] });
