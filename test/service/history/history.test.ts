@@ -111,14 +111,14 @@ describe('history.tenures of allocations that are older than the history', () =>
     assert.deepEqual(await tenures({ vmId: 'c', at: NOW + 3500 }), [['c', '172.16.0.50', 3, 9]]);
   });
 
-  it('the history shows an allocation whose release was stored by version 1, without a start time', async () => {
+  it('the history shows an allocation whose release record is in the old format (version 1), which has no start time', async () => {
     const { tenures, chronicle } = await start([], ended('a', '172.16.0.9', 5));
     assert.deepEqual(await tenures({ ip: '172.16.0.9', at: NOW }), [['a', '172.16.0.9', -NOW / 1000, 5]]);
     const { event } = await chronicle.endedById(SCOPE, allocationIdOf('172.16.0.9', NOW + 5000));
     assert.equal(event.vm_id, 'a');
   });
 
-  it('the history shows the host name of an ended allocation that was stored by version 1', async () => {
+  it('the history shows the host name of a released allocation whose records are in the old format (version 1)', async () => {
     const { chronicle } = await start(
       [],
       allocated('a', '172.16.0.9', 1, { hostname: 'web' }),
