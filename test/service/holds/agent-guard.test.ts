@@ -72,7 +72,7 @@ async function start(options: AppOptions = {}) {
 }
 
 describe('a lease that an agent serves', () => {
-  it('the address of an expired lease stays blocked until the agent that served it confirms that it is unused', async () => {
+  it('the address of an expired lease is held until the agent that served it confirms that it is unused', async () => {
     const { give, pass, networks, holds, refusal, confirm } = await start();
     await give({ ...PLACED, ttl: 6 });
     await give({ vm_id: 'unserved', ttl: 6 });
@@ -99,7 +99,7 @@ describe('a lease that an agent serves', () => {
     assert.deepEqual(holds(), [[IP, 'web', 'hv1']]);
   });
 
-  it('in a cluster, a VM whose agent-served lease has expired gets the same address again, with the version number (epoch) 0', async (t) => {
+  it('in a cluster, a VM whose agent-served lease has expired gets the same address again, with epoch 0', async (t) => {
     const pool = new AddressSpace();
     const reducers = reducersOf(pool);
     const store = logStore(t, new MemoryEngine(new Shelf()), { node: 'n1', reducers });
@@ -110,7 +110,7 @@ describe('a lease that an agent serves', () => {
     assert.equal(pool.ofVm('web')[0]?.allocation.attributes.epoch, 0);
   });
 
-  it('shortening an agent-served lease blocks its address for other VMs in advance only if the cluster has an older node', async () => {
+  it('shortening a lease that an agent serves puts a hold on the address only if a cluster node runs an older release', async () => {
     for (const [store, expected] of [
       [new MemoryStore(), []],
       [withEarlierNode(), [[IP, 'web', 'hv1']]],
@@ -124,7 +124,7 @@ describe('a lease that an agent serves', () => {
 });
 
 describe('an address that names no host', () => {
-  it("an address allocated without a host stays blocked after its release, until the hosts of the VM's other addresses confirm", async () => {
+  it("a released address with no recorded host is held for the hosts that serve the VM's other addresses", async () => {
     const { give, repeat, release, holds } = await start();
     await give(PLACED);
     await repeat({ ...PLACED, host: 'hv2', migrating: true });
@@ -132,7 +132,7 @@ describe('an address that names no host', () => {
     assert.deepEqual(holds(), [[SECOND, 'web', 'hv1', 'hv2']]);
   });
 
-  it("an address allocated without a host stays blocked after its release, even if the VM's agent-served address was released first", async () => {
+  it("a released address with no recorded host is held for its VM's host, even if the VM's other address was released first", async () => {
     const { give, release, holds } = await start();
     const [placed, hostless] = [await give(PLACED), await give(HOSTLESS)];
     await release(placed);
@@ -143,7 +143,7 @@ describe('an address that names no host', () => {
     ]);
   });
 
-  it("deleting a VM blocks an address that was allocated without a host once, on behalf of all hosts of the VM's other addresses", async () => {
+  it("when a VM is deleted, its address with no recorded host gets a single hold that lists all of the VM's hosts", async () => {
     const { give, remove, holds } = await start();
     await give(PLACED);
     await give(HOSTLESS);
@@ -156,7 +156,7 @@ describe('an address that names no host', () => {
     ]);
   });
 
-  it('an address of an agent-served VM cannot be forced over to another VM, even if the address names no host', async () => {
+  it('an address with no recorded host cannot be reassigned, even with force, while an agent serves its VM', async () => {
     const { give, patch } = await start();
     await give(PLACED);
     const { id } = await give(HOSTLESS);
@@ -164,7 +164,7 @@ describe('an address that names no host', () => {
     assert.equal(body.code, 'address_taken');
   });
 
-  it("a released address that names no host is not blocked merely because an agent serves another tenant's VM with the same ID", async () => {
+  it("a released address is not held just because an agent serves another tenant's VM with the same ID", async () => {
     const { add, give, tokens, release, holds } = await start();
     const { id } = await add('10.8.0.0/24');
     await tokens.setTenant(SCOPE, { name: 'other', vrfs: [], networks: [id] });
@@ -177,10 +177,10 @@ describe('an address that names no host', () => {
   });
 
   for (const [title, first, inFlight] of [
-    ['while its VM gets a host', HOSTLESS, PLACED],
-    ['when it is added while its VM loses the host', PLACED, HOSTLESS],
+    ['if it is released just as the VM is assigned to that host', HOSTLESS, PLACED],
+    ['if it is allocated just as the last address on that host is released', PLACED, HOSTLESS],
   ] as const) {
-    it(`an address that names no host stays blocked for its VM's host ${title}`, async () => {
+    it(`an address with no recorded host is held for its VM's host ${title}`, async () => {
       const { ask, durable, reducers, allocations, network, store } = await startService(LAN.cidr, LAN);
       for (const report of REPORTS) reducers.apply(report);
       const allocate = ({ vm_id, nic, mac, host }: typeof HOSTLESS & { host?: string }) =>
@@ -199,7 +199,7 @@ describe('an address that names no host', () => {
 describe('an address inside the reservation of a user', () => {
   const RANGE = '10.9.0.2-10.9.0.5';
 
-  it("a released address that a guest may still use stays blocked when a user's reservation around it ends", async () => {
+  it("a held address stays held when a user's reservation that contains it expires or is deleted", async () => {
     for (const ttl of [undefined, 6]) {
       const { give, reserve, release, remove, pass, networks, pool, refusal } = await start();
       const id = await reserve({ range: RANGE, vm_id: 'web', nic: 'eth0', ttl });
@@ -232,12 +232,12 @@ describe('an address inside the reservation of a user', () => {
     assert.equal((await give({ vm_id: 'db', ip: SECOND })).ip, SECOND);
   });
 
-  it('a VM gets its released, still blocked address back, even inside a reservation for another VM', async () => {
+  it('a VM gets its held address back, even if the address lies in a range that is reserved for another VM', async () => {
     const { give } = await startInsideOther();
     assert.equal((await give(PLACED)).ip, SECOND);
   });
 
-  it("the address list shows a released, still blocked address separately from the user's reservation around it", async () => {
+  it('the address list shows a held address separately from the reserved range that contains it', async () => {
     const { get } = await startInsideOther();
     type Run = { ip: string; reservation: { vm_id: string; range: string } | null };
     for (const query of ['', '?q=in']) {
@@ -254,7 +254,7 @@ describe('an address inside the reservation of a user', () => {
     }
   });
 
-  it("an export and import keeps both a released, still blocked address and the user's reservation around it", async () => {
+  it('an export and import keeps both a held address and the reserved range that contains it', async () => {
     const { get, holds, post } = await startInsideOther();
     const exported = (await get<{ reservations: object[] }>('/export')).body;
     assert.equal((await post('/import', exported)).status, 200);
@@ -282,14 +282,14 @@ describe('a served address that is cut loose', () => {
     ['left without a MAC', { mac: null }],
     ['given another MAC', { mac: OTHER_MAC }],
   ] as const) {
-    it(`an address that an agent serves stays blocked for its guest when it is ${title}`, async () => {
+    it(`an address that an agent serves is held for the original guest when the allocation is ${title}`, async () => {
       const { give, change, holds } = await start();
       await change(await give(PLACED), body);
       assert.deepEqual(holds(), [[IP, 'web', 'hv1']]);
     });
   }
 
-  it('changing the description of an address that an agent serves does not block the address', async () => {
+  it('changing the description of an address that an agent serves does not put a hold on the address', async () => {
     const { give, change, holds } = await start();
     await change(await give(PLACED), { description: 'front end' });
     await change(await give(HOSTLESS), { description: 'back end' });
@@ -338,7 +338,7 @@ describe('AgentGuard.protects', () => {
     { title: 'an address on a host without an agent', request: { host: 'hv9' }, now: false, besideEarlierNode: false },
   ];
   for (const { title, request, now, besideEarlierNode } of CASES) {
-    it(`AgentGuard.protects correctly predicts whether ${title} will be withheld from other VMs after its release`, async () => {
+    it(`the service correctly predicts whether ${title} will be held after its release`, async () => {
       const store = Object.assign(new MemoryStore(), { sharedFormat: 6 });
       const { give, reserve, protects, release, holds } = await start({ store });
       await give(PLACED);

@@ -58,7 +58,7 @@ describe('a served network that grows', () => {
     await allocate(END);
   });
 
-  it('a pool that covered a whole network still provides addresses after the network is enlarged, while the added range is reserved', async (t) => {
+  it("a pool that spans a whole network still provides addresses while the hosts have yet to apply the network's larger CIDR", async (t) => {
     const { admin, register, resize } = await setUp(t);
     await admin.networks.update('lan', { pools: [{ name: 'all', range: '10.9.0.2-10.9.0.6' }] });
     const hv1 = await register(1);
@@ -73,7 +73,7 @@ describe('a served network that grows', () => {
     assert.deepEqual([(await resize(LARGE)).growth, await reserved()], [undefined, []]);
   });
 
-  it('the range added to an enlarged network stays reserved for offline and new hosts, but not for dead hosts or those that left', async (t) => {
+  it('the range added to an enlarged network stays reserved until each host serves it, leaves the network, or is declared dead', async (t) => {
     const { app, admin, register, reserved } = await setUp(t);
     const [hv1] = [await register(1), await register(2)];
     app.pass(600_000);
@@ -172,7 +172,7 @@ describe('a served network that grows', () => {
     assert.deepEqual(await reserved(), [END, ADDED]);
   });
 
-  it('an agent configured with a smaller CIDR finds a network only if the service or the agent knows that the network was enlarged', async (t) => {
+  it("an agent configured with a network's former, smaller CIDR finds the network only if the enlargement is on record", async (t) => {
     const { register, resize } = await setUp(t);
     await resize(LARGE);
     const [hv1, hv2] = [await register(1, { networks: [SMALL] }), await register(2, { networks: [SMALL] })];
@@ -253,7 +253,7 @@ describe('a served network that grows', () => {
     assert.deepEqual(await target.reserved(), [END]);
   });
 
-  it('after a backup is restored, a running guest can register its IP in the still reserved range of an enlarged network', async (t) => {
+  it('after a backup is restored, a running guest can register an IP in a newly added range that not all hosts serve yet', async (t) => {
     const { register, resize, restore } = await setUp(t);
     const [hv1] = [await register(1), await register(2)];
     await resize(LARGE);

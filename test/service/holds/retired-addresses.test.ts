@@ -88,7 +88,7 @@ describe('a former gateway', () => {
     assert.equal(await allocate('b'), '10.9.0.3');
   });
 
-  it('a former gateway is not recorded as withheld from new VMs while the cluster has an older node', async (t) => {
+  it('changing a gateway does not set the old gateway IP aside while a cluster node runs an older release', async (t) => {
     const { app, allocate, moveGateway } = await setUp(t, {
       store: Object.assign(new MemoryStore(), { sharedFormat: 9 }),
     });
