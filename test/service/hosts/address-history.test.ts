@@ -13,7 +13,7 @@ async function start(t: TestContext) {
 }
 
 describe('whether a VM has kept all its addresses', () => {
-  it("the field kept_all_addresses turns false once a VM's replaced address is freed for other VMs, even if the VM restarts", async (t) => {
+  it('the service stops reporting that a VM has kept all its addresses once one of them has been freed for other VMs', async (t) => {
     const { admin, hv1, hasKeptAll } = await start(t);
     await hv1.declare(1);
     assert.equal((await hv1.get(1)).kept_all_addresses, undefined);

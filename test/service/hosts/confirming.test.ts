@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { startSite } from './site.ts';
 
 describe('a report that confirms a hold', () => {
-  it("an agent that sends a report can ask for only the count of its host's blocked addresses, which the service then does not list", async (t) => {
+  it("the response to an agent's report can give only the number of held addresses instead of listing them", async (t) => {
     const { app, admin, register } = await startSite(t);
     const hv1 = await register(1, {});
     for (const vm of [1, 2, 3]) {

@@ -18,7 +18,7 @@ const staleFor = (epoch: number) => (error: unknown) => {
 };
 
 describe('the epoch of a VM', () => {
-  it("a VM's version number (epoch) rises with each start, new NIC, and move to another host", async (t) => {
+  it("a VM's epoch increases with each start, new NIC, and move to another host", async (t) => {
     const { app, hv1, hv2, epoch } = await start(t);
     assert.deepEqual([epoch, (await hv2.get(1)).epoch], [app.clock.now, 0]);
     const steps = [
@@ -34,7 +34,7 @@ describe('the epoch of a VM', () => {
     );
   });
 
-  it("a VM's start or migration is refused, even with force, if the agent sends an outdated version number (epoch)", async (t) => {
+  it("a VM's start or migration is refused, even with force, if the agent sends an outdated epoch", async (t) => {
     const { hv1, hv2, epoch } = await start(t);
     await assert.rejects(hv2.declare(1, {}, 0), { code: 'host_mismatch' });
     await assert.rejects(hv2.declare(1, { reason: 'migrate' }, 0), staleFor(epoch));
@@ -52,7 +52,7 @@ describe('the epoch of a VM', () => {
     assert.deepEqual(await hv1.get(1), restarted);
   });
 
-  it('an address that an agent releases with a version number (epoch) stays blocked, as the guest may have restarted since', async (t) => {
+  it("if an agent's release request includes the VM's epoch, the address is held until the agent confirms that it is unused", async (t) => {
     const { hv1, hv2, holds, epoch } = await start(t);
     await hv1.release(1, epoch);
     assert.deepEqual(await holds(), ['10.9.0.2 hv1']);
@@ -61,7 +61,7 @@ describe('the epoch of a VM', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('an address that an agent releases without a version number (epoch) is free at once, unless it was already blocked', async (t) => {
+  it("if an agent's release request includes no epoch, the address is freed at once, unless it was already held", async (t) => {
     const { admin, hv1, holds } = await start(t);
     await admin.vms.delete('vm1');
     await hv1.declare(1, { nics: [nicOf(1), nicOf(2)] });
@@ -69,14 +69,14 @@ describe('the epoch of a VM', () => {
     assert.deepEqual(await holds(), ['10.9.0.2 hv1']);
   });
 
-  it("a VM's version number (epoch) stays the same when a user replaces all addresses of the VM", async (t) => {
+  it("a VM's epoch stays the same when a user replaces all addresses of the VM", async (t) => {
     const { admin, hv1, epoch } = await start(t);
     await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24' });
     await admin.vms.set('vm1', { nics: [{ name: 'eth0', networks: ['other'] }] });
     assert.equal((await hv1.get(1)).epoch, epoch);
   });
 
-  it('an agent can register a running VM again with its blocked address, but not with an older version number (epoch)', async (t) => {
+  it('an agent can register a running VM again with its held address, but a later request with an older epoch is refused', async (t) => {
     const { hv1, epoch } = await start(t);
     const recovery = { reason: 'recover' as const, nics: [{ ...nicOf(1), ips: ['10.9.0.2'] }] };
     await hv1.release(1, epoch, macOf(1));
@@ -88,7 +88,7 @@ describe('the epoch of a VM', () => {
 });
 
 describe('the claim of a running guest', () => {
-  it("a host's report that another host's VM already runs there is refused if it is outdated, invalid, or for a deleted VM", async (t) => {
+  it("a host's claim to be running another host's VM is refused if the claim is outdated or invalid, or the VM is deleted", async (t) => {
     const { app, admin, register } = await startSite(t);
     const [hv1, hv2] = [await register(1), await register(2)];
     const { epoch } = await hv1.declare(1);

@@ -88,7 +88,7 @@ describe('an agent that connects again', () => {
     });
   });
 
-  it('a reconnecting agent is sent the changed DNS names even if a restored service has stored equally many changes', async (t) => {
+  it('an agent that reconnects to a restored service gets the changed DNS names, even if the event position is the same as before', async (t) => {
     const [before, restored] = [await start(t), await start(t)];
     await before.declare('lost', 200);
     await restored.declare('new', 200);
@@ -105,7 +105,7 @@ describe('an agent that connects again', () => {
 });
 
 describe('the feeds of hosts', () => {
-  it('the update streams to agents share the messages with DNS names, but describe a VM only to its own host', async (t) => {
+  it("all agents receive the same DNS name updates, but only a VM's own host receives the VM's details", async (t) => {
     const { follow, declare } = await start(t);
     const [one, two] = [await follow('hv1'), await follow('hv2')];
     assert.equal(one.first.filter((message) => message.names.length > 0 && two.first.includes(message)).length, 3);

@@ -12,7 +12,7 @@ async function start(t: TestContext) {
 }
 
 describe('a held address', () => {
-  it('a deleted VM that still runs gets each blocked address back on the NIC with the same MAC, in any order of the NICs', async (t) => {
+  it('when the guest of a deleted VM migrates, each NIC gets its held address back by MAC, whatever the order of the NICs', async (t) => {
     const { admin, hv2 } = await start(t);
     await admin.vms.delete('vm1');
     const { dhcp } = await hv2.declare(1, { reason: 'migrate', nics: [nicOf(3), nicOf(2), nicOf(1)] });
@@ -20,14 +20,14 @@ describe('a held address', () => {
     assert.deepEqual(ips, ['10.9.0.2', '10.9.0.3', '10.9.0.4']);
   });
 
-  it('the blocked address of a deleted VM that still runs does not go to a NIC that is plugged in later', async (t) => {
+  it('a NIC that is hot-plugged into the guest of a deleted VM does not get the held address of another NIC', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.vms.delete('vm1');
     const { dhcp } = await hv1.declare(1, { reason: 'attach', nics: [nicOf(3)] });
     assert.deepEqual([dhcp[0]?.nic, dhcp[0]?.ip], ['eth2', '10.9.0.4']);
   });
 
-  it('a deleted VM that gets its blocked addresses back one by one keeps the order of its NICs', async (t) => {
+  it('a deleted VM keeps its original NIC order when its NICs are registered again in a different order', async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.declare(1, { nics: [1, 2, 3].map((number) => nicOf(number)) });
     await admin.vms.delete('vm1');
@@ -40,13 +40,13 @@ describe('a held address', () => {
 });
 
 describe('a hold that its host lets go', () => {
-  it("a released address is unblocked when the VM's host confirms that the guest no longer uses it", async (t) => {
+  it("a held address is freed when the VM's host confirms that the guest no longer uses it", async (t) => {
     const { hv1, holds } = await start(t);
     await hv1.confirm(1);
     assert.deepEqual(await holds(), []);
   });
 
-  it('after a VM migrates, its released address stays blocked until the new host also confirms that it is unused', async (t) => {
+  it('after a VM migrates, its released address stays held until the new host also confirms that it is unused', async (t) => {
     const { hv1, hv2, holds } = await start(t);
     await hv2.declare(1, { reason: 'migrate' });
     await hv2.update(1, { migration: 'completed' });
@@ -58,7 +58,7 @@ describe('a hold that its host lets go', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it("a migrating VM's released address stays blocked for the target host, and for the source again if the migration fails", async (t) => {
+  it("the hold on a VM's released address moves to the target host of a migration, and back to the source if it is aborted", async (t) => {
     const { hv1, hv2, holds } = await start(t);
     await hv2.declare(1, { reason: 'migrate' });
     await hv1.confirm(1);
@@ -71,7 +71,7 @@ describe('a hold that its host lets go', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it("a migrating VM's released addresses stay blocked for the target host, even if a user recreates the VM on the source", async (t) => {
+  it("a migrating VM's released addresses stay held for the target host, even if a user recreates the VM on the source host", async (t) => {
     const { admin, hv1, hv2, holds } = await start(t);
     await hv2.declare(1, { reason: 'migrate' });
     await admin.vms.delete('vm1');
@@ -86,7 +86,7 @@ describe('a hold that its host lets go', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('a released address stays blocked for the new host when a deleted VM that still runs migrates there', async (t) => {
+  it("the hold on a deleted VM's address moves to the new host when the still running guest migrates", async (t) => {
     const { admin, hv1, hv2, holds } = await start(t);
     await admin.vms.delete('vm1');
     await hv2.declare(1, { reason: 'migrate' });
@@ -94,14 +94,14 @@ describe('a hold that its host lets go', () => {
     assert.deepEqual(await holds(), ['10.9.0.3 hv2']);
   });
 
-  it("a released address stays blocked for the VM's new host when the former host is declared dead", async (t) => {
+  it("the hold on a released address moves to the VM's new host when the former host is declared dead", async (t) => {
     const { admin, hv2, holds } = await start(t);
     await hv2.declare(1, { force: true });
     await admin.hosts.declareDead('hv1', { force: true });
     assert.deepEqual(await holds(), ['10.9.0.3 hv2']);
   });
 
-  it("a released address is not kept blocked for a VM's new host whose agent is too old or does not serve the network", async (t) => {
+  it("the hold on a released address does not move to a VM's new host whose agent is too old or does not serve the network", async (t) => {
     for (const options of [{}, { identity: machineOf(3), networks: ['other'] }]) {
       const { admin, register, hv1, holds } = await start(t);
       await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
@@ -120,7 +120,7 @@ describe('a hold that its host lets go', () => {
       return site;
     }
 
-    it("a deleted VM's address stays blocked until a second host that may run the guest also confirms that it is unused", async (t) => {
+    it("a deleted VM's address stays held until both hosts that may run the guest confirm that it is unused", async (t) => {
       const { hv1, hv2, holds } = await deleted(t);
       await hv1.confirm(1);
       assert.deepEqual(await holds(), ['10.9.0.2 hv2', '10.9.0.3 hv2']);
@@ -128,14 +128,14 @@ describe('a hold that its host lets go', () => {
       assert.deepEqual(await holds(), []);
     });
 
-    it("a deleted VM's address is not kept blocked for a second host that has only a saved state of the guest", async (t) => {
+    it("the hold on a deleted VM's address does not move to a second host that has only a saved state of the guest", async (t) => {
       const { hv1, hv2, holds } = await deleted(t);
       await hv2.report({ kept: (await hv2.held(1)).map((id) => ({ id, by: 'saved' })) });
       await hv1.confirm(1);
       assert.deepEqual(await holds(), ['10.9.0.2 hv2']);
     });
 
-    it("a deleted VM's address is unblocked once both hosts confirm that it is unused, although the guest still uses another one", async (t) => {
+    it("a deleted VM's held address is freed once both hosts confirm that it is unused, even if the guest still uses another address", async (t) => {
       const { hv1, hv2, holds } = await deleted(t);
       for (const agent of [hv1, hv2]) {
         const { held } = await agent.get(1);
@@ -149,7 +149,7 @@ describe('a hold that its host lets go', () => {
     });
   });
 
-  it("an agent's update stream reports the released addresses that are newly blocked for its host", async (t) => {
+  it('an agent is notified when the hold on a released address moves to its host', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv2.declare(1, { force: true });
     await admin.vms.delete('vm1');
@@ -170,10 +170,10 @@ describe('a hold that its host lets go', () => {
 
 describe('an address that a user returns to a VM during its migration', () => {
   for (const [name, placement] of [
-    ['its host has died', { host: 'hv1' }],
-    ['it names no host', {}],
+    ['the source host has died', { host: 'hv1' }],
+    ['the allocation has no recorded host', {}],
   ] as const) {
-    it(`an address given to a migrating VM stays blocked for the target host after its release, although ${name}`, async (t) => {
+    it(`an address given to a migrating VM is held for the target host after its release, even if ${name}`, async (t) => {
       const { admin, hv1, hv2, holds } = await start(t);
       await hv2.declare(1, { reason: 'migrate' });
       await admin.vms.delete('vm1');

@@ -32,7 +32,7 @@ async function start(t: TestContext) {
 }
 
 describe('hosts', () => {
-  it('a VM that a host starts gets the address that the network assigns to its MAC, and its NIC stays the primary NIC', async (t) => {
+  it('a VM that an agent starts gets the address that fixed_macs assigns to its MAC, and a restart keeps its primary NIC', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.networks.update('lan', { fixed_macs: { '10.9.0.3': macOf(3) } });
     assert.deepEqual([await hv1.declare(2), await hv1.declare(3)], ['10.9.0.4', '10.9.0.3']);
@@ -41,7 +41,7 @@ describe('hosts', () => {
     assert.equal((await hv1.hosts.getVm('hv1', 'vm3')).vm.nics[0]?.primary, true);
   });
 
-  it('a released address is withheld until each host that served it has confirmed (rule 1)', async (t) => {
+  it('a released address is held until every host that served it has confirmed that it is unused', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv2.declare(1, { reason: 'migrate' });
     const id = (await admin.vms.get('vm1')).nics[0]?.addresses[0]?.allocation_id ?? '';
@@ -69,7 +69,7 @@ describe('hosts', () => {
     await admin.networks.unreserve('lan', id);
   });
 
-  it("a user's reservation cannot pose as the block on a released address that a guest may still use", async (t) => {
+  it('a user cannot forge a hold on an address by creating a reservation that looks like one', async (t) => {
     const { admin } = await start(t);
     await admin.vms.delete('vm1');
     const [hold] = await admin.networks.reservations('lan');
@@ -80,7 +80,7 @@ describe('hosts', () => {
     await assert.rejects(admin.networks.reserve('lan', withField), { details: { field: 'held_for' } });
   });
 
-  it('the block on a released address stores its hosts both in a field and in the reason text that earlier releases read', async (t) => {
+  it("the hosts of a held address are stored both in a field and, for older releases, in the reservation's reason text", async (t) => {
     const { app, admin, hv2 } = await start(t);
     await hv2.declare(1, { reason: 'migrate' });
     await admin.vms.delete('vm1');
@@ -91,7 +91,7 @@ describe('hosts', () => {
     assert.deepEqual([shown?.held_for, shown?.reason], [undefined, reason]);
   });
 
-  it('released addresses that guests may still use stay blocked when an export is imported into a new service', async (t) => {
+  it('held addresses stay held when an export is imported into a new service', async (t) => {
     const { admin } = await start(t);
     await admin.vms.delete('vm1');
     const exported = JSON.parse(await text(admin.export()));
@@ -121,7 +121,7 @@ describe('hosts', () => {
     assert.equal((await hv1.held('vm1')).length, 1);
   });
 
-  it('a dry run is refused like the real request if an agent serves the address, or if hosts must first report after a restore', async (t) => {
+  it('a dry run also refuses to reassign an address that an agent serves, or to allocate before all hosts report after a restore', async (t) => {
     const { app, admin } = await start(t);
     const id = (await admin.vms.get('vm1')).nics[0]?.addresses[0]?.allocation_id ?? '';
     const handOver = { vm_id: 'other', mac: macOf(7), force: true };
@@ -137,7 +137,7 @@ describe('hosts', () => {
     await assert.rejects(admin.import(exported, { dryRun: true }), { code: 'agents_pending' });
   });
 
-  it("only a VM's current host can release its addresses, and a migration's target cannot do so yet (rule 2)", async (t) => {
+  it("only a VM's current host can release its addresses, not the target host of an unfinished migration", async (t) => {
     const { admin, hv1, hv2, placeOf } = await start(t);
     await hv2.hosts.releaseVm('hv2', 'vm1');
     await hv2.declare(1, { reason: 'migrate' });
@@ -151,7 +151,7 @@ describe('hosts', () => {
     assert.equal(await hv1.declare(2), '10.9.0.2', 'a host that has stopped serving an address needs no hold');
   });
 
-  it("a host's report of a VM adds NICs by their MACs, and releases no NIC that the report omits (rule 4)", async (t) => {
+  it('when an agent registers a VM, NICs are matched by MAC, and NICs that the request omits are not released', async (t) => {
     const { admin, hv1 } = await start(t);
     const nics = (number: number) => [{ mac: macOf(number), networks: ['lan'] }];
     await hv1.declare(1, { reason: 'attach', nics: nics(2) });
@@ -161,7 +161,7 @@ describe('hosts', () => {
     assert.deepEqual(named, [`eth0 ${macOf(3)}`, `eth1 ${macOf(2)}`]);
   });
 
-  it('hosts serve only networks with unique_mac, which then cannot be turned off (rule 5)', async (t) => {
+  it('agents serve only networks that require unique MACs, and that setting cannot be turned off while a network is served', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await assert.rejects(hv2.declare(2, { nics: [{ mac: macOf(1), networks: ['lan'] }] }), { code: 'mac_taken' });
     await assert.rejects(admin.networks.update('lan', { unique_mac: false }), { code: 'network_in_use' });
@@ -172,7 +172,7 @@ describe('hosts', () => {
     assert.match(problems.join(), /--unique-mac/);
   });
 
-  it("a host's token acts only for that host, and can take over only an agent-managed VM whose MAC it knows (rule 9)", async (t) => {
+  it('a host token cannot act for another host, and can take over a VM only if an agent manages the VM and the MAC matches', async (t) => {
     const { admin, hv2, placeOf } = await start(t);
     await assert.rejects(hv2.hosts.releaseVm('hv1', 'vm1'), { code: 'forbidden' });
     await assert.rejects(hv2.hosts.declareDead('hv2', { force: true }), { code: 'forbidden' });
@@ -186,7 +186,7 @@ describe('hosts', () => {
     assert.equal((await admin.hosts.get('hv1')).held_addresses, 1);
   });
 
-  it("an agent's update stream has the details of its own VMs, but only the DNS names and IPs of other VMs (rule 9)", async (t) => {
+  it("an agent receives the details of its own host's VMs, but only the DNS names and IPs of other VMs", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv2.declare(2);
     const seen: string[] = [];

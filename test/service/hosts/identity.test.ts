@@ -51,7 +51,7 @@ describe('the identity of a host', () => {
     assert.deepEqual([await storedAt(30_000), await storedAt(30_000)], [first, first + 60_000]);
   });
 
-  it('a host keeps its first machine fingerprints when a NIC is added, or a request has none', async (t) => {
+  it('a host keeps the hardware identifiers that it first registered, even if later reports add a MAC or omit the identifiers', async (t) => {
     const { admin, agentOf, clone } = await start(t);
     const withMarks = (...machine: string[]) => agentOf('hv1', { identity: { version: '2.1.0', machine } });
     assert.equal((await (await withMarks(...machineOf(1).machine, 'mac:22222222')).report()).agent_version, '2.1.0');
@@ -82,7 +82,7 @@ describe('the identity of a host', () => {
     await assert.rejects(hv1.report(), CONFLICT);
   });
 
-  it('a host that was declared dead is not revived by a delayed report, only by a report that its agent sends again', async (t) => {
+  it('a host that was declared dead comes back online with a fresh report from its agent, but not with a delayed one', async (t) => {
     const { admin, url, hv1 } = await start(t);
     await admin.hosts.declareDead('hv1', { force: true });
     const late = await fetch(`${url}/api/v1/hosts/hv1`, {

@@ -33,7 +33,7 @@ async function start(t: TestContext, { id = 'vm1' } = {}) {
 
 describe('a hold whose MAC another domain has', () => {
   for (const host of ['hv1', 'hv2'] as const) {
-    it(`a released address stays blocked while another libvirt domain on ${host} has the same MAC`, async (t) => {
+    it(`a released address stays held while another libvirt domain on ${host} has the former owner's MAC`, async (t) => {
       const { admin, boot, confirm, ownerOn } = await start(t);
       const allocate = () => admin.allocations.create({ network: 'lan', vm_id: 'other', ip: IP });
       await boot(host);
@@ -44,7 +44,7 @@ describe('a hold whose MAC another domain has', () => {
       await allocate();
     });
 
-    it(`when a host dies, its released address stays blocked for a libvirt domain with the same MAC on ${host} only if that host lives`, async (t) => {
+    it(`when hv1 is declared dead, its hold on an address passes to a guest with the same MAC only on a live host: guest on ${host}`, async (t) => {
       const { admin, boot, holds } = await start(t);
       await boot(host);
       await admin.hosts.declareDead('hv1', { force: true });
@@ -52,7 +52,7 @@ describe('a hold whose MAC another domain has', () => {
     });
   }
 
-  it("a released address stays blocked for a deleted VM with the same MAC until that VM's host confirms that it is unused", async (t) => {
+  it('the hold on an address passes to another VM with the same MAC, even a deleted VM whose guest may still be running', async (t) => {
     const { admin, boot, enter, confirm, ownerOn, holds } = await start(t, { id: uuidOf(2) });
     await boot('hv2');
     await admin.vms.delete(DOMAIN);
@@ -67,7 +67,7 @@ describe('a hold whose MAC another domain has', () => {
     [{}, DOMAIN],
     [{ unserved: [] }, undefined],
   ] as const) {
-    it(`the block on a released address ${owner ? 'passes' : 'does not pass'} to an unserved NIC with the same MAC after the host reports ${JSON.stringify(later)}`, async (t) => {
+    it(`the hold on an address ${owner ? 'passes' : 'does not pass'} to an unmanaged NIC with the same MAC if the host's next report is ${JSON.stringify(later)}`, async (t) => {
       const { hv2, confirm, ownerOn } = await start(t);
       await hv2.report(UNSERVED);
       await hv2.report(later);
@@ -76,7 +76,7 @@ describe('a hold whose MAC another domain has', () => {
     });
   }
 
-  it('the block on a released address remembers every MAC that had the address, also in a snapshot', async (t) => {
+  it('the stored hold on a released address lists every MAC that has had the address', async (t) => {
     const { app, admin, boot, enter, confirm, ownerOn } = await start(t);
     await enter('vm1', IP, 'hv1', 2);
     await admin.vms.delete('vm1');
@@ -87,7 +87,7 @@ describe('a hold whose MAC another domain has', () => {
     assert.equal(await ownerOn('hv2'), DOMAIN);
   });
 
-  it('after a backup restore, an address that a host reports as possibly in use stays blocked while another libvirt domain has the same MAC', async (t) => {
+  it('an address that a host asks to hold after a backup restore stays held while another libvirt domain has the same MAC', async (t) => {
     const { hv1, boot, confirm, restore, ownerOn } = await start(t);
     await confirm('hv1');
     await boot('hv2');
@@ -97,7 +97,7 @@ describe('a hold whose MAC another domain has', () => {
     assert.equal(await ownerOn('hv2'), DOMAIN);
   });
 
-  it('a released address is unblocked once its VM has it again, even though another libvirt domain has the same MAC', async (t) => {
+  it('the hold on an address can end once the original VM has the address again, even if another libvirt domain has the same MAC', async (t) => {
     const { hv2, enter, confirm, holds } = await start(t);
     await hv2.report(UNSERVED);
     await enter('vm1', IP, 'hv1');
@@ -105,7 +105,7 @@ describe('a hold whose MAC another domain has', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('an operator can give a blocked address to the libvirt domain that has the MAC of the former owner', async (t) => {
+  it("an operator can give a held address to a libvirt domain that has the former owner's MAC", async (t) => {
     const { admin, boot, confirm } = await start(t);
     await boot('hv2');
     await confirm('hv1');
@@ -116,7 +116,7 @@ describe('a hold whose MAC another domain has', () => {
     assert.equal(nics[0]?.addresses[0]?.ip, IP);
   });
 
-  it('a released address is not kept blocked for a NIC with the same MAC on another bridge', async (t) => {
+  it('the hold on an address does not pass to a NIC with the same MAC on another bridge', async (t) => {
     const { admin, hv2, confirm, holds } = await start(t);
     await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
     await hv2.report({ ...UNSERVED, bindings: [{ networks: ['other'] }, { networks: ['lan'] }] });
@@ -133,7 +133,7 @@ describe('a hold whose MAC another domain has', () => {
     await boot('hv2', 2);
   });
 
-  it('a released address is not kept blocked for a VM that has no libvirt domain, or for a domain with another MAC', async (t) => {
+  it('the hold on an address does not pass to a VM without a libvirt domain, or to a domain with a different MAC', async (t) => {
     const { boot, enter, confirm, holds } = await start(t);
     await enter('web1', '10.9.0.5', 'hv2');
     await boot('hv2', 2);

@@ -14,7 +14,7 @@ async function start(t: TestContext) {
 }
 
 describe('what a host keeps', () => {
-  it("a host's details show why each released address is still blocked and which VMs are missing, as of the agent's last report", async (t) => {
+  it("a host's details show why each address is still held and which VMs are missing, as of the agent's last report", async (t) => {
     const { admin, hv1, id } = await start(t);
     const shown = async () => {
       const { holds, missing_vms } = await admin.hosts.get('hv1');
@@ -28,7 +28,7 @@ describe('what a host keeps', () => {
     assert.deepEqual(await shown(), [[hold], []]);
   });
 
-  it('a host can report 1,000 blocked addresses and 1,000 missing VMs at once, all with long texts', async (t) => {
+  it('a host can report 1,000 held addresses and 1,000 missing VMs at once, each with a long explanation', async (t) => {
     const { hv1 } = await start(t);
     const numbers = Array.from({ length: 1000 }, (_, index) => index);
     const kept = numbers.map((number) => ({ id: `res_${number}`, by: 'snapshot' as const, name: 'n'.repeat(100) }));
@@ -37,7 +37,7 @@ describe('what a host keeps', () => {
   });
 
   for (const dormant of ['saved', 'snapshot'] as const) {
-    it(`a deleted VM whose address is still blocked can start on another host only if its old host gives the reason "${dormant}"`, async (t) => {
+    it(`a deleted VM with a held address can start on another host once its old host reports the guest as inactive ("${dormant}")`, async (t) => {
       const { hv1, hv2, id } = await start(t);
       for (const by of [undefined, 'running', 'migration', 'unchecked'] satisfies (KeptBy | undefined)[]) {
         await hv1.report({ kept: by ? [{ id, by }] : [] });

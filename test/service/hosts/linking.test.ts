@@ -18,7 +18,7 @@ describe('a VM that a user has entered', () => {
     ['migrate', {}],
     ['link', { host: 'hv1' }],
   ] as const) {
-    it(`a user-entered VM is linked to the libvirt domain with its MAC on "${reason}", and keeps its address, NIC, name, and labels`, async (t) => {
+    it(`an agent's "${reason}" request links a user-entered VM to the libvirt domain with the same MAC, and keeps the VM's address`, async (t) => {
       const { admin, hv1, list, holds } = await start(t, [{ ...ROW, ...more }]);
       const [before] = await list();
       const { vm, dhcp } = await hv1.start({ reason }, UUID.toUpperCase());
@@ -73,7 +73,7 @@ describe('a VM that a user has entered', () => {
     }
   });
 
-  it("a floating address belongs to a VM's libvirt domain only until the address moves to another VM", async (t) => {
+  it("a floating address is no longer listed under a VM's libvirt UUID after the address moves to another VM", async (t) => {
     const { admin, hv1, list } = await start(t);
     await hv1.start();
     const floating = { network: 'dmz', ip: '10.8.0.9', nic: 'vip', floating: true };
@@ -109,7 +109,7 @@ describe('a VM that a user has entered', () => {
     assert.deepEqual([await missing(UUID), await missing('web1'), await missing(OTHER)], [0, 0, 1]);
   });
 
-  it('when a user deletes a VM that is linked to a libvirt domain, its address stays blocked for that domain', async (t) => {
+  it("when a user deletes a VM that is linked to a libvirt domain, the VM's address is held for that domain", async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.start();
     await admin.vms.delete('web1');
@@ -119,7 +119,7 @@ describe('a VM that a user has entered', () => {
     });
   });
 
-  it("a host's token cannot release a user-entered VM that is linked to a libvirt domain, or report it under the user's VM ID", async (t) => {
+  it('a host token cannot delete a linked, user-entered VM, or register a guest under the ID that the user chose', async (t) => {
     const { hv1 } = await start(t);
     await hv1.start();
     await assert.rejects(hv1.client.vms.delete(UUID), { code: 'forbidden' });
@@ -165,7 +165,7 @@ describe('a VM that a user has entered', () => {
 });
 
 describe("a VM that a host's token has declared under a name", () => {
-  it("a VM that a host's token declared through the general API can migrate although it has no version number (epoch)", async (t) => {
+  it('a VM that was declared with a host token, but not by an agent, can migrate to another host', async (t) => {
     const { hv1, hv2 } = await start(t, []);
     await hv1.client.vms.set('web1', { nics: [{ name: 'eth0', ...nicOf(1), ips: [IP] }] });
     assert.deepEqual(ipsOf(await hv2.start({ reason: 'migrate' }, 'web1')), [IP]);
@@ -187,7 +187,7 @@ describe('an address that has lost its host', () => {
 });
 
 describe('deleting a linked domain', () => {
-  it("deleting the libvirt domain of a user-entered VM releases only the agent's allocations, and flags the rest as possible leaks", async (t) => {
+  it('deleting a libvirt domain releases the IPs that its agent allocated, and marks user-entered IPs as leak suspects', async (t) => {
     const { admin, hv1, list } = await start(t);
     assert.equal((await hv1.start({ nics: [nicOf(1), nicOf(2)] })).dhcp.length, 2);
     assert.equal((await admin.vms.get('web1')).nics.length, 2);
@@ -199,7 +199,7 @@ describe('deleting a linked domain', () => {
     assert.equal((await list({ missing: true })).length, 1);
   });
 
-  it('deleting a libvirt domain keeps an address of that VM if a user has also imported it, unless the imported row came from an export', async (t) => {
+  it("an agent-allocated address survives its libvirt domain's deletion if a user imported it by hand, but not from an export", async (t) => {
     const { hv1, enter, list } = await start(t);
     await hv1.start({ nics: [nicOf(1), nicOf(2), nicOf(3)] });
     const all = await list();
@@ -260,9 +260,13 @@ describe('a domain is not linked', () => {
     ['to a VM of another host', [{ ...ROW, host: 'hv2' }], /web1 .* on host hv2/],
     ['to two VMs', [ROW, { vm_id: 'db', ip: '10.9.0.6', mac: macOf(2) }], /web1 .* db /],
     ['by a floating address', [{ ...ROW, nic: 'vip', floating: true }], /mac/i],
-    ['to a VM that is on a host under a UUID', [{ ...ROW, vm_id: OTHER, host: 'hv1' }], /www .* on host hv1/],
+    [
+      'to a VM that is already on a host under another UUID',
+      [{ ...ROW, vm_id: OTHER, host: 'hv1' }],
+      /www .* on host hv1/,
+    ],
   ] as const) {
-    it(`a libvirt domain is not linked to a user-entered VM ${when}, even by force`, async (t) => {
+    it(`a libvirt domain is not linked ${when}, even by force`, async (t) => {
       const { hv1, list } = await start(t, [...rows]);
       const before = await list();
       await assert.rejects(hv1.start({ nics: [nicOf(1), nicOf(2)], force: true }), { ...REFUSED, message });
@@ -294,7 +298,7 @@ describe('a domain is not linked', () => {
     assert.deepEqual(ipsOf(await hv2.start()), [IP]);
   });
 
-  it('a new libvirt domain cannot take over a running VM from a dead host by using the MAC of a NIC that the VM has lost', async (t) => {
+  it("a new libvirt domain cannot take over a running VM by using the MAC of a removed NIC, even if the VM's former host is dead", async (t) => {
     const { admin, hv1, hv2 } = await start(t, [ROW, { ...ROW, nic: 'eth1', ip: '10.9.0.6', mac: macOf(2) }]);
     const nics = [nicOf(1), nicOf(2)];
     await hv1.start({ nics });
@@ -317,7 +321,7 @@ describe('a domain is not linked', () => {
   });
 
   for (const former of ['web1', UUID]) {
-    it(`a libvirt domain that once had the VM ID ${former} cannot take over a new VM that has been given its former MAC`, async (t) => {
+    it(`the libvirt domain of the deleted VM ${former} cannot take over a new VM that has been given the same MAC`, async (t) => {
       const { admin, hv1, hv2 } = await start(t, []);
       const declare = async (id: string) =>
         (await admin.vms.set(id, { nics: [{ name: 'eth0', networks: ['lan'], mac: 'auto' }] })).nics[0].mac;

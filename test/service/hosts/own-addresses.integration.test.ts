@@ -175,7 +175,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await other.reserved(), ['10.9.0.2-10.9.0.3', '10.9.0.5']);
   });
 
-  it('an address that a host stops reporting as its own stays reserved for a while, or indefinitely if the host reports no other', async (t) => {
+  it("the reservation of a host's former address starts to expire only if the host still reports some other address", async (t) => {
     const { hv1, reserved } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2', '10.9.0.3'] });
     await hv1.report();
@@ -253,7 +253,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.3']);
   });
 
-  it('after a backup is restored, a network edit reserves only those addresses of a host that the edit makes available to VMs', async (t) => {
+  it("removing an exclusion that covers a host's own address reserves only that address while a backup restore is unfinished", async (t) => {
     const { admin, hv1, restore, reserved } = await setUp(t);
     await admin.networks.update('lan', { excluded: ['10.9.0.4'] });
     restore();

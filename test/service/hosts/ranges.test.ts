@@ -100,7 +100,7 @@ describe('an address outside the ranges', () => {
     await set('hv1', 22);
   });
 
-  it("an import may list a hypervisor's out-of-range address under another name", async (t) => {
+  it("an import skips and reports a row without a VM ID whose address is a hypervisor's own, outside the allocation ranges", async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.report({ addresses: [ip(22)] });
     const allocations = [22, 23].map((number) => ({ ip: ip(number), hostname: `server${number}` }));
@@ -185,7 +185,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
       assert.equal((await admin.networks.stats('office')).allocated_outside_ranges, undefined);
     });
 
-    it("outside a network's allocation ranges, the hosts' packet filters guard only recorded addresses, and learn which are idle", async (t) => {
+    it("outside a network's allocation ranges, hosts are told to protect an address from spoofing only while it is in use", async (t) => {
       const { admin, hv1, hv2, adopt } = await start(t, shape);
       const seenBy = async () => {
         const { ranges, guarded, idle } = await hv2.served();
@@ -240,7 +240,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
 }
 
 describe('a network with pools existing-N', () => {
-  it('a network with pools named existing-N for pre-existing VMs still allocates from those pools by pool name or address', async (t) => {
+  it('a legacy pool for adopted VMs (existing-N) still provides addresses to requests that name the pool or an address', async (t) => {
     const { admin, hv1, allocate } = await start(t, SHAPES['pools existing-N']);
     await hv1.report({ addresses: [ip(3)] });
     await admin.networks.reserve('office', { range: ip(60), vm_id: 'planned', reason: 'planned' });
@@ -253,7 +253,7 @@ describe('a network with pools existing-N', () => {
     assert.deepEqual([await allocate('named', { ip: ip(50) }), await allocate('planned')], [ip(50), ip(60)]);
   });
 
-  it('a network with pools named existing-N for pre-existing VMs can be converted to allocation ranges', async (t) => {
+  it('a network with legacy pools for adopted VMs (existing-N) can replace those pools with allocation ranges', async (t) => {
     const { admin, adopt, allocate } = await start(t, SHAPES['pools existing-N']);
     await adopt();
     await admin.networks.update('office', { ranges: [RANGE] });
@@ -276,7 +276,7 @@ describe('beside a router that serves DHCP', () => {
     assert.deepEqual(await drift(), [`mac_mismatch ${ip(37)}`]);
   });
 
-  it("on a LAN with a router's DHCP, a host that filters packets must reload its state when a stopped guest starts on another host", async (t) => {
+  it("on a LAN shared with a router's DHCP, an agent that filters packets must resync when an adopted guest boots on another host", async (t) => {
     const { hv1, hv2, adopt } = await start(t);
     await adopt();
     await hv2.served({ settings });

@@ -46,7 +46,7 @@ for (const networks of [['lan'], ['lan', 'theirs']]) {
       assert.deepEqual(await b.vms.get('vm1'), theirs);
     });
 
-    it("starting another tenant's VM with the same ID changes neither a VM's version number (epoch) nor when its address is freed", async (t) => {
+    it("starting another tenant's VM with the same ID neither changes a VM's epoch nor prolongs the hold on its address", async (t) => {
       const { app, a, register, hv1, holds } = await start(t, networks);
       const { epoch } = await hv1.declare(1);
       app.pass(1000);
@@ -69,7 +69,7 @@ describe('a host that serves two tenants', () => {
     await assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' });
   });
 
-  it('a host that serves two tenants also serves a VM that was declared through the API and has no version number (epoch)', async (t) => {
+  it('a host that serves two tenants also serves a VM that a user declared and that has never started', async (t) => {
     const { a, hv1 } = await start(t, ['lan', 'theirs']);
     await a.vms.set('vm1', { host: 'hv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     assert.equal((await hv1.get(1)).dhcp[0]?.ip, '10.9.0.2');

@@ -11,7 +11,7 @@ describe('a domain that has had another VM ID', () => {
   for (const mac of [macOf(1), DERIVED]) {
     const nics = [{ mac, networks: ['lan'] }];
 
-    it(`a restored VM is linked to its libvirt domain again although the domain has meanwhile run under its UUID, with the MAC ${mac}`, async (t) => {
+    it(`a deleted and restored VM is linked to its libvirt domain again, even if the domain ran unlinked in between (MAC ${mac})`, async (t) => {
       const { admin, hv1 } = await start(t, [{ ...ROW, mac }]);
       for (const id of ['web1', UUID]) {
         await hv1.start({ nics });
@@ -38,7 +38,7 @@ describe('a domain that has had another VM ID', () => {
     assert.deepEqual(ipsOf(await boot()), [IP]);
   });
 
-  it('linking a libvirt domain to a corrected VM ID needs one forced start if the MAC is derived from the address', async (t) => {
+  it('after a misspelled VM ID is corrected, the guest needs one forced start if its MAC was generated from its address', async (t) => {
     const boot = await startCorrected(t, DERIVED);
     await assert.rejects(boot(), { ...REFUSED, message: /has had the VM ID wbe2/ });
     assert.deepEqual([ipsOf(await boot(true)), ipsOf(await boot())], [[IP], [IP]]);
@@ -48,7 +48,7 @@ describe('a domain that has had another VM ID', () => {
 describe('a new domain with the MAC of a VM', () => {
   for (const id of ['web1', UUID]) {
     for (const then of ['stays', 'is moved', 'loses that host'] as const) {
-      it(`after its host dies, the VM ${id} goes to a new libvirt domain with the same MAC if the VM ${then}`, async (t) => {
+      it(`after its host dies, the VM ${id} is linked to a new libvirt domain with the same MAC if the VM ${then}`, async (t) => {
         const { admin, hv1, hv2, holds } = await start(t, [{ ...ROW, vm_id: id }]);
         await hv1.start();
         await admin.hosts.declareDead('hv1', { force: true });
@@ -65,7 +65,7 @@ describe('a new domain with the MAC of a VM', () => {
     }
   }
 
-  it('a replaced libvirt domain gets its IPs back by a forced start once the host of the replacing domain is dead', async (t) => {
+  it("a libvirt domain that lost its IPs to a replacement can force a start to get them back once the replacement's host is dead", async (t) => {
     const { admin, hv1, hv2, list } = await start(t, []);
     const ips = ipsOf(await hv1.start());
     await admin.hosts.declareDead('hv1', { force: true });
@@ -139,11 +139,11 @@ describe('an entered VM whose network is renumbered', () => {
 
 describe('the deletion of a dead host', () => {
   for (const [kind, vm_id, hasRun] of [
-    ['linked', 'web1', true],
-    ['entered', 'web1', false],
+    ['linked to a libvirt domain', 'web1', true],
+    ['declared but has never run', 'web1', false],
     ['known by its UUID', UUID, true],
   ] as const) {
-    it(`after a dead host is deleted, a VM that is ${kind} can start once, on any host`, async (t) => {
+    it(`after its dead host is deleted, a VM that is ${kind} can start on another host, but not on two hosts at once`, async (t) => {
       const { admin, hv1, hv2 } = await start(t, [{ ...ROW, vm_id, host: 'hv1' }]);
       if (hasRun) await hv1.start();
       await admin.hosts.declareDead('hv1', { force: true });
@@ -158,7 +158,7 @@ describe('the deletion of a dead host', () => {
     ['hv1', null],
     ['no-agent', 'no-agent'],
   ] as const) {
-    it(`after a dead host is deleted, a deleted VM of ${host} can be restored on ${restoredOn ?? 'no host'}`, async (t) => {
+    it(`after the dead host hv1 is deleted, restoring a deleted VM of the host "${host}" assigns the VM to ${restoredOn ?? 'no host'}`, async (t) => {
       const { admin } = await start(t, [{ ...ROW, host }]);
       await admin.vms.delete('web1');
       await admin.hosts.declareDead('hv1', { force: true });

@@ -27,7 +27,7 @@ describe('after a restore', () => {
     assert.equal((await hv1.declare(1)).awaited, undefined);
   });
 
-  it("after a backup is restored, an agent's update stream ends whenever a host finishes reporting its running guests", async (t) => {
+  it('after a backup is restored, an agent is made to reconnect for fresh state each time a host finishes registering its guests', async (t) => {
     const { hv1, hv2, done } = await start(t);
     const seen = [];
     for (const agent of [hv1, hv2]) {
@@ -40,7 +40,7 @@ describe('after a restore', () => {
     assert.deepEqual(seen, ['this_host', 'other_hosts']);
   });
 
-  it('after a backup is restored, a VM that two hosts report goes to the host with the higher version number (epoch)', async (t) => {
+  it('after a backup is restored, a VM that two hosts report goes to the host that reports the higher epoch', async (t) => {
     const { admin, hv1, hv2, epoch, done } = await start(t);
     await admin.vms.delete('vm1');
     await hv1.declare(1, RECOVERY, epoch);
@@ -52,7 +52,7 @@ describe('after a restore', () => {
     await assert.rejects(hv1.declare(1, RECOVERY, epoch), { code: 'stale_request' });
   });
 
-  it("after a backup is restored, a host can take over a VM with the backup's version number (epoch), but not with a lower one", async (t) => {
+  it('after a backup is restored, another host can take over a VM only if it reports at least the epoch in the backup', async (t) => {
     const { hv2, epoch } = await start(t);
     const details = { field: 'host', vm_id: 'vm1', host: 'hv1' };
     await assert.rejects(hv2.declare(1, RECOVERY, epoch - 1), { code: 'host_mismatch', details });
@@ -119,13 +119,13 @@ describe('a report with a disputed address', () => {
   const OTHER_IP = '10.9.0.6';
   for (const [how, entered, dispute] of [
     ['its MAC', { mac: macOf(5) }, { ip: OTHER_IP, mac: macOf(5) }],
-    ['its address under a UUID in upper case', { vm_id: UUID.toUpperCase() }, { ip: '10.9.0.5' }],
-    ['its address under a UUID in mixed case', { vm_id: UUID.replace('a', 'A') }, { ip: '10.9.0.5' }],
-    ['its address under a link', { vm_id: 'entered', linked_uuid: UUID }, { ip: '10.9.0.5' }],
+    ['its address, stored under an upper-case UUID', { vm_id: UUID.toUpperCase() }, { ip: '10.9.0.5' }],
+    ['its address, stored under a mixed-case UUID', { vm_id: UUID.replace('a', 'A') }, { ip: '10.9.0.5' }],
+    ['its address, stored under a user-entered VM ID', { vm_id: 'entered', linked_uuid: UUID }, { ip: '10.9.0.5' }],
     ['an address inside its range', { end_ip: OTHER_IP }, { ip: OTHER_IP }],
     ['its UUID in upper case', {}, { ip: OTHER_IP, vm_id: UUID.toUpperCase() }],
   ] as const)
-    it(`after a backup is restored, a VM must wait for other hosts if an address conflict involves it through ${how}`, async (t) => {
+    it(`after a backup is restored, a VM must wait if another host reports an address conflict that involves ${how}`, async (t) => {
       const { app, admin, hv1, hv2, done } = await start(t);
       const { id: network } = await admin.networks.get('lan');
       const origin = { at: app.clock.now, actor: '', request_id: '' };
@@ -137,7 +137,7 @@ describe('a report with a disputed address', () => {
       assert.equal((await hv1.get(1)).awaited, undefined);
     });
 
-  it('an address that two VMs claim after a restore stays blocked after its release, until the objecting host is declared dead', async (t) => {
+  it('after a restore, a released address that another host claims for its guest stays reserved until that host is declared dead', async (t) => {
     const { admin, hv1 } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -149,7 +149,7 @@ describe('a report with a disputed address', () => {
     await ask();
   });
 
-  it('an address that a host stops claiming for its guest after a restore stays blocked, as the agent may have lost its cache', async (t) => {
+  it('if a host withdraws its claim to an address after a restore, the address is held until the host confirms that it is unused', async (t) => {
     const { hv1, hv2, holds, done } = await start(t);
     const allocated = { vm_id: 'vm1', vrf: 'default', ip: '10.9.0.2' };
     const free = { vm_id: 'vm3', vrf: 'default', ip: '10.9.0.3' };
@@ -166,7 +166,7 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('an address that a host claimed after a restore is not blocked if the host drops the claim after being declared dead', async (t) => {
+  it('if a host that was declared dead withdraws its claim to an address after a restore, the address is not held', async (t) => {
     const { admin, hv1, hv2, holds, done } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -176,13 +176,13 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it("when a host drops its guest's claim to an address after a restore, nothing is blocked if another VM keeps the address", async (t) => {
+  it("if a host withdraws its claim to another VM's address after a restore, the address is not held", async (t) => {
     const { hv2, holds, done } = await disputing(t);
     await hv2.report(done);
     assert.deepEqual(await holds(), []);
   });
 
-  it('an address that two VMs claimed after a restore is not blocked once the objecting host has registered it for its guest', async (t) => {
+  it('an address conflict after a restore leaves no hold once the first VM is deleted and the second VM registers the address', async (t) => {
     const { admin, hv1, hv2, holds, done } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -191,7 +191,7 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it("a host's report of an address conflict after one backup restore does not count as its report for a later restore", async (t) => {
+  it('after a second backup restore, a host must report again, even if it reported an address conflict after the first', async (t) => {
     const { app, hv2, disputed } = await disputing(t);
     for (const event of app.reducers.afterRestore(app.clock.now + 1)) app.reducers.apply(event);
     await hv2.report({ disputed });
@@ -214,7 +214,7 @@ describe('a guest that was linked after the backup', () => {
 });
 
 describe('a disputed address that is held for a running guest of another host', () => {
-  it("if a guest's address is blocked for another host's VM after a restore, ippool advises restarting that VM, which frees the address", async (t) => {
+  it('if a hold keeps a guest from registering its address after a restore, ippool advises restarting the VM that causes the hold', async (t) => {
     const { admin, register, restore } = await startSite(t);
     const [hv1, hv2] = [await register(1), await register(2)];
     const problems = async () => (await admin.hosts.get('hv1')).problems.join();

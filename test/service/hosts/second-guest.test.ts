@@ -26,7 +26,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.declare(1)).dhcp.length, 1);
   });
 
-  it('the error for starting a released VM elsewhere lists its old host as pending until that host has said whether the guest still runs', async (t) => {
+  it("the error for starting a deleted VM on a new host names the old host as pending until that host reports the guest's state", async (t) => {
     const { admin, hv1, hv2 } = await startRunning(t);
     const awaited = () => hv2.declare(1).catch(({ details }: ApiError) => details.awaited);
     await admin.vms.delete('vm1');
@@ -54,7 +54,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.declare(1)).vm.host, 'hv2');
   });
 
-  it("a VM recreated on another host moves there once the old host reports only a saved guest, and the new host's agent is told", async (t) => {
+  it("a VM that a user recreates on a new host is handed to that host's agent once the old host reports the guest as saved to disk", async (t) => {
     const { admin, hv1, hv2, declare } = await startRunning(t);
     await admin.vms.delete('vm1');
     await declare({ host: 'hv2' });
@@ -67,7 +67,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.deepEqual(hosts, ['hv1', 'hv2']);
   });
 
-  it("a VM recreated on another host moves there once the old host confirms that the guest is gone, and the new host's agent is told", async (t) => {
+  it("a VM that a user recreates on a new host is handed to that host's agent once the old host confirms that the guest is gone", async (t) => {
     const { admin, hv1, hv2, declare } = await startRunning(t);
     await admin.vms.delete('vm1');
     await declare({ host: 'hv2' });
@@ -119,7 +119,7 @@ describe('a VM whose migration has not been reported', () => {
 });
 
 describe('a VM that was started by force while its former host is off', () => {
-  it('a VM that was forced onto a new host restarts there without force after its address is replaced, and the old address stays blocked', async (t) => {
+  it('a VM that was forced onto a new host can restart there with a new address while the old host still holds the old address', async (t) => {
     const { admin, hv2, hv3, holds } = await startRunning(t);
     await hv2.declare(1, { force: true });
     await admin.vms.replaceAddresses('vm1', { ips: ['10.9.0.5'] });
@@ -159,7 +159,7 @@ describe('a VM that was forced away from a silent host, and then deleted', () =>
     await assert.rejects(hv2.declare(1), { code: 'host_mismatch' });
   });
 
-  it('a deleted VM is refused a start on the host it was forced onto if a user had assigned it back to its former host', async (t) => {
+  it('a VM that was forced from host A to host B, reassigned to A, and then deleted is refused a start on B', async (t) => {
     const { admin, hv2, declare } = await start(t);
     await declare({ host: 'hv1' });
     await admin.vms.delete('vm1');

@@ -50,7 +50,7 @@ describe('the static address of a guest', () => {
     assert.deepEqual((await admin.hosts.get('pve1')).problems, []);
   });
 
-  it('many guests with the same static address cost no more lookups than two, and at most 20 such conflicts are reported', async (t) => {
+  it('checking for duplicate static addresses takes a bounded number of lookups, and reports at most 20 conflicts', async (t) => {
     const { admin, report } = await start(t);
     await admin.networks.add({ name: 'large', unique_mac: true, cidr: '10.7.0.0/24' });
     const { mock } = t.mock.method(HostInventory.prototype, 'within');
@@ -109,7 +109,7 @@ describe('the static address of a guest', () => {
     await assert.rejects(boot(2, '10.9.0.6'), { code: 'address_mismatch' });
   });
 
-  it('a static address is refused to a guest of another cluster that also uses it', async (t) => {
+  it('a Proxmox guest is refused its static address if a guest in another Proxmox cluster is configured with the same address', async (t) => {
     const { report, boot } = await start(t);
     await report([container(1, '10.9.0.2')]);
     await report([container(2, '10.9.0.2', 'lab1')], 'lab1');
@@ -170,7 +170,7 @@ describe('the inventory of a host', () => {
 });
 
 describe('a VMID', () => {
-  it("a Proxmox VMID finds its guest, unless it is also a VM's ID or several clusters use it", async (t) => {
+  it('a guest can be looked up by its Proxmox VMID, unless that number is also an ippool VM ID or exists in several clusters', async (t) => {
     const { admin, report, boot, allocate } = await start(t);
     await report([container(1)]);
     await boot(1);
