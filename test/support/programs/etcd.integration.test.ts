@@ -5,7 +5,7 @@ import { missingEtcd } from './etcd-binary.ts';
 import { type Etcd, startEtcd } from './etcd.ts';
 
 describe('startEtcd', { skip: missingEtcd() }, () => {
-  it('startEtcd starts one member, which keeps its data after a kill', async (t) => {
+  it('the test helper startEtcd starts a single etcd member, which keeps its data when it is killed and restarted', async (t) => {
     const etcd = await startEtcd();
     t.after(() => etcd.stop());
     await put(etcd, 'a', '1');
@@ -18,7 +18,7 @@ describe('startEtcd', { skip: missingEtcd() }, () => {
     assert.equal(await get(etcd, 'a'), '1');
   });
 
-  it('startEtcd starts three members that tolerate the loss of one', async (t) => {
+  it('the test helper startEtcd starts a three-member etcd cluster that tolerates the loss of one member', async (t) => {
     const etcd = await startEtcd({ members: 3 });
     t.after(() => etcd.stop());
     assert.equal(new Set(etcd.endpoints).size, 3);
@@ -28,7 +28,7 @@ describe('startEtcd', { skip: missingEtcd() }, () => {
     assert.equal(await get(etcd, 'b', 1), '2');
   });
 
-  it('startEtcd leaves nothing behind, even if a member does not respond', async () => {
+  it("stopping a test's etcd ends its process, even if the process is frozen", async () => {
     const etcd = await startEtcd();
     const { pid } = etcd.members[0]!;
     await etcd.members[0]!.kill('SIGSTOP');
