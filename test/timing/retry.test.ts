@@ -42,12 +42,12 @@ describe('backoffMs', () => {
 });
 
 describe('within', () => {
-  it('within() returns the result of work that ends in time', async () => {
+  it('the timeout wrapper within() returns the result of work that ends in time', async () => {
     const work = () => Promise.resolve('done');
     assert.equal(await within(60_000, work, () => 'late'), 'done');
   });
 
-  it('within() stops waiting for work that takes too long, and signals the work to abort', async () => {
+  it('the timeout wrapper within() stops waiting for work that takes too long, and signals the work to abort', async () => {
     let isLate = () => false;
     const work = (given: () => boolean) => new Promise(() => (isLate = given));
     assert.equal(await within(0, work, () => 'late'), 'late');
