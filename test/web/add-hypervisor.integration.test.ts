@@ -8,7 +8,7 @@ import { accessPage } from './pages/access.ts';
 import { consoleSite } from './site.ts';
 
 describe('Add hypervisor', () => {
-  it("the console's Add hypervisor dialog explains its refusal without an https URL, and then shows a working setup command", async (t) => {
+  it("the console's Add hypervisor dialog refuses to create a setup command until it is given an https URL for the service", async (t) => {
     const { browser } = await consoleSite();
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());

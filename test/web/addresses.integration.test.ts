@@ -59,7 +59,7 @@ describe("the list of a network's addresses", () => {
     );
   });
 
-  it("the network form offers to keep the router's name in a reservation if the new gateway is allocated", async () => {
+  it("if a network's new gateway is already allocated to a device, the console asks whether that device is the router, and keeps its name", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.180.79.0/28' });
     const { id } = await client.allocations.create({ network, ip: '10.180.79.1', hostname: 'firewall' });

@@ -54,7 +54,7 @@ describe('the allocations in the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console edits labels without touching ippool's marks, and exports them in the form that an import reads", async () => {
+  it("editing an allocation's labels in the console preserves the internal ippool/ labels, and the CSV export includes all labels", async () => {
     const { id: network } = await site.client.networks.add({ cidr: '10.73.0.0/24' });
     const labels = { 'ippool/nic': '0', old: 'x' };
     const { id } = await site.client.allocations.create({ network, vm_id: 'labelled', labels });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { amount } from '../../src/web/amount.ts';
 
 describe('an amount', () => {
-  it('the console formats an amount as Intl does', () => {
+  it('the console formats numbers like toLocaleString in English, in compact notation from one million up', () => {
     for (const number of [0, 7, 0.125, 12.3456, 999, 1000, 1234.5, -1234, 65_536, 999_999]) {
       assert.equal(amount(number), number.toLocaleString('en'));
     }

@@ -37,7 +37,7 @@ describe('the calls of a page', () => {
     assert.deepEqual(paths, ['/audit', '/networks/default/summary']);
   });
 
-  it('a console page reloads its list of changes from the API only if the event stream has omitted some', async (t) => {
+  it('a console page updates its list of changes from the event stream, and calls the API only if the stream has skipped events', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const client = new Client({ server: server.url });

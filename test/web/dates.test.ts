@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { formatDay, formatDayOfYear, timeFormat } from '../../src/web/dates.ts';
 
 describe('a date', () => {
-  it('the console formats API dates as Intl does in English, for each day of a leap year', () => {
+  it('the console formats each day of a leap year exactly like toLocaleDateString in English', () => {
     for (let index = 1; index <= 366; index++) {
       const date = new Date(Date.UTC(2028, 0, index));
       const day = date.toISOString().slice(0, 10);
@@ -14,7 +14,7 @@ describe('a date', () => {
     }
   });
 
-  it('the console formats a date with a time as a new Intl formatter does', () => {
+  it('the console formats a weekday and time exactly like Intl.DateTimeFormat', () => {
     const options = { weekday: 'short', hour: '2-digit', minute: '2-digit' } as const;
     const format = timeFormat(options);
     for (const date of [new Date(0), new Date('2028-07-01T13:45:00Z')]) {

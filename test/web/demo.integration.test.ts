@@ -28,7 +28,7 @@ describe('ippool demo', () => {
     assert.deepEqual([readdirSync(cwd), demo.stderr()], [[], '']);
   });
 
-  it('each command that ippool demo suggests shows the staged situation, such as a missing VM or an offline host', async () => {
+  it('each command that "ippool demo" suggests gives the intended output, such as a missing VM or an offline host', async () => {
     const expected = {
       'why reports': /First broken link: Host/,
       'why db2': /broken .*VM db6 on hv3/,

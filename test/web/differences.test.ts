@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { settingDifferencesOf } from '../../src/web/network/differences.ts';
 
 describe('the differences of two settings', () => {
-  it("the console's comparison of a network's old and new settings lists changed, removed, and added fields, but not omitted ones", () => {
+  it('the console shows which settings a network update changed, removed, or added, and does not show an omitted CIDR as removed', () => {
     const before = {
       network: 'n',
       cidr: '10.0.0.0/24',

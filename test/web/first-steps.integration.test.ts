@@ -45,7 +45,7 @@ describe('a new installation', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console's getting-started panel asks for a network if none exists, and its sample call still works if two share a CIDR", async (t) => {
+  it("the console's getting-started panel shows a sample API call only once a network exists, and it works if two networks share a CIDR", async (t) => {
     const { client, page } = await openNewSite(t, '#/');
     await client.networks.remove('default');
     await vmPage(page).shows('There is no network yet');

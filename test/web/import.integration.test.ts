@@ -40,7 +40,7 @@ describe('the import page', () => {
     await shows('Would import 2 networks');
   });
 
-  it("the import page offers to make the sheet's firewall the gateway after the import", async (t) => {
+  it("after importing a spreadsheet that lists a firewall, the console offers to make the firewall's IP the gateway", async (t) => {
     const { page, client, choose, shows, importButton, act } = await start(t);
     await choose('lan.csv', 'IP Address,Netmask,Name,VLAN\n10.7.0.1,/24,firewall,7\n10.7.0.5,/24,printer,7');
     await shows('you can make it the gateway here after the import');
@@ -58,7 +58,7 @@ describe('the import page', () => {
     );
   });
 
-  it("the import page does not release a VM that has taken the address of the sheet's firewall", async (t) => {
+  it("the console refuses to make an imported firewall's address the gateway if a VM has since taken that address", async (t) => {
     const { client, choose, shows, importButton, press, form } = await start(t);
     await choose('lan.csv', 'IP Address,Netmask,Name\n10.7.0.1,/24,firewall');
     await shows('you can make it the gateway here after the import');

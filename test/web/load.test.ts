@@ -47,7 +47,7 @@ describe('a load', () => {
     assert.deepEqual(times, [100, 1000, 2000, 4000, 8000, 16_000, 24_000, 26_700, 30_100]);
   });
 
-  it('a console page uses its longest refresh delay from the start if there are very many changes', async (t) => {
+  it('after a burst of very many changes, a console page waits for its maximum delay instead of refreshing at once', async (t) => {
     const { times, pass, change } = start(t);
     await change(401, 10_000);
     await pass(10_000);

@@ -65,7 +65,7 @@ describe('the forms for networks', () => {
     ]);
   });
 
-  it("the console's network page shows a blocked network as blocked, and offers Drain only after it is made active", async () => {
+  it("the console's network page says that a blocked network allocates nothing, and offers Drain once the network is made active", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.172.1.0/24', status: 'blocked' });
     const { page } = await open(`#/networks/${id}`);

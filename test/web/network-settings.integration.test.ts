@@ -136,7 +136,7 @@ describe('the form of a network', () => {
     assert.equal(changed.expires_at, undefined);
   });
 
-  it("the console's network form keeps the duration of sticky addresses when toggled, and warns before overwriting another user's change", async () => {
+  it('the console\'s network form keeps the duration if "Sticky addresses" is switched off and on, and warns of a concurrent edit', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.152.0.0/24', sticky_seconds: 604_800 });
     const { page } = await open(`#/networks/${id}`);

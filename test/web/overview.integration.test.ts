@@ -53,7 +53,7 @@ describe('the overview', () => {
     assert.notEqual(await tile.getByText('1 not in step').evaluate(colorOf), await tile.evaluate(colorOf));
   });
 
-  it("the console's overview shows five problems and collapses the rest, with a CLI command where no page can help", async (t) => {
+  it("the console's overview shows the first five problems with a CLI command to investigate them, and collapses the rest", async (t) => {
     const { client, page, problems } = await openNewSite(t, '#/api');
     const guest_problems = Array.from({ length: 7 }, (_, index) => `Guest ${index} has ${MARKUP}`);
     await client.hosts.report('hv-1', { bindings: [] });
@@ -68,7 +68,7 @@ describe('the overview', () => {
     assert.deepEqual([await countImages(), problems], [0, []]);
   });
 
-  it("the console's overview finds the VMs on misspelled hypervisors without an API call for each", async (t) => {
+  it("the console's overview warns about VMs that are assigned to a misspelled or unknown hypervisor, without fetching the VMs", async (t) => {
     const { client, page } = await openNewSite(t, '#/access/roles');
     const { id: served } = await client.networks.add({ cidr: '10.7.0.0/24', unique_mac: true });
     await client.hosts.report('hv1', { bindings: [{ networks: [served] }] });

@@ -10,12 +10,12 @@ function labelsOf(cidr: string, cell_prefix_length: number): string[] {
 }
 
 describe('the labels of a map in rows', () => {
-  it("the console's address map labels each row with the end of its first address, and columns with offsets", () => {
+  it("the console's address map labels rows with an abbreviated address such as .0.32, and columns with an offset such as +10", () => {
     assert.deepEqual(labelsOf('10.1.0.0/24', 32), ['.0.32', '+0', '+10']);
     assert.deepEqual(labelsOf('fd00::/120', 128), [':20', '+0', '+a']);
   });
 
-  it("the labels of the console's address map count addresses even if each cell is a VM's subnet", () => {
+  it("if each cell of the console's address map is a VM's subnet, the labels still give offsets in addresses, not in cells", () => {
     assert.deepEqual(labelsOf('10.1.0.0/24', 30), ['.0.128', '+0', '+40']);
     assert.deepEqual(labelsOf('10.1.0.0/17', 24), ['.32.0', '+0', '+10.0']);
   });

@@ -5,7 +5,7 @@ import { reportsPage } from './pages/reports.ts';
 import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
 describe('the page of reports', () => {
-  it('the legends of the report charts link to the networks that they count', async () => {
+  it("clicking a legend entry of a chart on the console's reports page lists the networks in that group", async () => {
     const { page, problems } = await (await sampleSite()).open('#/reports');
     const { rows, row, groupBy, slice, legend } = reportsPage(page);
     await slice('onprem:lab').click();

@@ -31,7 +31,7 @@ describe('a newcomer on the overview', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('a new user finds out from the overview who had an address last Tuesday', async () => {
+  it("starting from the console's overview, a user can search for an address and see who had it on a chosen day", async () => {
     const { page, problems } = await (await sampleSite()).open('');
     const { owners } = allocationsPage(page);
     await palette(page).search(REUSED.ip);
@@ -50,7 +50,7 @@ describe('a newcomer on the overview', () => {
     await timeline().getByText('web-4').waitFor();
   });
 
-  it('a new user reserves a range from the overview without knowing its network', async () => {
+  it("a user can reserve a range from the console's overview without selecting its network", async () => {
     const { page, problems } = await (await sampleSite()).open('');
     const { form, link, reservation, shows } = networkPage(page);
     await link('Reserve a range').click();

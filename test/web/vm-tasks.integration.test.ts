@@ -183,7 +183,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual([ip, hostname, host, mac], ['10.182.4.9', ...Object.values(fields)]);
   });
 
-  it('the console moves one or all VMs off a dead hypervisor, and the overview warns until then', async (t) => {
+  it('the console moves one or all VMs off a dead hypervisor, and its overview warns while any VM is left there', async (t) => {
     const { client, page, problems } = await openNewSite(t, '#/vms');
     await client.networks.add({ cidr: '10.1.0.0/24', name: 'lan', unique_mac: true });
     for (const host of ['hv1', 'hv2']) await client.hosts.report(host, { bindings: [{ networks: ['lan'] }] });
@@ -237,7 +237,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(ipsOf(await client.vms.get('paired')).sort(), ['10.182.7.9', '10.182.8.1']);
   });
 
-  it("the console's VM dialog refuses an edit in which a new NIC would keep the address of a NIC that is being removed", async () => {
+  it("the console's VM dialog refuses to remove one NIC and add another in one edit if the removed NIC's address would not be released", async () => {
     const { client, open, network, nics } = await siteWith(9);
     await client.vms.set('heir', { nics: [...nics, { name: 'eth1', networks: [network] }] });
     const before = await client.vms.get('heir');
@@ -282,7 +282,7 @@ describe('one dialog of the console', () => {
     assert.equal(await isMissing(), undefined);
   });
 
-  it('the console forces a move of VMs to another host only for the warnings that the user has confirmed', async () => {
+  it("when moving VMs in the console, confirming the target host's spelling does not override a warning that a VM may still be running", async () => {
     const { client, open, network, nics } = await siteWith(11);
     for (const host of ['hv-source', 'hv-sink'])
       await client.hosts.report(host, { bindings: [{ networks: [network] }] });

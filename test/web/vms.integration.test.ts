@@ -63,7 +63,7 @@ describe('the pages of VMs', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("a VM's page shows HTML as plain text, says what a config format omits, and keeps the history after the VM is deleted", async () => {
+  it("the console's VM page shows HTML in a host name as plain text, and keeps showing the history after the VM's addresses are released", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.181.0.0/28' });
     await client.allocations.create({ network, vm_id: 'marked-vm', nic: 'eth0', hostname: MARKUP });
