@@ -109,7 +109,7 @@ describe('Retry-After', () => {
 });
 
 describe('the position of a webhook', () => {
-  it("a webhook's position in the event stream advances past unsubscribed events, but not past an event that is still being sent", async () => {
+  it("a webhook's delivery cursor skips events that it does not subscribe to, but never passes an event that is still being sent", async () => {
     const delivery = new WebhookDelivery({
       wants: ({ id }) => id === '2',
       send: () => Promise.resolve(),

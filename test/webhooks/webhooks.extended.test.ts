@@ -137,7 +137,7 @@ describe('webhooks', { concurrency: true }, () => {
     assert.deepEqual(received.at(-1), received[0]);
   });
 
-  it('the webhook-id header differs between services, and stays the same in a retry', async (t) => {
+  it('the webhook-id header stays the same when a message is retried, but differs between two ippool installations', async (t) => {
     let refusals = 1;
     const { url, received, messageIds, until } = await startReceiver(t, (_, response) =>
       response.writeHead(refusals-- > 0 ? 500 : 204).end(),
