@@ -17,28 +17,40 @@ describe("Kea's configuration", () => {
 
   for (const [what, Dhcp4, gateway] of [
     [
-      'a shared network',
+      'prefers the gateway of a shared network to the global gateway',
       { ...routers('10.7.0.9'), 'shared-networks': [{ ...routers('10.7.0.1'), ...subnet() }] },
       '10.7.0.1',
     ],
     [
-      'the server, past a shared network',
+      'uses the global gateway if the shared network has none',
       { ...routers('10.8.0.1, 10.7.0.1'), 'shared-networks': [subnet()] },
       '10.7.0.1',
     ],
-    ['the subnet first', { ...routers('10.7.0.9'), ...subnet(routers('10.7.0.1')) }, '10.7.0.1'],
-    ['a pool', subnet({ pools: [{ pool: '10.7.0.8/29', ...routers('10.7.0.1') }] }), '10.7.0.1'],
-    ['a class', { 'client-classes': [routers('10.7.0.1')], ...subnet() }, '10.7.0.1'],
-    ['its code', option({ data: '10.7.0.1' }), '10.7.0.1'],
-    ['hexadecimal data', option({ 'csv-format': false, data: '0x0A0700010A070002' }), '10.7.0.1'],
-    ['bytes with colons', option({ 'csv-format': false, data: 'a:7:0:1' }), '10.7.0.1'],
-    ["no vendor's option", option({ space: 'vendor-4491', data: '10.7.0.1' }), undefined],
-    ['no router of another network', { ...routers('10.8.0.1'), ...subnet() }, undefined],
+    [
+      'prefers the gateway of a subnet to the global gateway',
+      { ...routers('10.7.0.9'), ...subnet(routers('10.7.0.1')) },
+      '10.7.0.1',
+    ],
+    [
+      'finds a gateway that is set on a pool',
+      subnet({ pools: [{ pool: '10.7.0.8/29', ...routers('10.7.0.1') }] }),
+      '10.7.0.1',
+    ],
+    [
+      'finds a gateway that is set on a client class',
+      { 'client-classes': [routers('10.7.0.1')], ...subnet() },
+      '10.7.0.1',
+    ],
+    ['finds a routers option that is identified by its numeric code', option({ data: '10.7.0.1' }), '10.7.0.1'],
+    ['reads a gateway written in hexadecimal', option({ 'csv-format': false, data: '0x0A0700010A070002' }), '10.7.0.1'],
+    ['reads a gateway written as colon-separated bytes', option({ 'csv-format': false, data: 'a:7:0:1' }), '10.7.0.1'],
+    ['does not mistake a vendor option for the gateway', option({ space: 'vendor-4491', data: '10.7.0.1' }), undefined],
+    ['ignores a gateway outside the subnet', { ...routers('10.8.0.1'), ...subnet() }, undefined],
   ] as const)
-    it(`reading a Kea configuration finds the expected gateway, or none, in this case: ${what}`, () =>
+    it(`importing a Kea configuration ${what}`, () =>
       assert.deepEqual(gatewaysOf(JSON.stringify({ Dhcp4 })), [gateway]));
 
-  it("a Kea file may use Kea's own numbers, commas, and comments, or be a control agent response", () => {
+  it("importing a Kea configuration accepts comments, extra commas, nonstandard numbers, and the output of Kea's control agent", () => {
     const body = '"reservations": [{ "ip-address": "10.7.0.10", "hostname": "007" }]';
     for (const text of [
       `{"Dhcp4": { "a": [.5, -.5, +1, 007, 5., 1.e3,, true, false],, ${body} }}`,
@@ -60,7 +72,7 @@ it('a dhcpd subnet takes its router from any enclosing or nested level', () => {
     assert.deepEqual(gatewaysOf(text), ['10.7.0.1'], text);
 });
 
-it('the hosts reader finds addresses in options and DNS records, but not in comments', () => {
+it('importing static hosts from a file also reports the addresses in its DHCP options and DNS records, but not in comments', () => {
   for (const text of [
     'host a { fixed-address 10.7.0.10; } # 10.7.0.9\noption ntp-servers 10.7.0.2, 10.7.0.10;',
     'dhcp-range=10.7.0.100,10.7.0.199 # 10.7.0.9\naddress=/#/10.7.0.2',

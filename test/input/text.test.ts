@@ -43,8 +43,12 @@ describe('readCsv', () => {
   });
 
   for (const [what, text, row] of [
-    ['a title with other separators', 'Lab, floor 2, east\nip;note\n10.0.0.1;a,b', [3, '10.0.0.1', 'a,b']],
-    ['a title that is a heading', 'Network|Lab\nIP|Note\n10.0.0.1|a', [3, '10.0.0.1', 'a']],
+    [
+      'a title line that contains a different separator',
+      'Lab, floor 2, east\nip;note\n10.0.0.1;a,b',
+      [3, '10.0.0.1', 'a,b'],
+    ],
+    ['a title line that looks like the header row', 'Network|Lab\nIP|Note\n10.0.0.1|a', [3, '10.0.0.1', 'a']],
     ['a declared separator', 'sep=;\nip;note\n10.0.0.1;a', [3, '10.0.0.1', 'a']],
     ['empty cells between tabs', 'ip\tx\tnote\n10.0.0.1\t\t a', [2, '10.0.0.1', '', 'a']],
     ['quotes inside of a cell', 'ip,note\n10.0.0.1,3.5" and 2.5" disks', [2, '10.0.0.1', '3.5" and 2.5" disks']],
@@ -52,7 +56,7 @@ describe('readCsv', () => {
   ] as const)
     it(`readCsv returns the expected cells for a file with ${what}`, () => assert.deepEqual(read(text), [row]));
 
-  it('readCsv reads a quoted cell that is longer than a chunk', () => {
+  it('readCsv reads a quoted cell that spans 20,000 lines, and reports the correct line number for the next row', () => {
     const note = 'a\n'.repeat(20_000).trim();
     assert.deepEqual(read(`ip,note\n1,"${note}"\n2,b`), [
       [2, '1', note],
@@ -83,7 +87,7 @@ describe('formatOf', () => {
     ['table', 'host name;ip\nfir;10.7.0.10\n'],
     ['table', '2031 addresses\nip\n10.7.0.10\n'],
   ] as const)
-    it(`formatOf recognizes ${format} in ${JSON.stringify(text.slice(0, 20))}`, () =>
+    it(`an import file that begins with ${JSON.stringify(text.slice(0, 20))} is detected as the ${format} format`, () =>
       assert.equal(textFormatOf(text), format));
 });
 
@@ -107,14 +111,14 @@ describe('dateIn', () => {
   });
 });
 
-it('macIn reads the usual spellings of a MAC, and no others', () => {
+it('parseLooseMac accepts a MAC written with dashes, dots, spaces, or no leading zeros, and rejects a malformed MAC', () => {
   for (const text of ['52-54-00-AB-0D-01', '5254.00ab.0d01', '525400-ab0d01', '52 54 00 ab 0d 01', '52:54:0:ab:d:1'])
     assert.equal(parseLooseMac(text), '52:54:00:ab:0d:01', text);
   for (const text of ['52:54:00:ab:0d', '5254:0:ab0d01', '5.25E+11', ''])
     assert.equal(parseLooseMac(text), undefined, text);
 });
 
-it('prefixLengthIn reads lengths and netmasks', () => {
+it('a prefix length in an import file may be written as 24, /24, or a netmask, and invalid values are rejected', () => {
   const texts = ['24', '/24', '255.255.255.000', '255.0.255.0', '0.0.0.255', '129'];
   assert.deepEqual(texts.map(prefixLengthIn), [24, 24, 24, undefined, undefined, undefined]);
 });
