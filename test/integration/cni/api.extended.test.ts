@@ -79,7 +79,7 @@ describe('the CNI routes', () => {
     assert.match((await site.call('ADD', { config: { cniVersion: '1.0.0' } })).warnings.join(), /set cniVersion/);
   });
 
-  it('CNI returns a direct route instead of a gateway for a /128, unless the bridge plugin is set to act as gateway', async () => {
+  it('for a /128, CNI ADD returns an on-link route to the gateway and omits the gateway field, unless isGateway is set', async () => {
     const site = await start();
     await site.patch('/networks/lan6', { point_to_point: true });
     const ipam = { network: 'lan6', routes: [{ dst: '::/0' }] };
@@ -102,7 +102,7 @@ describe('the CNI routes', () => {
     assert.match(warnings.join(), /fd00:9::\/64 is left out.*10\.1\.0\.0\/24 is left out/);
   });
 
-  it("CNI warns of a network's MTU only if the CNI configuration lacks it", async () => {
+  it('CNI ADD warns if the network has an MTU that the CNI configuration does not set', async () => {
     const site = await start();
     await site.patch('/networks/lan', { mtu: 1400 });
     assert.match((await site.call('ADD')).warnings.join(), /set mtu to 1400/);
@@ -152,7 +152,7 @@ describe('the CNI routes', () => {
     assert.equal((await site.call('ADD', { id: 'libvirt-vm' })).details, 'host_mismatch');
   });
 
-  it("CNI shares a KubeVirt guest's address during its migration, by its MAC", async () => {
+  it('CNI gives the source and target pods of a migrating KubeVirt guest the same address, because they have the same MAC', async () => {
     const site = await start();
     const address = await site.add(launcher('p1', 'a'));
     assert.equal(await site.add({ ...launcher('p2', 'b'), ifname: 'net1' }), address);
@@ -266,7 +266,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.add({ id: 'db', host: 'b' }), '10.1.0.2/24');
   });
 
-  it('CNI GC stops when the plugin has disconnected, because its list may be outdated', async (t) => {
+  it("CNI GC releases nothing after the plugin disconnects, because the plugin's list of live containers may be outdated", async (t) => {
     const site = await start();
     await site.add();
     let closed: Promise<unknown>;
@@ -310,7 +310,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.add({ id: 'z', args }), '10.1.0.30/24');
   });
 
-  it('CNI GC releases only containers of the calling host and configuration, and only if it gets a list of valid ones', async () => {
+  it('CNI GC releases the IPs of containers that are missing from valid-attachments, only for the calling host and configuration', async () => {
     const site = await start();
     const callers = [
       { id: 'stale' },
@@ -388,7 +388,7 @@ describe('the CNI routes', () => {
     }
   });
 
-  it('CNI refuses bad input with CNI error codes, allocates nothing, and accepts the following DEL', async () => {
+  it('CNI ADD refuses invalid input with a CNI error code, and the DEL that cleans up after it succeeds', async () => {
     const site = await start();
     const pool = await site.patch('/networks/wan', { pools: [{ name: 'ci', range: '10.2.0.10-10.2.0.20', ttl: 60 }] });
     assert.equal(pool.status, 200, pool.text);

@@ -93,7 +93,7 @@ describe('the conventions of NetBox', () => {
     assert.equal((await get('/networks/closed')).body.status, 'blocked');
   });
 
-  it('the NetBox API allocates prefixes from a container, and lists the container by ID, prefix, or status, but not by "contains"', async () => {
+  it('the NetBox API allocates child prefixes from a container prefix, and finds the container by ID, prefix, or status', async () => {
     const { netbox } = await startNetbox();
     const { status } = (await netbox.expect(200, 'OPTIONS', '/prefixes/')).actions.POST;
     assert.deepEqual(status.choices[0], { value: 'container', display_name: 'Container' });

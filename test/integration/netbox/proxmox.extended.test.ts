@@ -111,7 +111,7 @@ describe('the NetBox API with Proxmox SDN', () => {
   });
 
   for (const isReserved of [false, true]) {
-    it(`a Proxmox SDN subnet replaces an existing network's gateway${isReserved ? ' in a reservation' : ''}, and deleting the subnet restores it`, async () => {
+    it(`a Proxmox SDN subnet overrides an existing network's gateway${isReserved ? ' in a reservation' : ''} until the subnet is deleted`, async () => {
       const { proxmox, add, network, post, get } = await start();
       const before = await add('10.250.0.0/24', { gateway: 'last' });
       const path = `/networks/${before.id}/reservations`;
@@ -128,7 +128,7 @@ describe('the NetBox API with Proxmox SDN', () => {
   }
 
   for (const more of [{ ttl: 60 }, { vm_id: 'web' }]) {
-    it(`Proxmox SDN is refused a new gateway if only a reservation with ${Object.keys(more).join()} would protect the old gateway`, async () => {
+    it(`Proxmox SDN's change of gateway is refused if the old gateway lies in a reservation that has a ${Object.keys(more).join()}`, async () => {
       const { proxmox, add, network, post } = await start();
       const { id } = await add('10.250.0.0/24', { gateway: 'last' });
       const reservation = { range: '10.250.0.250-10.250.0.254', reason: 'tests', ...more };
@@ -142,7 +142,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     [{ ranges: ['10.250.0.10-10.250.0.20'] }, /400 .*10\.250\.0\.100 is outside the ranges/],
     [{ excluded: ['10.250.0.96/28'] }, /400 .*10\.250\.0\.100 is excluded/],
   ] as const) {
-    it(`Proxmox SDN's DHCP range is refused if ${Object.keys(settings).join()} leaves no usable address`, async () => {
+    it(`Proxmox SDN's DHCP range is refused if the network's "${Object.keys(settings).join()}" setting rules out every address in it`, async () => {
       const { proxmox, add, network } = await start();
       await add('10.250.0.0/24', settings);
       await proxmox.addSubnet('10.250.0.1');
@@ -154,7 +154,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     });
   }
 
-  it("the NetBox guide's command frees an address that Proxmox SDN has leaked, so that a restored guest gets a new one", async () => {
+  it('the pvesh command in the NetBox API guide frees an address that Proxmox SDN has leaked', async () => {
     const { proxmox } = await start();
     await proxmox.addSubnet('10.250.0.1', [DHCP]);
     // Proxmox asks its IPAM only for a MAC that is not in this cache (Ipams.pm), and only its own deletion clears it (Subnets.pm).

@@ -52,18 +52,22 @@ describe('the NetBox API in the server', () => {
     assert.deepEqual(await (await start(t, '--data', data, '--netbox')).ids(), before);
   });
 
-  it('the NetBox API has the same IDs on every node', { skip: missingProgram(etcdBinary) }, async (t) => {
-    const etcd = await startEtcd();
-    t.after(() => etcd.stop());
-    const flags = ['--etcd', etcd.endpoints.join(','), '--netbox'];
-    const [a, b] = [await start(t, ...flags, '--node-id', 'a'), await start(t, ...flags, '--node-id', 'b')];
-    const { id, address } = await fill(a);
-    assert.equal((await b.call('PATCH', `/ip-addresses/${id}/`, { dns_name: 'web' })).address, address);
-    assert.deepEqual(await b.ids(), await a.ids());
+  it(
+    'the NetBox API returns the same object IDs on every node of an etcd cluster',
+    { skip: missingProgram(etcdBinary) },
+    async (t) => {
+      const etcd = await startEtcd();
+      t.after(() => etcd.stop());
+      const flags = ['--etcd', etcd.endpoints.join(','), '--netbox'];
+      const [a, b] = [await start(t, ...flags, '--node-id', 'a'), await start(t, ...flags, '--node-id', 'b')];
+      const { id, address } = await fill(a);
+      assert.equal((await b.call('PATCH', `/ip-addresses/${id}/`, { dns_name: 'web' })).address, address);
+      assert.deepEqual(await b.ids(), await a.ids());
 
-    assert.equal(await b.call('DELETE', `/ip-addresses/${id}/`), 204);
-    const next = await a.call('POST', '/ip-addresses/', { address });
-    assert.equal(await b.call('DELETE', `/ip-addresses/${id}/`), 404);
-    assert.equal((await b.call('GET', `/ip-addresses/${next.id}/`)).address, address);
-  });
+      assert.equal(await b.call('DELETE', `/ip-addresses/${id}/`), 204);
+      const next = await a.call('POST', '/ip-addresses/', { address });
+      assert.equal(await b.call('DELETE', `/ip-addresses/${id}/`), 404);
+      assert.equal((await b.call('GET', `/ip-addresses/${next.id}/`)).address, address);
+    },
+  );
 });

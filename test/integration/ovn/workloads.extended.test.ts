@@ -139,7 +139,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.deepEqual(await to.east.list(), await from.east.list());
   });
 
-  it('an OVN address is shared by exactly two workloads when three request it at once through different nodes', async (t) => {
+  it('if three OVN pods of one VM request its address at once through two ippool nodes, two share it and the third gets 409', async (t) => {
     const shelf = new Shelf();
     const open = (node: string, pool = new AddressSpace()) => {
       const store = logStore(t, new MemoryEngine(shelf), { node, reducers: reducersOf(pool) });
