@@ -28,7 +28,7 @@ describe('open', () => {
     await again.close();
   });
 
-  it('opening ippool as a library refuses a data folder that is locked or was created for another network, and leaves the folder usable', async (t) => {
+  it('the library refuses to open a data folder that is already open or was created for another network', async (t) => {
     const data = folder(t);
     const pool = await open({ data, network: '10.5.0.0/24' });
     await pool.ip.allocate({ vm_id: 'a' });
