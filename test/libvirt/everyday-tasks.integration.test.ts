@@ -40,7 +40,7 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
   const offers = (ip: string) => hv1.machine.until(`grep -rw ${ip} /var/lib/ippool-dnsmasq/*/dhcp`);
   const reservations = `${IPPOOL} reservation list --network lan`;
 
-  it('the commands in the everyday tasks guide look up a VM, and get its address served after no agent was serving it', async () => {
+  it('the commands in the everyday tasks guide assign a VM to a host, after which DHCP offers the VM its address', async () => {
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.100');
     await followThrough('vm move db1');
     await offers('10.1.0.101');
@@ -70,7 +70,7 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.150');
   });
 
-  it('the commands in the everyday tasks guide enlarge a subnet, whose added range is usable once both hosts have the new netmask', async () => {
+  it('after a subnet is enlarged as in the everyday tasks guide, the added range stays reserved until every host has the new netmask', async () => {
     await followThrough('network resize');
     for (const [index, host] of [hv1, hv2].entries()) {
       assert.match(await hv2.run(reservations), /10\.1\.1\.0-/);

@@ -30,7 +30,7 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     await host.ping(IP);
   });
 
-  it('after setup, the agent has only the Linux capabilities to send signals and manage the network, and the service has none', async () => {
+  it('after setup libvirt, the agent runs with only CAP_KILL and CAP_NET_ADMIN, and the service with no capabilities', async () => {
     assert.equal(await capabilitiesOf(host, 'ippool-agent'), CAP_KILL | CAP_NET_ADMIN);
     assert.equal(await capabilitiesOf(host, 'ippool'), 0n);
     const [user] = (await processStatus(host, 'ippool', 'Uid')).split('\t');
@@ -39,13 +39,13 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     assert.equal(await host.run(`find /var/lib/ippool-dnsmasq ! -user root -o -perm /022`), '');
   });
 
-  it('the first VM keeps its address over a restart', async () => {
+  it('a libvirt VM keeps its address when it is stopped and started again', async () => {
     await host.run('virsh destroy web1');
     assert.match(await host.run('ippool list'), /10\.20\.0\.2 /);
     await boot('web1');
   });
 
-  it('the first VM boots with its address after ippool has been killed', async () => {
+  it('a libvirt VM boots with its address after the service and the agent are killed and only the agent is restarted', async () => {
     await host.run('kill -9 $(cat ippool.service.pid ippool-agent.service.pid)');
     await host.machine.until('! systemctl is-active ippool && ! systemctl is-active ippool-agent');
     await host.run('systemctl start ippool-agent; virsh destroy web1');

@@ -40,7 +40,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     return text;
   };
 
-  it("after a host's only network card is replaced, ippool force --new-hardware lets its cached VMs start while the service is down", async () => {
+  it("if a host's network card is replaced while the service is down, its VMs start only after ippool force --new-hardware", async () => {
     await site.stopService();
     await hv1.run(`echo 00:00:5e:00:53:02 > ${CARD}/address; systemctl restart ippool-agent`);
     assert.match(await refused(1), /ippool force --new-hardware/);
@@ -48,7 +48,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     assert.equal(await hv1.lease('br0', macOf(2)), SECOND);
   });
 
-  it('ippool force starts a VM once while the agent and the service are down', async () => {
+  it('while the agent and the service are down, ippool force permits one start of a VM, but not the next', async () => {
     await hv1.run('virsh destroy vm1; virsh destroy vm2; systemctl stop ippool-agent');
     assert.match(await refusal(hv1, `${HOOK} force vm`), /no domain named "vm"/);
     for (const number of [1, 2]) {
@@ -76,7 +76,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     await site.until('audit?action=start_forced', 'length == 3');
   });
 
-  it('a VM force-started on another host during a service outage gets its lease when the service returns, and cannot start on its old host', async () => {
+  it('a VM that is force-started on another host during a service outage is assigned to that host afterwards, and keeps its address', async () => {
     const { hv2 } = site;
     await hv2.run(`ippool setup libvirt --bridge br0 --server ${SERVER}`);
     await hv2.define(domainOf(1));

@@ -55,7 +55,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     assert.equal(await hv2.run(FILES), files);
   });
 
-  it("setup --join resumes after a failure, refuses a second machine, and keeps a running VM's address", async () => {
+  it('a failed setup --join can be repeated on the same host, but its join secret is refused on any other host', async () => {
     await assertFails(hv2, `mkdir -p /etc/ippool/.agent.token.tmp; ${line}`, /repeat the command/);
     await assertFails(pve1, line.replace('libvirt', 'proxmox'), /has already been used/);
     await hv2.run(`rmdir /etc/ippool/.agent.token.tmp; ${line}; ip link delete guest`);
@@ -84,7 +84,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     );
   });
 
-  it('a host keeps starting new VMs after setup --join has failed for a second network, and a retry adopts that NAT network', async () => {
+  it('if setup --join fails while adopting a second network, the host keeps starting new VMs, and a retry succeeds', async () => {
     const dhcp = `<dhcp><range start="10.60.0.100" end="10.60.0.199"/><host mac="${macOf(8)}" ip="10.60.0.100"/></dhcp>`;
     hv2.write(
       'nat.xml',
@@ -133,7 +133,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     assert.equal(await hv2.run('ls -A /etc/ippool'), '');
   });
 
-  it('ippool setup of version 0.3.0 can add a hypervisor to a network that another host serves under the current service', async () => {
+  it('a hypervisor with ippool 0.3.0 can join a network of a service that runs the current version', async () => {
     await admin('host declare-dead hv2 --force');
     await admin('network update lan --range 10.50.0.12-10.50.0.20,10.50.0.30,10.50.0.100-10.50.0.199');
     await hv2.install(folderOf('0.3.0'));

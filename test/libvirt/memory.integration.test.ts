@@ -60,7 +60,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       assert.deepEqual(await addressesInGuest(), [FIRST]);
     });
 
-    it('an offline migration lets the target start no second guest while its agent gets no events', async (t) => {
+    it("after virsh migrate --offline, the target host refuses to start the VM a second time, even if its agent misses libvirt's events", async (t) => {
       const events = `$(pgrep --parent $(cat ippool-agent.service.pid) --full 'event --all')`;
       await hv2.run(`kill -STOP ${events}`);
       t.after(() => hv2.run(`kill -CONT ${events}`));
@@ -123,7 +123,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       await hv1.inGuest(kept, 'ip link set eth1 up; udhcpc -q -i eth1 -s /configure');
     });
 
-    it("a memory snapshot keeps a removed NIC's address, which the guest has again after a revert", async () => {
+    it("a detached NIC's address stays blocked while a memory snapshot contains it, and reverting to the snapshot restores it", async () => {
       await hv1.run(`virsh snapshot-create-as vm1 'two NICs'`);
       await detach();
       assert.deepEqual(await addressesInGuest(kept), [kept]);
@@ -157,7 +157,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       assert.deepEqual(await site.addressesOf(1), [kept, THIRD]);
     });
 
-    it("a VM keeps the addresses of its managed save's NICs when it is reverted to an earlier snapshot", async () => {
+    it('reverting a VM to an earlier snapshot does not release the address of a NIC that is still in its managedsave image', async () => {
       await hv1.run(`virsh snapshot-create-as vm1 earlier`);
       await hv1.run(`virsh attach-interface vm1 bridge br0 --model virtio --mac ${macOf(12)} --live`);
       await site.until(VM, '.nics | length == 3');

@@ -90,7 +90,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     assert.equal(code, before.code);
   });
 
-  it('a transient domain loses its address at once when it stops, but not when it is saved', async () => {
+  it("a transient libvirt domain's address is released as soon as the domain is destroyed, but not by virsh save", async () => {
     const ips = await create(3);
     await hv1.run('virsh save vm3 /var/lib/vm3.save');
     await missing(3);
@@ -118,7 +118,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     await site.released(4);
   });
 
-  it('a transient domain loses its address when its host reboots', async () => {
+  it("a transient libvirt domain's address is released when its host reboots", async () => {
     await create(9);
     await hv1.machine.until(`grep transientInBoot /var/lib/ippool-agent/vms/${uuidOf(9)}.json`);
     await hv1.run(`systemctl stop ippool-agent; virsh destroy vm9; rm ${MARKERS}/*
@@ -156,7 +156,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     await site.released(7);
   });
 
-  it('a domain does not start from the cache if its guest has migrated while the agent was down', async () => {
+  it("during a service outage, a host does not start a VM that migrated away while the host's agent was down", async () => {
     await start(6);
     await hv1.run('systemctl stop ippool-agent; virsh migrate --live --persistent vm6 qemu+tcp://hv2/system');
     await site.settledOn(6, 'hv2');

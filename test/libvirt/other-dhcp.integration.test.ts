@@ -30,14 +30,14 @@ describe('a bridge with another DHCP server', { skip: missingHypervisor() }, () 
     assert.match(output, /Warning: The DHCP server 10\.1\.0\.1 offers 10\.1\.0\.\d\d, which is inside ippool's range/);
   });
 
-  it('setup warns of another DHCP server on the bridge, and names the server and both remedies', async () => {
+  it('setup warns of another DHCP server on the bridge, and advises using --keep-dhcp or switching that server off', async () => {
     const output = await ippool(`${SETUP} --range 10.1.0.100-10.1.0.199`);
     assert.match(output, /Warning: The DHCP server 10\.1\.0\.1 also answers on br0.* --keep-dhcp.* switch it off/);
     assert.match(output, /must lie outside the pool of any other DHCP server/);
     assert.doesNotMatch(output, /inside ippool's range/);
   });
 
-  it('doctor names another DHCP server on the bridge and the two remedies, but does not count it as a failure', async () => {
+  it('ippool doctor reports another DHCP server on the bridge and advises what to do, but does not count it as a failure', async () => {
     assert.match(await diagnoses(), /^unknown: the DHCP server 10\.1\.0\.1 also answers .* → .* --keep-dhcp.* off$/);
     assert.deepEqual(await brokenLinks(host), []);
   });

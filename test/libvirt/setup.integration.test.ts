@@ -113,7 +113,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     });
   }
 
-  it('doctor reports changed hardware, which the agent reads with the rights of its unit', async () => {
+  it("ippool doctor reports that a host's DMI product UUID has changed, and suggests ippool host replace", async () => {
     const boot = (uuid: string) =>
       host.run(
         `echo ${uuid} | install -D -m 400 /dev/stdin /sys/class/dmi/id/product_uuid; systemctl restart ippool-agent`,
@@ -148,7 +148,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
 });
 
 describe('ippool setup libvirt with IPv6 alone', { skip }, () => {
-  it('the first IPv6-only VM starts, although the bridge has no usable address until then', async (t) => {
+  it('a VM starts in a new IPv6-only libvirt network, although the bridge has no usable address before a VM is attached', async (t) => {
     const host = await Hypervisor.make();
     t.after(() => host.stop());
     await host.run('ippool setup libvirt --cidr fd00:30::/64');
@@ -159,7 +159,7 @@ describe('ippool setup libvirt with IPv6 alone', { skip }, () => {
 });
 
 describe('ippool setup libvirt with several nodes', { skip }, () => {
-  it('setup libvirt works while the first node is down and keeps the node list; doctor names that node', async (t) => {
+  it("setup libvirt succeeds if the first node in --server is unreachable, and keeps that node in the agent's settings", async (t) => {
     const host = await Hypervisor.make();
     t.after(() => host.stop());
     await host.run('ippool setup libvirt');
@@ -203,7 +203,7 @@ describe('ippool setup libvirt without systemd', { skip }, () => {
 });
 
 describe('ippool setup libvirt on a rented server', { skip }, () => {
-  it('on a rented server, setup libvirt serves the routed network whose gateway the bridge has', async (t) => {
+  it("setup libvirt serves routed public IPs by DHCP when their gateway is the bridge's own IP in another subnet", async (t) => {
     const host = await Hypervisor.make();
     t.after(() => host.stop());
     await host.run(
