@@ -106,7 +106,7 @@ describe('DnsmasqSync', () => {
   });
 
   for (const domain of ['vm.test', undefined]) {
-    it(`dnsmasq keeps serving a name for the tenant that had it first, in ${domain ?? 'networks without a domain'}`, async (t) => {
+    it(`if two tenants use the same host name in ${domain ?? 'networks without a domain'}, dnsmasq keeps serving it for the tenant that had it first`, async (t) => {
       const { sync, delegate, names } = await open(t);
       await sync.start();
       const web = domain === undefined ? 'web' : `web.${domain}`;
@@ -125,7 +125,7 @@ describe('DnsmasqSync', () => {
     });
   }
 
-  it("dnsmasq keeps serving a VM's name that equals another tenant's DNS domain, but serves names inside that domain only for that tenant", async (t) => {
+  it('if one tenant has the DNS domain web.vm.test, another tenant keeps the name web.vm.test, but gets no names below it', async (t) => {
     const { sync, delegate, names } = await open(t);
     await sync.start();
     const before = await names(
@@ -140,7 +140,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(await names(), ['10.1.0.2 web.vm.test', '10.2.0.2 db.web.vm.test']);
   });
 
-  it("the dnsmasq sync serves a VM's MAC its oldest address, and the next when that is released", async (t) => {
+  it('if a VM has several addresses on one MAC, dnsmasq is given the oldest, and the next oldest after its release', async (t) => {
     const { sync, commit } = await open(t);
     await sync.start();
     await commit(address('ip_allocated', '10.0.0.9', { mac: A }));
@@ -189,7 +189,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(await restarted.commit(), ['mine']);
   });
 
-  it('the dnsmasq sync keeps the names of a /28 in one file, and removes it with the last name', async (t) => {
+  it('the server keeps one dnsmasq hosts file for each /28, and deletes the file when its last name is removed', async (t) => {
     const { dir, sync, commit } = await open(t);
     await sync.start();
     const names = () => readFileSync(join(dir, 'hosts/ippool-10.0.0.0_28'), 'utf8');
@@ -213,7 +213,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(readdirSync(join(dir, 'hosts')).sort(), ['ippool-fd00::10_124', 'ippool-fd00::_124']);
   });
 
-  it("the dnsmasq sync keeps a network's names out of another network's domain", async (t) => {
+  it("the server keeps a VM's name out of dnsmasq's hosts files if the name falls inside another network's DNS domain", async (t) => {
     const { dir, sync, commit } = await open(t);
     await sync.start();
     await commit(
@@ -238,7 +238,7 @@ describe('DnsmasqSync', () => {
     assert.ok(count > 0 && count < 5, `${count} calls`);
   });
 
-  it('if dnsmasq is not running, every waiting request gets a warning, but the server logs it only once', async (t) => {
+  it('if dnsmasq is not running, each request that waits for a DHCP update gets a warning, which the server logs only once', async (t) => {
     const { sync, warnings } = await open(t);
     await sync.start();
     for (const warning of await Promise.all([sync.served(REQUEST), sync.served(REQUEST)]))
