@@ -14,7 +14,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       assert.equal((await find()).labels.team, 'web', text);
     };
 
-    it("labeling an allocation changes neither the VM's default route nor the release of the address when its NIC is removed", async () => {
+    it("after a user labels a VM's address, the VM's netplan is unchanged, and removing the NIC still releases the address", async () => {
       const site = await startMarkSite();
       const eth1 = nic('eth1', { networks: ['wan'], mac: 'auto' });
       await site.declare('t', [nic('eth0', { mac: 'auto' }), eth1]);
@@ -35,7 +35,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       assert.deepEqual(await site.ips(''), []);
     });
 
-    it("after an address is labeled, a late deletion of the VM's old instance still spares the new instance", async () => {
+    it("after a user labels a recreated VM's address, a DELETE with the old ?instance= still does not release it", async () => {
       const site = await startMarkSite();
       for (const instance of ['old', 'new']) await site.declare(`t?instance=${instance}`, [nic('eth0')]);
       await label(site, '10.1.0.2');
@@ -76,14 +76,18 @@ describe('the marks of an allocation', () => {
   }
 
   for (const [name, change, expected] of [
-    ['stay when the labels are null', { labels: null }, MARKS],
-    ['stay when the labels are empty', { labels: {} }, MARKS],
-    ['stay when labels are sent as tags', { tags: TEAM }, { ...MARKS, ...TEAM }],
-    ['can be sent back beside 32 labels', { labels: { ...MARKS, ...FULL } }, { ...MARKS, ...FULL }],
-    ['can be set as labels', { labels: { 'ippool/nic': '3' } }, { ...MARKS, 'ippool/nic': '3' }],
-    ['are removed by an empty value', { labels: { 'ippool/instance': '', a: '' } }, { 'ippool/nic': '0', a: '' }],
+    ['survive a PATCH that sets labels to null', { labels: null }, MARKS],
+    ['survive a PATCH with empty labels', { labels: {} }, MARKS],
+    ['survive a PATCH that sends labels in the tags field', { tags: TEAM }, { ...MARKS, ...TEAM }],
+    ['do not count toward the limit of 32 labels in a PATCH', { labels: { ...MARKS, ...FULL } }, { ...MARKS, ...FULL }],
+    ['can be changed by a PATCH that names them', { labels: { 'ippool/nic': '3' } }, { ...MARKS, 'ippool/nic': '3' }],
+    [
+      'are removed by a PATCH that gives them an empty value',
+      { labels: { 'ippool/instance': '', a: '' } },
+      { 'ippool/nic': '0', a: '' },
+    ],
   ]) {
-    it(`the labels that ippool sets on an allocation for its own use ${name}`, async () => {
+    it(`ippool's internal labels on an allocation ${name}`, async () => {
       const site = await start();
       assert.deepEqual((await site.edit(change)).body.labels, expected);
     });
@@ -140,7 +144,7 @@ describe('the marks of an allocation', () => {
 });
 
 describe('labels on a linked VM', () => {
-  it('an address that an agent added to a user-entered VM is released with the libvirt domain, even if a user has labeled it', async (t) => {
+  it('deleting a libvirt domain releases the address that the agent added to an imported VM, even if a user has labeled it', async (t) => {
     const { admin, register } = await startHostSite(t);
     const [uuid, identity] = ['abcdef00-0000-4000-8000-000000000001', machineOf(1)];
     const hosts = (await register(1, { identity, networks: ['lan'] })).client.hosts.as(identity);

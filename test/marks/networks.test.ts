@@ -15,7 +15,7 @@ describe('new labels of a network', () => {
     }
   });
 
-  it('when a NetBox client deletes its prefix for an existing network, the original gateway returns, even after relabeling', async () => {
+  it("deleting a prefix through the NetBox API restores the network's original gateway, even if its labels were replaced", async () => {
     const site = await startMarkSite();
     const { id } = (await site.netbox('post', 'prefixes/', { prefix: '10.2.0.0/24' })).body;
     await site.netbox('post', 'ip-addresses/', { address: '10.2.0.254/24', description: 'gateway' }).expect(201);
@@ -25,7 +25,7 @@ describe('new labels of a network', () => {
     assert.deepEqual([gateway, labels], ['10.2.0.1', TEAM]);
   });
 
-  it("replacing a network's labels keeps the internal labels for its host and for its names in OVN and DotMac", async () => {
+  it("replacing a network's labels keeps the internal labels local-to, ovn/network, and dotmac/name", async () => {
     const site = await startMarkSite();
     const marks = { 'local-to': 'hv1', 'ovn/network': 'long' };
     const { id } = await site.add('10.7.0.0/24', { network_name: 'Rack 1', labels: marks });
