@@ -84,7 +84,7 @@ async function eventsIn(history: Pick<History, 'after'>): Promise<DomainEvent[]>
 // One of each kind of correction: none, a new NIC name, an allocation, and a dispute.
 for (const name of ['two-takeovers', 'import-of-one-uuid', 'takeover-beside-delete', 'takeover-given-away']) {
   describe(`the log of a cluster with the contradiction ${name}`, () => {
-    it('a cluster log with conflicting allocations from an earlier release is corrected in a migration just as a data folder is at startup', async (t) => {
+    it("migrating a cluster's data repairs conflicting allocations that an earlier version of ippool wrote", async (t) => {
       const { commits, expected } = await folderOf(t, name);
       const cluster = await logOf(t, commits);
       const [{ dir }, engine] = [await Place.make(t), new MemoryEngine()];
@@ -94,7 +94,7 @@ for (const name of ['two-takeovers', 'import-of-one-uuid', 'takeover-beside-dele
       assert.deepEqual(stateSummaryOf(await startOn(t, engine)), expected);
     });
 
-    it('a cluster log with conflicting allocations from an earlier release is backed up and restored with the corrections in its history', async (t) => {
+    it('backing up and restoring a cluster repairs conflicting allocations from an earlier version, and records the repairs in the history', async (t) => {
       const { commits, expected, corrections } = await folderOf(t, name);
       const backup = await backupOf(t, await logOf(t, commits));
       const [{ dir }, engine] = [await Place.make(t), new MemoryEngine()];
@@ -115,14 +115,14 @@ for (const name of ['two-takeovers', 'import-of-one-uuid', 'takeover-beside-dele
 }
 
 describe('a cluster with a contradiction', () => {
-  it('a cluster snapshot with two addresses for one NIC is corrected like a data folder', async (t) => {
+  it('a backup or a data migration repairs a cluster snapshot that wrongly gives one NIC two addresses', async (t) => {
     const { commits, expected } = await folderOf(t, 'import-of-one-uuid');
     const cluster = await snapshotOf(commits);
     assert.deepEqual((await backupOf(t, cluster)).summary, expected);
     assert.deepEqual(await fromCluster(cluster, (await Place.make(t)).dir, allReducers(), 0), expected);
   });
 
-  it('a cluster is neither backed up nor migrated if its log has a conflict that no earlier release could have written', async (t) => {
+  it('a backup or a data migration fails with "data_corrupt" if the cluster\'s log has a conflict that no known old bug explains', async (t) => {
     const { commits } = await folderOf(t, 'two-takeovers');
     const cluster = await logOf(t, [...commits, [{ ...commits.at(-1)![0], vm_id: 'second-owner' }]]);
     const { dir } = await Place.make(t);

@@ -69,7 +69,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
   const WHOLE = { allocations: ALLOCATIONS, events: EVENTS };
   const keysAt = async (prefix: string) => (await site.gateway.range(prefix)).entries;
 
-  it("converting etcd's legacy layout resumes after a crash at any write, and nothing reads partial data", async (t) => {
+  it("the conversion of etcd data from ippool's old format resumes after a crash at any write, and partial data is never read", async (t) => {
     let crashes = 0;
     for (; ; crashes++) {
       const prefix = await legacyPrefix();
@@ -106,7 +106,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     await assertSameAnswers(recorded, args);
   });
 
-  it("another node can take over the conversion of etcd's legacy layout at any of its writes", async (t) => {
+  it("a second node can take over the conversion of etcd data from ippool's old format at any step", async (t) => {
     for (let at = 0; at < 7; at++) {
       const prefix = await legacyPrefix();
       const overtaken = intercepted(t, (nth) => (nth === at ? convert(site.client(t), prefix) : undefined));
@@ -115,7 +115,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     }
   });
 
-  it("a node finishes converting etcd's legacy layout after a second node has taken over the conversion and died", async (t) => {
+  it("a node finishes converting etcd data from ippool's old format after a second node takes over and crashes", async (t) => {
     const prefix = await legacyPrefix();
     const dying = intercepted(t, (nth) => assert.ok(nth < 3));
     const first = intercepted(t, (nth) => (nth === 3 ? assert.rejects(convert(dying, prefix)) : undefined));
@@ -123,7 +123,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await contentOf(prefix), WHOLE);
   });
 
-  it("converting etcd's legacy layout locks out old nodes, and includes what they committed just before", async (t) => {
+  it("converting etcd data from ippool's old format locks out nodes of the old version, and includes their last writes", async (t) => {
     const prefix = await legacyPrefix();
     const at = (EVENTS.at(-1)?.at ?? 0) + 1;
     const event = {
@@ -149,7 +149,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await keysAt(`${prefix}fence/`), []);
   });
 
-  it("converting etcd's legacy layout keeps the order of a history with thousands of events", async (t) => {
+  it("converting etcd data from ippool's old format keeps thousands of history events in order", async (t) => {
     const prefix = await legacyPrefix([['head', '5000']]);
     const events = Array.from({ length: 4500 }, (_, at) => ({ type: 'reservation_removed', network: 'n', at }));
     const puts = events.map((event) => ({
@@ -160,7 +160,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await contentOf(prefix), { allocations: 0, events });
   });
 
-  it("converting etcd's legacy layout works if an old node had only started, and had written no data", async (t) => {
+  it("converting etcd data from ippool's old format succeeds if an old node had started but stored nothing", async (t) => {
     const prefix = await legacyPrefix([['fence/a', 'x']]);
     await convert(site.client(t), prefix);
     assert.deepEqual(await contentOf(prefix), { allocations: 0, events: [] });
@@ -196,7 +196,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     await assert.rejects(new ClusterState(engine, prefix, 'word').write([]), { code: 'data_mismatch' });
   });
 
-  it('a new cluster writes a marker key to etcd that keeps nodes of the legacy layout from starting', async (t) => {
+  it('a new cluster writes a marker key to etcd that keeps ippool versions with the old data format from starting', async (t) => {
     const prefix = site.prefix();
     const engine = site.engine(prefix);
     t.after(() => engine.close());

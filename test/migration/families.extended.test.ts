@@ -30,7 +30,7 @@ describe('a migration of several event families', () => {
     assert.ok([...after.snapshot().events].some(({ type }) => type === 'note_added'));
   });
 
-  it('a migration to a cluster and back keeps proposals with their approvals, and with the stricter requirements of a later policy', async (t) => {
+  it("migrating data to a cluster and back keeps each proposal's approvals, and the number of approvals that it requires", async (t) => {
     const [from, to, table] = [await Place.make(t), await Place.make(t), new ProposalTable()];
     propose(table, ['p']);
     table.apply({ type: 'proposal_approved', proposal: 'p', person: 'bea', ...originAt(1) });

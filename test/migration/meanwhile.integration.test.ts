@@ -61,7 +61,7 @@ describe('a migration from etcd', { skip: missingEtcd() }, () => {
     assert.equal(existsSync(join(folder, 'late')), false);
   });
 
-  it('a migration from etcd is refused if a node registers only during the read', async (t) => {
+  it('migrating data out of etcd is refused if an ippool node joins the cluster while the data is being read', async (t) => {
     const start = async (prefix: string) => {
       await new EtcdEngine(site.client(t), prefix).change({ put: [['node/n9', '{}']] });
     };

@@ -47,7 +47,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
       (SELECT count(*) FROM ${schema}.reservation)::int AS reservations, (SELECT count(*) FROM ${schema}.v_address)::int AS allocations`);
   const { remembered, ...counts } = COUNTS;
 
-  it('ippool migrate moves every kind of state to PostgreSQL, and into the tables there', async () => {
+  it('ippool migrate copies all data to PostgreSQL, and fills the SQL tables of networks, reservations, and allocations', async () => {
     const { code, stderr, summary } = await there('one');
     assert.equal(code, 0, stderr);
     moved = summary;
