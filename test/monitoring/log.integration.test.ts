@@ -46,7 +46,7 @@ describe('the log', () => {
     }
   });
 
-  it('the log includes the trace of a request that has its own request ID, on both allocation routes', async () => {
+  it("the log lines of an allocation request contain both its trace ID and the client's X-Request-Id", async () => {
     const server = await startServer({ args: ['--memory', '--log-level', 'debug', '--network', '10.0.0.0/30'] });
     for (const [index, path] of ['ip/allocate', 'ip/allocate', 'allocations'].entries()) {
       const headers = { ...JSON_TYPE, 'X-Request-Id': `own-${index}`, traceparent: TRACEPARENT };
