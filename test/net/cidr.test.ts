@@ -158,7 +158,7 @@ describe('net: bounds of a network', () => {
     );
   });
 
-  it('a network contains exactly the addresses that it encloses', () => {
+  it('a network contains an address exactly if masking the address with the prefix length gives the network address', () => {
     const near = cidr.chain((network) => {
       const by = fc.bigInt({ min: -3n, max: 3n }).map((step) => network.base + step);
       const within = by.map((value) => (value < 0n ? 0n : value > endOf(network.family) ? network.base : value));

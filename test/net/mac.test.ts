@@ -85,7 +85,7 @@ describe('net.firstAttemptIn', () => {
     ['blue', 1_098_775_271],
     ['green', 9_369_183],
   ] as const) {
-    it(`in the VRF ${vrf}, deriving a MAC from an IP always starts its retry counter at ${attempt}, so that every release derives the same MAC`, () => {
+    it(`MAC derivation in the VRF ${vrf} starts from the constant ${attempt}, so that derived MACs stay the same across versions`, () => {
       assert.equal(firstAttemptIn(vrf), attempt);
     });
   }
@@ -143,7 +143,7 @@ describe('net.macOf', () => {
     );
   });
 
-  it('only the first MAC that is derived from an IPv4 address has the prefix 02:69', () => {
+  it('a MAC derived from an IPv4 address begins with 02:69 on the first attempt, but never on a retry or for IPv6', () => {
     fc.assert(
       fc.property(asked, ([family, address, attempt]) => {
         const mac = deriveMac(family, address, attempt);

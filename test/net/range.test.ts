@@ -60,14 +60,18 @@ describe('net.parseRange', () => {
 describe('net.normalizeRanges', () => {
   const table: readonly [string, string, string][] = [
     ['sorts ranges', '10.0.0.9,10.0.0.1', '10.0.0.1,10.0.0.9'],
-    ['joins neighbours', '10.0.0.1,10.0.0.2', '10.0.0.1-10.0.0.2'],
-    ['joins overlaps', '10.0.0.1-10.0.0.5,10.0.0.3-10.0.0.9', '10.0.0.1-10.0.0.9'],
+    ['joins adjacent IPs into one range', '10.0.0.1,10.0.0.2', '10.0.0.1-10.0.0.2'],
+    ['joins overlapping ranges', '10.0.0.1-10.0.0.5,10.0.0.3-10.0.0.9', '10.0.0.1-10.0.0.9'],
     ['absorbs a contained range', '10.0.0.0-10.0.0.9,10.0.0.3', '10.0.0.0-10.0.0.9'],
-    ['does not join across a gap of one', '10.0.0.1,10.0.0.3', '10.0.0.1,10.0.0.3'],
-    ['joins across the sign bit', '127.255.255.255,128.0.0.0', '127.255.255.255-128.0.0.0'],
+    ['does not join ranges that have one IP between them', '10.0.0.1,10.0.0.3', '10.0.0.1,10.0.0.3'],
+    ['joins 127.255.255.255 and 128.0.0.0 into one range', '127.255.255.255,128.0.0.0', '127.255.255.255-128.0.0.0'],
     ['removes duplicates', '10.0.0.1,10.0.0.1', '10.0.0.1'],
-    ['joins across 64 bits', 'fd00::ffff:ffff:ffff:ffff,fd00:0:0:1::', 'fd00::ffff:ffff:ffff:ffff-fd00:0:0:1::'],
-    ['keeps families apart', '::,0.0.0.1,0.0.0.0,::1', '0.0.0.0-0.0.0.1,::-::1'],
+    [
+      'joins adjacent IPv6 ranges across a /64 boundary',
+      'fd00::ffff:ffff:ffff:ffff,fd00:0:0:1::',
+      'fd00::ffff:ffff:ffff:ffff-fd00:0:0:1::',
+    ],
+    ['keeps IPv4 and IPv6 ranges apart', '::,0.0.0.1,0.0.0.0,::1', '0.0.0.0-0.0.0.1,::-::1'],
   ];
   for (const [what, given, expected] of table) {
     it(`normalizeRanges ${what}`, () => {
