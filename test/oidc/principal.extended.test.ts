@@ -29,7 +29,7 @@ describe('the claims of a person', () => {
     assert.equal(principalOf({ ...claims, azp: '1' }, names).person, undefined);
   });
 
-  it("Okta's access token and ID token identify the same person, by the first configured claim that each contains", () => {
+  it('an Okta access token with the user\'s ID in "uid" and an ID token with it in "sub" identify the same person', () => {
     const okta = { ...names, identity: ['uid', 'sub'] };
     const common = { iss: 'https://login.test', roles: 'approver' };
     const access = { ...common, sub: 'alice@example.com', uid: '00u1', cid: 'cli' };
