@@ -54,7 +54,7 @@ describe('the Debian package', { skip }, () => {
     assert.equal(await succeed('dpkg --verify ippool'), '');
   });
 
-  it('the packaged command runs for any user, under both names, with an empty PATH', async () => {
+  it('the packaged commands ippool and ipam run for an unprivileged user without a usable PATH', async () => {
     for (const name of ['ippool', 'ipam']) {
       const line = `setpriv --reuid 65534 --regid 65534 --clear-groups env PATH=/nowhere /usr/bin/${name} --version`;
       assert.match(await succeed(line), /^ippool, \d/);
@@ -104,7 +104,7 @@ describe('the Debian package', { skip }, () => {
     });
   }
 
-  it('the Debian package refuses its removal on a node whose service is stopped', async () => {
+  it('dpkg refuses to remove the ippool package from a cluster node, even if the service is stopped', async () => {
     await setOnly('setup.json', '{"segments":[]}');
     await succeed(`printf '# %s of the cluster node.\\n' Begin End > /etc/default/ippool`);
     const { code, stderr } = await attempt(REMOVE);

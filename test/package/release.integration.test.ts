@@ -109,7 +109,7 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     assert.match(stderr, /cli-\w+\.js was accepted/);
   });
 
-  it("a release's bundled V8 compile cache is larger than Node's ordinary one, because it includes the functions that commands call", () => {
+  it('the V8 compile cache in a release package contains over 20% more than the cache that Node.js would build by itself', () => {
     const cachedBytes = (variables: object): number => {
       const env = { NODE_DEBUG_NATIVE: 'COMPILE_CACHE', ...variables };
       const { stderr } = spawnSync(join(folder, 'link'), ['version'], { env, encoding: 'utf8' });
@@ -149,7 +149,7 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     assert.ok(existsSync(join(prefix, 'share/doc/ippool/manual/start/install.md')));
   });
 
-  it('a release started through a symlink serves with its bundled Node.js, in the same process', async (t) => {
+  it('the packaged ippool command works through a symlink, and execs the bundled Node.js instead of starting a child process', async (t) => {
     const run = spawnRun('sh', ['-c', 'echo "shell $$"; exec ./link --port 0'], { cwd: folder, env: {} });
     t.after(() => run.end('SIGKILL'));
     assert.deepEqual(await allocate(run), { status: 201, ip: '172.16.0.2' });
