@@ -35,7 +35,7 @@ describe('forecast', () => {
   });
 
   for (const [name, jump] of Object.entries({ 'an import': 200, 'a cleanup': -200 })) {
-    it(`the forecast starts from today's use, and does not mistake ${name} on any day for a trend`, () => {
+    it(`the usage forecast does not mistake ${name} for a trend, on whichever day it happened`, () => {
       for (const days of [MIN_DAYS, 21, 30, 60]) {
         for (let jumpDay = 1; jumpDay < days; jumpDay++) {
           const levels = Array.from({ length: days }, (_, day) => 300 + day + (day >= jumpDay ? jump : 0));

@@ -12,7 +12,7 @@ const setOf = (plan: string, vrf = 'default'): PlanSet => ({
 const appliedOf = (plan: string): PlanEvent => ({ type: 'plan_applied', plan, ...ORIGIN });
 
 describe('the plans that are kept', () => {
-  it('saved plans are the same after a snapshot, also as JSON', () => {
+  it('saved network plans are restored unchanged from a snapshot that was serialized as JSON', () => {
     const reducer = new PlanReducer();
     for (const event of [setOf('a'), setOf('b'), appliedOf('a'), setOf('c')]) reducer.apply(event);
     reducer.apply({ type: 'plan_discarded', plan: 'c', ...ORIGIN });
