@@ -6,7 +6,7 @@ import { AddressSpace } from '../../src/pool/address-space.ts';
 const ORIGIN = { at: 0, actor: 'test', request_id: 'r' };
 
 describe('pool.advance', () => {
-  it('advancing the time visits a network only when the cool-down of one of its released addresses ends', (t) => {
+  it('the check for ended cool-downs skips a network until the cool-down of one of its addresses is due to end', (t) => {
     const pool = new AddressSpace();
     for (let n = 0; n < 100; n++) {
       const shape = { cidr: `10.0.${n}.0/24`, excluded: [], strategy: 'round-robin' } as const;

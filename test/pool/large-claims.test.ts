@@ -18,7 +18,7 @@ function limitCalls(t: TestContext, object: object, method: string): void {
 }
 
 describe('a delegated prefix is skipped in one step', () => {
-  it("an allocation skips a released /64 in its cool-down in one step, even inside the requester's reservation", (t) => {
+  it("the search for a free IP in a VM's reservation skips a /64 in cool-down without visiting each of its IPs", (t) => {
     const { setting, network } = start();
     setting.allocate(network, 'router', { ip: 'fd00:0:0:1::', prefixLength: 64 });
     setting.release(network, 'router');
@@ -27,7 +27,7 @@ describe('a delegated prefix is skipped in one step', () => {
     assert.equal(setting.allocate(network, 'web'), 'fd00:0:0:2::');
   });
 
-  it('the consistency check handles a whole /64 in one step if the prefix is being allocated, or is neither free nor allocated', (t) => {
+  it('the consistency check reports a /64 that is neither free nor allocated without visiting each of its IPs', (t) => {
     const { setting, network } = start();
     setting.allocate(network, 'web');
     network.free.delete(PREFIX.first, PREFIX.last);

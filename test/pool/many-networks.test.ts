@@ -98,7 +98,7 @@ describe('a pool with many networks', () => {
     }
   });
 
-  it('advancing the time touches only the networks in which a cool-down ends', (t) => {
+  it('if many networks have IPs in cool-down, only the networks whose cool-down has ended are processed', (t) => {
     const pool = poolOf(20);
     for (let n = 0; n < 20; n++) {
       allocate(pool, n, 'a');

@@ -102,16 +102,28 @@ describe('the check of a commit with IDs', () => {
   const seven = ids.ofDerived({ vrf: 'default', ip: '10.0.0.7', allocated_at: origin.at });
   const release = (id: string): PoolEvent => ({ ...allocated('10.0.0.9', { id }), type: 'ip_released' });
   const cases: readonly (readonly [what: string, events: PoolEvent[], isSound: boolean])[] = [
-    ['two ids', [allocated('10.0.0.2', { id: 'a' }), allocated('10.0.0.3', { id: 'b' })], true],
-    ['the same id twice', [allocated('10.0.0.2', { id: 'a' }), allocated('10.0.0.3', { id: 'a' })], false],
-    ['the id of an earlier allocation', [allocated('10.0.0.2', { id: 'x' })], false],
-    ['a derived id, then the same stored', [allocated('10.0.0.5'), allocated('10.0.0.2', { id: five })], false],
-    ['a stored id, then the same derived', [allocated('10.0.0.2', { id: five }), allocated('10.0.0.5')], false],
-    ['a derived id that is stored already', [allocated('10.0.0.7')], false],
-    ['an allocation that moves with its id', [release('x'), allocated('10.0.0.2', { id: 'x' })], true],
+    ['two different IDs', [allocated('10.0.0.2', { id: 'a' }), allocated('10.0.0.3', { id: 'b' })], true],
+    ['the same ID twice', [allocated('10.0.0.2', { id: 'a' }), allocated('10.0.0.3', { id: 'a' })], false],
+    ['the ID of an existing allocation', [allocated('10.0.0.2', { id: 'x' })], false],
+    [
+      'a generated ID followed by an identical explicit ID',
+      [allocated('10.0.0.5'), allocated('10.0.0.2', { id: five })],
+      false,
+    ],
+    [
+      'an explicit ID followed by an identical generated ID',
+      [allocated('10.0.0.2', { id: five }), allocated('10.0.0.5')],
+      false,
+    ],
+    ['a generated ID that an existing allocation already uses', [allocated('10.0.0.7')], false],
+    [
+      'a release followed by a new allocation with the same ID',
+      [release('x'), allocated('10.0.0.2', { id: 'x' })],
+      true,
+    ],
   ];
   for (const [what, events, isSound] of cases) {
-    it(`the check of a commit's allocation IDs ${isSound ? 'permits' : 'rejects'} ${what}`, () => {
+    it(`the uniqueness check for allocation IDs ${isSound ? 'permits' : 'rejects'} a transaction with ${what}`, () => {
       const pool = twoNetworks();
       apply(pool, allocated('10.0.0.9', { id: 'x' }), allocated('10.0.0.8', { id: seven }));
       assert.equal(contradictionOf(pool, events) === undefined, isSound);

@@ -13,21 +13,36 @@ describe('decideAllocate, a requested address', () => {
     ['not an IP address', { ip: 'x' }, 'invalid_address', at('x')],
     ['in another network', { ip: '10.0.1.5' }, 'invalid_address', at('10.0.1.5')],
     ['of the other IP family', { ip: '::a00:10' }, 'invalid_address', at('::a00:10')],
-    ['too near the end of the network', { ip: '10.0.0.254', count: 3 }, 'invalid_address', at('10.0.0.254')],
+    [
+      'the start of a block that runs past the end of the network',
+      { ip: '10.0.0.254', count: 3 },
+      'invalid_address',
+      at('10.0.0.254'),
+    ],
     ['allocated', { ip: '10.0.0.5' }, 'address_taken', { ...at('10.0.0.5'), vm_id: 'a' }],
-    ['allocated within the range', { ip: '10.0.0.3', count: 3 }, 'address_taken', { ...at('10.0.0.5'), vm_id: 'a' }],
-    ['cooling', { ip: '10.0.0.6' }, 'address_taken', { ...at('10.0.0.6'), cooling_until }],
+    [
+      'the start of a block that includes an allocated IP',
+      { ip: '10.0.0.3', count: 3 },
+      'address_taken',
+      { ...at('10.0.0.5'), vm_id: 'a' },
+    ],
+    ['in its cool-down', { ip: '10.0.0.6' }, 'address_taken', { ...at('10.0.0.6'), cooling_until }],
     ['reserved for another owner', { ip: '10.0.0.7' }, 'address_reserved', at('10.0.0.7')],
     ['reserved', { ip: '10.0.0.8' }, 'address_reserved', at('10.0.0.8')],
     ['excluded', { ip: '10.0.0.9' }, 'address_reserved', at('10.0.0.9')],
     ['the gateway', { ip: '10.0.0.1' }, 'address_reserved', at('10.0.0.1')],
     ['the network address', { ip: '10.0.0.0' }, 'address_reserved', at('10.0.0.0')],
     ['the broadcast address', { ip: '10.0.0.255' }, 'address_reserved', at('10.0.0.255')],
-    ['outside the ranges', { ip: '10.0.0.200' }, 'address_reserved', at('10.0.0.200')],
-    ['reaching out of the ranges', { ip: '10.0.0.198', count: 4 }, 'address_reserved', at('10.0.0.200')],
+    ['outside the allocation ranges', { ip: '10.0.0.200' }, 'address_reserved', at('10.0.0.200')],
+    [
+      'the start of a block that extends beyond the allocation ranges',
+      { ip: '10.0.0.198', count: 4 },
+      'address_reserved',
+      at('10.0.0.200'),
+    ],
   ];
   for (const [what, wish, code, details] of refused) {
-    it(`refuses a requested address that is ${what}`, () => {
+    it(`an allocation is refused if the requested address is ${what}`, () => {
       const { setting, network } = busy();
       assert.deepEqual(
         refusalOf(() => setting.decide(network, 'x', wish)),
@@ -36,7 +51,7 @@ describe('decideAllocate, a requested address', () => {
     });
   }
 
-  it('refuses a requested address that another request in progress has already chosen', () => {
+  it('an allocation is refused if a concurrent request has already chosen the requested address', () => {
     const { setting, network } = busy();
     network.freeSpace.earmark(20n, 23n);
     assert.equal(refusalOf(() => setting.decide(network, 'x', { ip: '10.0.0.22' })).code, 'conflict');
@@ -61,7 +76,7 @@ describe('decideAllocate, a requested address', () => {
     assert.equal(network.cooldown.cooling, 0n);
   });
 
-  it('refuses a requested address if the owner already has another allocation', () => {
+  it('a request for a specific address or count is refused if the VM already has a different allocation', () => {
     const { setting, network } = busy();
     setting.allocate(network, 'r', { count: 3 });
     const details = { network: 'n', ip: '10.0.0.5', vm_id: 'a' };
@@ -113,7 +128,7 @@ describe('decideAllocate, a prefix', () => {
     );
   });
 
-  it("a request with the network's own prefix length gets the whole network or a single address, also after a resize", () => {
+  it("requesting an IP with a resized network's prefix length allocates one address, or the whole network if the IP is its first", () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::100/120');
     const resize = (cidr: string) =>

@@ -64,24 +64,30 @@ describe('decideAddNetwork', () => {
     ['a network for special use', '0.0.0.0/8', {}, 'invalid_request', { field: 'cidr', special_use: 'this network' }],
     ['an IPv6 network that is too large', '2000::/7', {}, 'invalid_request', { field: 'cidr' }],
     [
-      'a network within another',
+      'a CIDR inside another network',
       '10.0.3.0/24',
       {},
       'network_overlap',
       { field: 'cidr', network: 'other', cidr: '10.0.0.0/16' },
     ],
     [
-      'a network around another',
+      'a CIDR that contains another network',
       '10.0.0.0/8',
       {},
       'network_overlap',
       { field: 'cidr', network: 'other', cidr: '10.0.0.0/16' },
     ],
     ['the name of another network', cidr, { name: 'lab' }, 'network_exists', { field: 'name', network: 'other' }],
-    ['the ID of another as its name', cidr, { name: 'other' }, 'network_exists', { field: 'name', network: 'other' }],
+    [
+      'a name that is the ID of another network',
+      cidr,
+      { name: 'other' },
+      'network_exists',
+      { field: 'name', network: 'other' },
+    ],
   ];
   for (const [what, text, wish, code, details] of refused) {
-    it(`adding a network refuses ${what}`, () =>
+    it(`a request to add a network is refused if it specifies ${what}`, () =>
       assert.deepEqual(
         refusalOf(() => decide(text, wish)),
         { code, details },
@@ -89,7 +95,8 @@ describe('decideAddNetwork', () => {
   }
 
   for (const text of ['0.0.0.0/8', '10.1.0.0/31', '10.1.0.0/32', '2000::/16', 'fd00::/127', 'fd00::/128', '::/64']) {
-    it(`adding a network accepts ${text}`, () => assert.equal(decide(text, { special: true }).length, 1));
+    it(`the network ${text} can be added if special-use ranges are allowed`, () =>
+      assert.equal(decide(text, { special: true }).length, 1));
   }
 });
 
@@ -164,7 +171,12 @@ describe('decideUpdateNetwork', () => {
       { field: 'cidr', network: 'other', cidr: '10.0.1.0/24' },
     ],
     ['the name of another network', { name: 'red' }, 'network_exists', { field: 'name', network: 'other' }],
-    ['ranges without some allocations', { ranges: rangesOf(['10.0.0.71-10.0.0.102']) }, 'network_in_use', left(a, r)],
+    [
+      'ranges that leave out existing allocations',
+      { ranges: rangesOf(['10.0.0.71-10.0.0.102']) },
+      'network_in_use',
+      left(a, r),
+    ],
     [
       'ranges that split an allocation',
       { ranges: rangesOf(['10.0.0.65-10.0.0.101', '10.0.0.103']) },
@@ -172,10 +184,15 @@ describe('decideUpdateNetwork', () => {
       left(r),
     ],
     ['an allocated address as gateway', gatewayOf('10.0.0.102'), 'network_in_use', left(r)],
-    ['a CIDR without a reservation', to('10.0.0.64/27'), 'network_in_use', { network: 'n', reservations: ['r1'] }],
+    [
+      'a CIDR that leaves out an existing reservation',
+      to('10.0.0.64/27'),
+      'network_in_use',
+      { network: 'n', reservations: ['r1'] },
+    ],
   ];
   for (const [what, wish, code, details] of refused) {
-    it(`a network update refuses ${what}`, () =>
+    it(`a network update is refused if it specifies ${what}`, () =>
       assert.deepEqual(
         refusalOf(() => used().decide(wish)),
         { code, details },

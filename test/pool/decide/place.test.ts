@@ -68,7 +68,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'a', { prefixLength: 126 }), 'fd00::44-fd00::47');
   });
 
-  it("an IPv6 network's first address is never part of two delegated prefixes, even during a request or a cool-down", () => {
+  it("the prefix at an IPv6 network's first address is not delegated to another VM while it is being allocated or in cool-down", () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/120', { cooldown_seconds: 60 });
     network.freeSpace.earmark(0n, 0n);
@@ -91,7 +91,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'b', { prefixLength: 128 }), 'fd00::1');
   });
 
-  it('a full network reuses an address from the range that was released first, and skips addresses excluded since', () => {
+  it('with cooldown_policy "oldest", a full network reuses an address in cool-down, but not one that has since been excluded', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/29', { cooldown_seconds: 60, cooldown_policy: 'oldest' });
     setting.allocate(network, 'a', { count: 4 });

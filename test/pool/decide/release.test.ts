@@ -37,7 +37,7 @@ describe('decideRelease', () => {
     assert.equal(decide('released', 1).reason, undefined);
   });
 
-  it("a release is dated after its allocation, so the address's next allocation has another ID", () => {
+  it('the release of an address is timestamped later than its allocation, even if the clock has stopped or gone back', () => {
     const { setting, decide } = released({});
     assert.equal(decide('released', 0).at, setting.now + 1);
     assert.equal(decide('released', -500).at, setting.now + 1);

@@ -22,13 +22,21 @@ async function runSeeds(t: TestContext, engineOf: (seed: number) => Engine): Pro
 }
 
 describe('two nodes', () => {
-  it('two nodes on etcd give each request an address that the manual allows', { skip: missingEtcd() }, async (t) => {
-    const site = await EtcdSite.start({ flags: ['--unsafe-no-fsync'] });
-    await runSeeds(t, (seed) => site.engine(`/seed/${seed}/`)).finally(() => site.stop());
-  });
+  it(
+    'two nodes on etcd answer random requests with addresses that follow the documented allocation rules',
+    { skip: missingEtcd() },
+    async (t) => {
+      const site = await EtcdSite.start({ flags: ['--unsafe-no-fsync'] });
+      await runSeeds(t, (seed) => site.engine(`/seed/${seed}/`)).finally(() => site.stop());
+    },
+  );
 
-  it('two PostgreSQL nodes give out only addresses that the manual allows', { skip: missingPostgres() }, async (t) => {
-    const site = await PostgresSite.start();
-    await runSeeds(t, (seed) => site.engine(`seed_${seed}`)).finally(() => site.stop());
-  });
+  it(
+    'two nodes on PostgreSQL answer random requests with addresses that follow the documented allocation rules',
+    { skip: missingPostgres() },
+    async (t) => {
+      const site = await PostgresSite.start();
+      await runSeeds(t, (seed) => site.engine(`seed_${seed}`)).finally(() => site.stop());
+    },
+  );
 });

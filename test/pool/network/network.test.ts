@@ -47,7 +47,7 @@ describe('Network.reshape', () => {
     ['ranges', { ranges: rangesOf(['10.0.0.0-10.0.0.252']) }, [253, 254], []],
   ];
   for (const [what, wish, less, more] of changes) {
-    it(`a network update examines only the addresses that change with ${what}`, () => {
+    it(`updating a network to have ${what} adjusts its set of free addresses without rebuilding the set`, () => {
       const { network, change } = busy();
       const { free } = network;
       const expected = new Set([...freeOf(network), ...more]);

@@ -52,12 +52,12 @@ describe('a stale change in a replay', () => {
     assert.match(after(allocated('a'), adopted('a', 'b')).admit(released('c')) ?? '', REFUSAL);
   });
 
-  it('replaying the journal tolerates changes in the name of VMs that had just lost the address to a concurrent change', () => {
+  it("replaying the journal tolerates a handover or release that names an address's previous owner because of a race", () => {
     const replay = after(allocated('a'), adopted('a', 'b'), adopted('a', 'c'), released('b'));
     assert.equal(replay.tolerated.length, 2);
   });
 
-  it('replaying the journal refuses a release by a VM that lost the address too many records earlier', () => {
+  it('replaying the journal refuses a duplicate release of an address if too many other releases lie between the two', () => {
     const replay = after(allocated('a'), released('a'));
     const ip = '10.0.0.6';
     for (let count = 0; count < REMEMBERED_LOSSES; count++) {
@@ -72,7 +72,7 @@ describe('a stale change in a replay', () => {
 describe('a stale change after a snapshot', () => {
   const start = () => afterSnapshotOf(allocated('a'), released('a'));
 
-  it('replaying the journal repairs a change to an already released IP if the change may have raced with the snapshot', () => {
+  it('replaying the journal treats the handover of an IP that was released just before the snapshot as a new allocation', () => {
     const replay = start();
     assert.equal(replay.admit(adopted('a', 'b')), undefined);
     assert.deepEqual(
@@ -81,17 +81,17 @@ describe('a stale change after a snapshot', () => {
     );
   });
 
-  it('replaying the journal refuses a second release of an address that is dated long after the snapshot', () => {
+  it('replaying the journal refuses a duplicate release of an address if it comes too long after the snapshot to be a race', () => {
     assert.match(start().admit(released('a', { at: LATER })) ?? '', REFUSAL);
   });
 
-  it('replaying the journal refuses a second release of an address once a record from long after the snapshot has been read', () => {
+  it('replaying the journal refuses a duplicate release of an address if it follows a record written long after the snapshot', () => {
     const replay = start();
     replay.force({ ...allocated('b', '10.0.0.6'), at: LATER });
     assert.match(replay.admit(released('a')) ?? '', REFUSAL);
   });
 
-  it('replaying the journal refuses the release of an unknown allocation that is dated after the snapshot', () => {
+  it('replaying the journal refuses a release whose allocation is dated after the snapshot but is missing from the journal', () => {
     assert.match(start().admit(released('a', { at: NOW + 2, allocated_at: NOW + 1 })) ?? '', REFUSAL);
   });
 });

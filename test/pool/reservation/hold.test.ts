@@ -18,14 +18,14 @@ const EARLIER_HOLD: ReservationAdded = {
 
 describe('heldForOf', () => {
   const rows: readonly [what: string, changes: object, hosts: string[] | undefined][] = [
-    ['reads held_for, whatever the reason says', { held_for: ['hv3'] }, ['hv3']],
-    ['reads the hosts from the reason of an earlier release', {}, ['hv1', 'hv2']],
+    ['prefers the held_for field of the reservation to its reason text', { held_for: ['hv3'] }, ['hv3']],
+    ['parses the reason text of a reservation that an earlier version wrote', {}, ['hv1', 'hv2']],
     ['ignores a reservation with an ordinary reason', { reason: 'printer' }, undefined],
     ['ignores a reservation without an owner', { vm_id: undefined }, undefined],
     ['ignores a reservation of several addresses', { range: '10.9.0.3-10.9.0.4' }, undefined],
     ['ignores a reservation that expires', { expires_at: 1 }, undefined],
   ];
   for (const [what, changes, hosts] of rows)
-    it(`heldForOf, which finds the hosts for which a released IP is blocked, ${what}`, () =>
+    it(`the lookup of the hosts that may still use a released IP ${what}`, () =>
       assert.deepEqual(heldForOf({ ...EARLIER_HOLD, ...changes }), hosts));
 });

@@ -7,7 +7,7 @@ function reservationOf(id: string, kind: Reservation['kind'], first: bigint, las
 }
 
 describe('withoutCoveredHosts', () => {
-  it("a host's reservation of its own address is kept only if no other reservation covers that address, in any order", () => {
+  it("the reservation of a hypervisor's own address is dropped if another reservation covers it, whichever is listed first", () => {
     const all = [
       reservationOf('before', 'host', 9n),
       reservationOf('at-start', 'host', 10n),

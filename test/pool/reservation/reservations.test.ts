@@ -58,7 +58,7 @@ describe('the reservations of a network', () => {
     }
   });
 
-  it("checking, adding, or removing the block on a released address does not scan all of a network's reservations", (t) => {
+  it("adding or removing the reservation of a held address does not scan all of the network's reservations", (t) => {
     const pool = new AddressSpace();
     const network = networkOf('10.0.0.0/16', pool);
     const read = new Set<string>();

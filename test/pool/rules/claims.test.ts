@@ -17,7 +17,7 @@ import { sized } from '../../support/size.ts';
 const EPOCH = 1_767_225_600_000;
 
 describe(`claims, seed ${SEED}`, () => {
-  it("a cluster's conflict check admits an up-to-date change, and refuses a delayed change that would contradict the state", () => {
+  it('a cluster accepts every change based on current data, and refuses an outdated change that would corrupt the state', () => {
     const [seen, counts] = [new Set<string>(), { admitted: 0, refused: 0 }];
     for (let round = 0; round < sized(40, 120); round++) {
       const random = new Random(SEED + round);
@@ -55,12 +55,12 @@ describe('the claims of routed addresses', () => {
   const fix = (pool, ip: string) => update(pool, { meta: { fixed_macs: { [ip]: mac } } });
   const router = { family: 4, value: 0x0a_00_00_09n };
   const RACES = {
-    'a fixed MAC and an allocation': (pool) => [fix(pool, '10.0.0.3'), allocation('10.0.0.3')],
-    'a fixed MAC and another MAC': (pool) => [
+    'set a fixed MAC for an IP and allocate that IP': (pool) => [fix(pool, '10.0.0.3'), allocation('10.0.0.3')],
+    'set a fixed MAC for an IP and remove the MAC from its allocation': (pool) => [
       fix(pool, '10.0.0.2'),
       decideUpdate(pool.network('lan'), pool.network('lan').byOffset(2n), { mac: null }, origin),
     ],
-    'an outside gateway and the end of its exclusion': (pool) => [
+    'make an excluded IP the gateway of another network and remove the exclusion': (pool) => [
       decideAddNetwork(
         pool,
         'routed',
@@ -72,7 +72,7 @@ describe('the claims of routed addresses', () => {
   };
 
   for (const [name, race] of Object.entries(RACES)) {
-    it(`a cluster's conflict check on routed IPs admits only the first of ${name}`, () => {
+    it(`a cluster accepts only the first of two concurrent changes that ${name}`, () => {
       for (const order of [
         [0, 1],
         [1, 0],
@@ -96,13 +96,13 @@ describe('the claims of a network with a subnet for each VM', () => {
   const origin = { at: EPOCH, actor: 'test', request_id: 'q' };
   const gateway = { family: 4, first: 0x0a_00_00_05n, last: 0x0a_00_00_05n };
   const RIVALS = {
-    'another subnet length': (pool) => decideUpdateNetwork(pool, pool.network('n'), { subnet_length: 29 }, origin),
+    'a change of subnet_length': (pool) => decideUpdateNetwork(pool, pool.network('n'), { subnet_length: 29 }, origin),
     'a reservation of its gateway': (pool) =>
       decideReserve(pool.network('n'), 'r', { range: gateway, reason: '' }, origin),
   };
 
   for (const [name, rival] of Object.entries(RIVALS)) {
-    it(`with per-VM subnets, a cluster's conflict check admits only the first of an allocation and ${name}`, () => {
+    it(`if the allocation of a per-VM subnet races with ${name}, a cluster accepts only the first of the two`, () => {
       for (const isAllocationFirst of [true, false]) {
         const log = new UnitLog();
         const { pool } = log.reducer;
@@ -119,7 +119,7 @@ describe('the claims of a network with a subnet for each VM', () => {
 });
 
 describe('the claims of an import that keeps a UUID in both cases', () => {
-  it("a cluster's conflict check admits an imported address for a VM UUID in another letter case, but only once", () => {
+  it('a cluster accepts only one of two concurrent addresses for an uppercase VM UUID that already exists in lowercase', () => {
     const uuid = '3f2b8c1e-7a4d-4e9b-b1c6-5d0e9f8a7b6c';
     const log = new UnitLog();
     const origin = { at: EPOCH, actor: 'test', request_id: 'q' };

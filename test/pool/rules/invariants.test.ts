@@ -30,22 +30,27 @@ describe('violation', () => {
       end_ip: '10.9.0.15',
       prefix_length: 28,
     },
-    'a second address of an owner without a key': { type: 'ip_allocated', ...of('', '10.0.0.201') },
+    'a second address that has neither a VM nor an idempotency key': { type: 'ip_allocated', ...of('', '10.0.0.201') },
     'an address for an idempotency key': { type: 'ip_allocated', ...of('', '10.0.0.201'), key: 'k' },
-    'a renewed lease of an owner without a key': { type: 'ip_updated', ...of('', '10.0.0.200'), expires_at: 9 },
-    'a release by an owner without a key': { type: 'ip_released', ...of('', '10.0.0.200'), reason: 'expired' },
+    'the renewal of a lease that has no VM': { type: 'ip_updated', ...of('', '10.0.0.200'), expires_at: 9 },
+    'the release of an allocation that has no VM': { type: 'ip_released', ...of('', '10.0.0.200'), reason: 'expired' },
     'a release of a range': {
       type: 'ip_released',
       ...of('vm-r', '10.0.0.100'),
       end_ip: '10.0.0.103',
       cooling_until: 5,
     },
-    'a cooling range': { type: 'ip_remembered', ...of('vm-b', '10.0.0.7'), end_ip: '10.0.0.9', cooling_until: 9 },
+    'a cool-down for a range of free IPs': {
+      type: 'ip_remembered',
+      ...of('vm-b', '10.0.0.7'),
+      end_ip: '10.0.0.9',
+      cooling_until: 9,
+    },
     'a sticky address that is allocated': { type: 'ip_remembered', ...of('vm-b', '10.0.0.5'), sticky_until: 9 },
     'allocating a free address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.7') },
     'an excluded address, allocated before the exclusion': { type: 'ip_allocated', ...of('vm-b', '10.0.0.20') },
     'another nic of the same VM': { type: 'ip_allocated', ...of('vm-a', '10.0.0.7', 'eth2') },
-    'a hostname from the owner': { type: 'ip_updated', ...of('vm-a', '10.0.0.5'), hostname: 'web' },
+    'a hostname change by the VM that owns the IP': { type: 'ip_updated', ...of('vm-a', '10.0.0.5'), hostname: 'web' },
     'a release by the owner': { type: 'ip_released', ...of('vm-a', '10.0.0.5') },
     'changed network settings': {
       type: 'network_updated',
@@ -54,7 +59,7 @@ describe('violation', () => {
       strategy: 'lowest',
       ...origin,
     },
-    'a search cursor': { type: 'cursor_moved', network: 'default', ip: '10.0.0.9' },
+    'a change of the round-robin position': { type: 'cursor_moved', network: 'default', ip: '10.0.0.9' },
   };
   for (const [what, event] of Object.entries(sound)) {
     it(`the validation of replayed journal events accepts ${what}`, () =>
@@ -63,7 +68,7 @@ describe('violation', () => {
 
   const broken: Readonly<Record<string, unknown>> = {
     'a network that is added twice': added,
-    'a network without an address': { ...added, network: 'other', cidr: '10.0.1/24' },
+    'a network with a malformed address': { ...added, network: 'other', cidr: '10.0.1/24' },
     'a network with host bits': { ...added, network: 'other', cidr: '10.0.1.1/24' },
     'a malformed gateway address': { ...added, network: 'other', cidr: '10.0.1.0/24', gateway: 'none' },
     'a gateway outside the network': { ...added, network: 'other', cidr: '10.0.1.0/24', gateway: '10.0.2.1' },
@@ -97,8 +102,12 @@ describe('violation', () => {
       ranges: ['10.0.0.9'],
     },
     'a network that grows over another': { ...updated, cidr: '10.0.0.0/12' },
-    'a network that leaves an address behind its end': { ...updated, cidr: '10.0.0.0/25' },
-    'a network that leaves an address before its start': { ...updated, cidr: '10.0.0.128/25', gateway: '10.0.0.129' },
+    'shrinking a network so that an allocated address lies after its end': { ...updated, cidr: '10.0.0.0/25' },
+    'shrinking a network so that an allocated address lies before its start': {
+      ...updated,
+      cidr: '10.0.0.128/25',
+      gateway: '10.0.0.129',
+    },
     'a network whose broadcast address is allocated': { ...updated, cidr: '10.0.0.0/29' },
     'a network that leaves a reservation outside': {
       ...updated,
@@ -141,10 +150,18 @@ describe('violation', () => {
       ...reserved('r2', 'x'),
       reason: 'removed',
     },
-    'a range that another VM has a part of': { type: 'ip_allocated', ...of('vm-b', '10.0.0.98'), end_ip: '10.0.0.100' },
-    'a range around what another VM holds': { type: 'ip_allocated', ...of('vm-b', '10.0.0.90'), end_ip: '10.0.0.110' },
+    'a range that overlaps the range of another VM': {
+      type: 'ip_allocated',
+      ...of('vm-b', '10.0.0.98'),
+      end_ip: '10.0.0.100',
+    },
+    'a range that encloses the addresses of another VM': {
+      type: 'ip_allocated',
+      ...of('vm-b', '10.0.0.90'),
+      end_ip: '10.0.0.110',
+    },
     'an address within the range of another VM': { type: 'ip_allocated', ...of('vm-b', '10.0.0.102') },
-    'a range that ends outside': { type: 'ip_allocated', ...of('vm-b', '10.0.0.250'), end_ip: '10.0.1.3' },
+    'a range that ends outside its network': { type: 'ip_allocated', ...of('vm-b', '10.0.0.250'), end_ip: '10.0.1.3' },
     'a range that ends before it begins': { type: 'ip_allocated', ...of('vm-b', '10.0.0.9'), end_ip: '10.0.0.8' },
     'a range with the broadcast address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.250'), end_ip: '10.0.0.255' },
     'a prefix with the broadcast address': {
@@ -167,14 +184,23 @@ describe('violation', () => {
       end_ip: '10.8.0.15',
       prefix_length: 28,
     },
-    'a second address for a key': { type: 'ip_allocated', ...of('', '10.8.9.8'), network: 'reserved', key: 'k' },
+    'a second address for one idempotency key': {
+      type: 'ip_allocated',
+      ...of('', '10.8.9.8'),
+      network: 'reserved',
+      key: 'k',
+    },
     'an update of a part of a range': { type: 'ip_updated', ...of('vm-r', '10.0.0.100'), hostname: 'x' },
     'an update from the middle of a range': { type: 'ip_updated', ...of('vm-r', '10.0.0.101'), hostname: 'x' },
-    'a release of more than a range': { type: 'ip_released', ...of('vm-r', '10.0.0.100'), end_ip: '10.0.0.104' },
-    'a release without an owner of an address that has one': { type: 'ip_released', ...of('', '10.0.0.5') },
-    'a release by an owner of an address without one': { type: 'ip_released', ...of('vm-b', '10.0.0.200') },
+    'a release that extends beyond the allocated range': {
+      type: 'ip_released',
+      ...of('vm-r', '10.0.0.100'),
+      end_ip: '10.0.0.104',
+    },
+    'a release that names no VM although a VM owns the address': { type: 'ip_released', ...of('', '10.0.0.5') },
+    'a release that names a VM although the address has no owner': { type: 'ip_released', ...of('vm-b', '10.0.0.200') },
     'a cool-down outside the network': { type: 'ip_remembered', ...of('vm-b', '10.0.1.7'), cooling_until: 9 },
-    'a cooling address that is allocated': {
+    'a cool-down for an allocated address': {
       type: 'ip_remembered',
       ...of('vm-b', '10.0.0.99'),
       end_ip: '10.0.0.101',
@@ -191,15 +217,23 @@ describe('violation', () => {
     'allocating the gateway': { type: 'ip_allocated', ...of('vm-b', '10.0.0.1') },
     'an address that another VM holds': { type: 'ip_allocated', ...of('vm-b', '10.0.0.5') },
     'an address that another nic holds': { type: 'ip_allocated', ...of('vm-a', '10.0.0.5', 'eth2') },
-    'an address that the VM holds': { type: 'ip_allocated', ...of('vm-a', '10.0.0.5') },
+    'allocating the same address to a VM twice': { type: 'ip_allocated', ...of('vm-a', '10.0.0.5') },
     'a second address of the same nic': { type: 'ip_allocated', ...of('vm-a', '10.0.0.7') },
-    'a hostname from a non-owner': { type: 'ip_updated', ...of('vm-b', '10.0.0.5'), hostname: 'web' },
-    'a hostname at another address': { type: 'ip_updated', ...of('vm-a', '10.0.0.6'), hostname: 'web' },
-    'a hostname at a free address': { type: 'ip_updated', ...of('vm-a', '10.0.0.7'), hostname: 'web' },
+    'a hostname change by a VM that does not own the IP': {
+      type: 'ip_updated',
+      ...of('vm-b', '10.0.0.5'),
+      hostname: 'web',
+    },
+    'a hostname change that names the wrong address for the NIC': {
+      type: 'ip_updated',
+      ...of('vm-a', '10.0.0.6'),
+      hostname: 'web',
+    },
+    'a hostname change for a free address': { type: 'ip_updated', ...of('vm-a', '10.0.0.7'), hostname: 'web' },
     'a release by a non-owner': { type: 'ip_released', ...of('vm-b', '10.0.0.5') },
     'a release by another nic': { type: 'ip_released', ...of('vm-a', '10.0.0.5', 'eth1') },
     'a release of a free address': { type: 'ip_released', ...of('vm-a', '10.0.0.7') },
-    'a cursor outside the network': { type: 'cursor_moved', network: 'default', ip: '10.0.1.9' },
+    'a round-robin position outside the network': { type: 'cursor_moved', network: 'default', ip: '10.0.1.9' },
   };
   for (const [what, event] of Object.entries(broken)) {
     it(`the validation of replayed journal events rejects ${what}`, () =>
@@ -208,7 +242,7 @@ describe('violation', () => {
 });
 
 describe('admit', () => {
-  it('the admit function applies a valid allocation event, and rejects one for an IP that is taken', () => {
+  it('an allocation event is applied if its IP is free, and is rejected without any change if the IP is taken', () => {
     const pool = poolOfTwo();
     const network = pool.network('default');
     assert.equal(typeof admit(pool, { type: 'ip_allocated', ...of('vm-b', '10.0.0.5') }), 'string');

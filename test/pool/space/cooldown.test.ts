@@ -90,7 +90,7 @@ describe('Cooldown', () => {
     );
   });
 
-  it('the cool-down table forgets a previous owner whose address is allocated to another', () => {
+  it("the cool-down table forgets an address's previous owner once the address is allocated to another VM", () => {
     const cooldown = emptyCooldown();
     for (let n = 0; n < 5000; n++) {
       cooldown.add(spanOf(n, 0, 1, 1000 + n, 0));
@@ -135,7 +135,7 @@ describe('Cooldown', () => {
     assert.equal(cooldown.cooling, 10n);
   });
 
-  it('the cool-down table finds the eligible range whose cool-down ends first', () => {
+  it('the cool-down table returns the IP range whose cool-down ends first, among the ranges that match a filter', () => {
     const cooldown = emptyCooldown();
     for (const [n, end] of [30, 10, 20, 40].entries()) cooldown.add(spanOf(n, n, 1, end, 0));
     assert.equal(cooldown.oldest(() => true)?.vm_id, 'vm1');
@@ -146,7 +146,7 @@ describe('Cooldown', () => {
     );
   });
 
-  it('the search for the oldest range in cool-down stops at the first eligible range', () => {
+  it('the search for the oldest IP range in cool-down stops at the first match instead of scanning all ranges', () => {
     const cooldown = emptyCooldown();
     for (let n = 0; n < 3000; n++) cooldown.add(spanOf(n, n, 1, 10_000 - n, 0));
     for (let turn = 0; turn < 2; turn++) {
@@ -158,7 +158,7 @@ describe('Cooldown', () => {
     assert.equal(cooldown.expire(10_000).length, 3000, 'they are all there still');
   });
 
-  it('trimming the cool-down table removes everything outside the given span', () => {
+  it('trimming the cool-down table to an IP range removes all entries outside that range', () => {
     const cooldown = emptyCooldown();
     for (let n = 0; n < 4; n++) cooldown.add(spanOf(n, n, 2, 10, 20));
     cooldown.keepWithin({ first: 4n, last: 12n }); // the last of them is cut in two

@@ -32,16 +32,16 @@ function picked(strategy: SearchStrategy, free: readonly number[], cursor?: numb
 
 describe('roundRobin', () => {
   const table: readonly [string, number[], number | undefined, number | undefined][] = [
-    ['begins at the lowest free offset', [2, 3, 9], undefined, 2],
-    ['continues after the previous offset', [2, 3, 9], 2, 3],
-    ['skips allocated offsets', [2, 9], 2, 9],
-    ['does not reuse the previous offset while another is free', [2, 9], 9, 2],
-    ['reuses the previous offset if no other is free', [9], 9, 9],
-    ['wraps around at the end', [5], 63, 5],
-    ['finds nothing in an empty set', [], 4, undefined],
+    ['begins at the lowest free IP', [2, 3, 9], undefined, 2],
+    ['continues after the IP that it chose last', [2, 3, 9], 2, 3],
+    ['skips allocated IPs', [2, 9], 2, 9],
+    ['does not reuse the IP that it chose last while another is free', [2, 9], 9, 2],
+    ['reuses the IP that it chose last if no other is free', [9], 9, 9],
+    ['wraps around at the end of the network', [5], 63, 5],
+    ['picks nothing if no IP is free', [], 4, undefined],
   ];
   for (const [what, free, cursor, expected] of table) {
-    it(`round robin ${what}`, () => assert.equal(picked(roundRobin, free, cursor), expected));
+    it(`round-robin allocation ${what}`, () => assert.equal(picked(roundRobin, free, cursor), expected));
   }
 
   it('round-robin allocation wraps around to the new lowest IP of a network that was enlarged downwards', () => {
@@ -59,15 +59,15 @@ describe('lowest', () => {
 
 describe('randomStrategy', () => {
   const table: readonly [string, number[], number, number | undefined][] = [
-    ['chooses the offset of the random number', [0, 32, 63], 0.5, 32],
-    ['continues upwards from an allocated offset', [0, 40, 63], 0.5, 40],
-    ['wraps around at the end', [3], 0.5, 3],
-    ['can pick the first offset', [0, 63], 0, 0],
-    ['can pick the last offset', [0, 63], 0.999_999, 63],
-    ['finds nothing in an empty set', [], 0.3, undefined],
+    ['picks the IP at the randomly drawn position if it is free', [0, 32, 63], 0.5, 32],
+    ['picks the next free IP if the drawn IP is allocated', [0, 40, 63], 0.5, 40],
+    ['wraps around at the end of the network', [3], 0.5, 3],
+    ['can pick the first IP', [0, 63], 0, 0],
+    ['can pick the last IP', [0, 63], 0.999_999, 63],
+    ['picks nothing if no IP is free', [], 0.3, undefined],
   ];
   for (const [what, free, random, expected] of table) {
-    it(`the random strategy ${what}`, () =>
+    it(`random allocation ${what}`, () =>
       assert.equal(
         picked(
           randomStrategy(() => random),
@@ -84,7 +84,7 @@ describe('randomStrategy', () => {
     }
   });
 
-  it('the random strategy stays inside a space of any size, and reaches both of its halves', () => {
+  it("random allocation picks an IP inside the network for sizes up to 2^112, and can reach the network's upper half", () => {
     const chance = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true });
     const size = fc.bigInt({ min: 1n, max: 2n ** 112n });
     fc.assert(
@@ -142,11 +142,11 @@ describe('pickRun', () => {
 
 describe('pickRun, in pieces', () => {
   const pieces: readonly (readonly [string, bigint, bigint])[] = [
-    ['only once if all free ranges are too short', 2n, 1n],
-    ['only once at each long free range that is not aligned', 8192n, 8191n],
+    ['gives up at once if all free ranges are too short', 2n, 1n],
+    ['skips a long unaligned free range without trying each IP in it', 8192n, 8191n],
   ];
   for (const [what, every, length] of pieces) {
-    it(`the search for a range of free IPs looks ${what}`, () => {
+    it(`the search for an aligned block of free IPs ${what}`, () => {
       const free = new DenseOffsets(0n, 65_536n);
       for (let at = 1n; at < 65_536n; at += every) free.add(at, at + length - 1n);
       let looked = 0;

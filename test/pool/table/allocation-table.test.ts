@@ -25,7 +25,7 @@ interface Reading {
 
 for (const [kind, space] of Object.entries(SPACES)) {
   describe(`AllocationTable in ${kind}`, () => {
-    it('the allocation table behaves like a simple list, and has consistent snapshot views', () => {
+    it('after random changes, the allocation table matches a reference model, and earlier snapshots of it are unchanged', () => {
       fc.assert(
         fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
           const records = new AllocationRecords();
@@ -69,7 +69,7 @@ for (const [kind, space] of Object.entries(SPACES)) {
       );
     });
 
-    it('the allocation table drops a snapshot view that is fully read, or no longer referenced', () => {
+    it('a snapshot of the allocation table returns nothing more once it has been read to the end, even after a new allocation', () => {
       const table = new AllocationTable(new AllocationRecords(), space, 3);
       const put = (at: number) =>
         table.put(new Allocation({ vm_id: `vm${at}`, nic: '' }, BigInt(at), BigInt(at), 1, {}));

@@ -11,7 +11,7 @@ describe('SnapshotView', () => {
     ['in the middle', 50],
     ['at the end', 100],
   ] as const) {
-    it(`reading a snapshot takes linear time although 100 allocations ${where} of the table have changed since`, () => {
+    it(`reading a snapshot of the allocation table takes linear time even if 100 entries ${where} change after it is taken`, () => {
       const before = Array.from(
         { length: SIZE },
         (_, at) => new Allocation({ vm_id: `vm${at}`, nic: '' }, BigInt(at), BigInt(at), 1, {}),
