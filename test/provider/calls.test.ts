@@ -61,7 +61,7 @@ describe('calls of a provider', () => {
     await assert.rejects(context.call('List', never(), hang), { failure: 'transient' });
   });
 
-  it('limits concurrent provider requests, and frees the slot of an aborted request', async () => {
+  it('the number of concurrent provider requests is limited, and aborting a request lets a waiting request start', async () => {
     const context = testContext({ limits: { concurrency: 2 } });
     const begun: number[] = [];
     const controllers = [0, 1, 2, 3].map(() => new AbortController());

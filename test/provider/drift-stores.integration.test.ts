@@ -97,7 +97,7 @@ describe('drift in a real server', { timeout: 600_000 }, () => {
 
   for (const { name, skip, start: startDatabase } of [ETCD, POSTGRES]) {
     it(
-      `two nodes with --${name} that import discovered resources at once agree on the result, which survives a migration to a data folder`,
+      `two nodes with --${name} that import the same discovered resources concurrently end with identical data`,
       { skip },
       async (t) => {
         const { folder, start } = tools(t);

@@ -57,7 +57,7 @@ const untilEnded = ({ proposals }: Client): Promise<Proposal> =>
   until(async () => (await proposals.page()).rows.slice(0, 1).find(({ ended }) => ended));
 
 describe('a proposal in a real server', { concurrency: true, timeout: 600_000 }, () => {
-  it('a proposed cloud subnet is created once despite kill -9 and stale reads, and not again after a backup is restored', async (t) => {
+  it('a cloud subnet is created only once, even if ippool is killed during the call and an earlier backup is then restored', async (t) => {
     const { fake, changes, folder, start, killAtNextChange } = await startCloud(t);
     const [data = '', backup = '', copy = ''] = ['data', 'backup.gz', 'copy'].map((name) => join(folder, name));
     const first = await start('--data', data);

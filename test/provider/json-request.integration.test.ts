@@ -38,11 +38,11 @@ describe('requestJson', () => {
     ['503', (_, r) => r.writeHead(503).end(), { failure: 'transient' }],
     ['a redirect', (_, r) => r.writeHead(302, { location: '/' }).end(), { failure: 'denied', message: /redirect/ }],
     ['HTML', (_, r) => r.end('<html>'), { failure: 'transient' }],
-    ['a cut body', (_, r) => r.write('[', () => r.destroy()), { failure: 'transient' }],
-    ['a huge body', (_, r) => r.end(Buffer.alloc(33 << 20)), { failure: 'denied', message: /more than/ }],
+    ['truncated', (_, r) => r.write('[', () => r.destroy()), { failure: 'transient' }],
+    ['too large', (_, r) => r.end(Buffer.alloc(33 << 20)), { failure: 'denied', message: /more than/ }],
   ];
   for (const [name, listener, expected] of rows) {
-    it(`requestJson classifies the failure: ${name}`, async (t) => {
+    it(`an HTTP request to a provider fails with the appropriate kind of error if the response is ${name}`, async (t) => {
       await assert.rejects(requestJson(`${await serve(t, listener)}/path?secret`, { signal }), expected);
     });
   }

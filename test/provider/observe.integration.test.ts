@@ -50,7 +50,7 @@ describe('ippool observe', () => {
     assert.match(await observe('--name phpipam addresses.csv'), /3 new/);
   });
 
-  it('"ippool observe" reads a provider locally, and marks nothing stale that it could not read', async (t) => {
+  it('"ippool observe" does not mark Proxmox resources as stale if an offline node or a 403 prevented it from reading them', async (t) => {
     const fake = await FakeProxmox.start();
     t.after(() => fake.close());
     for (const [name, text] of Object.entries(fake.secrets)) write(name, text);
@@ -80,7 +80,7 @@ describe('ippool observe', () => {
     ['--name a --type libvirt leases', /--type cannot be combined with files/],
     ['--name a --type libvirt --set url=x', /settings\.url is unknown/],
   ] as const) {
-    it(`"ippool observe" refuses ${words}`, async () => {
+    it(`"ippool observe" refuses the arguments "${words}" and explains why`, async () => {
       assert.match(await observe(words, 2), message);
     });
   }

@@ -108,7 +108,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       assert.deepEqual(await readSite(create()), await readSite(create()));
     });
 
-    it('a provider lists every kind of resource completely without first being asked for its accounts', async () => {
+    it('a new provider instance can list every kind of resource without a prior call to list its accounts', async () => {
       for (const [kind, at] of listings()) {
         const context = testContext(site);
         const pages = await pagesOf(create(context), kind, at);

@@ -54,7 +54,7 @@ describe('failures of AWS', () => {
     });
   });
 
-  it('an AWS error keeps the reason of a service control policy, and advises naming the regions', async (t) => {
+  it("if an AWS service control policy denies a call, the error keeps AWS's reason and suggests settings.regions", async (t) => {
     const { provider, fake } = await providerOfFake(t);
     const text =
       `You are not authorized to perform this operation. User: arn:aws:sts::1:assumed-role/${'r'.repeat(250)} is not authorized ` +

@@ -38,7 +38,7 @@ describe('policies for AWS', () => {
     );
   });
 
-  it('the AWS write policy adds exactly the calls that the writer makes', async (t) => {
+  it('the supplied IAM write policy lists exactly the extra AWS actions that ippool needs to change subnets', async (t) => {
     const site = await writableAws();
     t.after(site.close);
     await changeEverything(site);

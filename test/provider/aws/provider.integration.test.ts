@@ -111,7 +111,7 @@ describe('resources of AWS', () => {
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'address', IRELAND)), ADDRESSES);
   });
 
-  it("an AWS account's network interfaces in a shared VPC are listed through the VPC's owner if ippool does not read that account", async (t) => {
+  it('discovery of a shared AWS VPC includes the network interfaces of other accounts that ippool does not read itself', async (t) => {
     const { provider } = await providerOfFake(t);
     const addresses = resourcesOf(await pagesOf(provider, 'address', IRELAND));
     assert.deepEqual(
@@ -156,7 +156,7 @@ describe('accounts of AWS', () => {
     });
   });
 
-  it('the AWS provider keeps the credentials of an assumed role for 30 minutes, even if it may make only one call at a time', async (t) => {
+  it('the AWS provider keeps the credentials of an assumed role for 30 minutes, and then assumes the role again', async (t) => {
     let time = 0;
     const { provider, calls } = await providerOfFake(t, EVERYTHING, { now: () => time, limits: { concurrency: 1 } });
     const assumedAt = async (minutes: number) => {

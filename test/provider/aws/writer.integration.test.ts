@@ -68,7 +68,7 @@ describe('the writer of AWS', () => {
     assert.deepEqual({ cidrs, gateway, reserved }, { cidrs: [action.cidr], ...writer.reservedIn(action) });
   });
 
-  it("before ippool removes an AWS subnet's IPv6 range, only that subnet's interfaces with IPv6 count as using the range", async (t) => {
+  it("an AWS subnet's IPv6 range counts as in use only by the network interfaces in that subnet that have IPv6", async (t) => {
     const { writer, inspect, create, content, onlyRange: cidr } = await open(t);
     const target = await create();
     await carryOut(writer, { kind: 'add_range', ...target, cidr, name: 'six' });

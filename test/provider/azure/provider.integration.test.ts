@@ -66,7 +66,7 @@ describe('listings of Azure', () => {
     await provider.validate(never());
   });
 
-  it('Azure listings follow no link to another origin, from a page or from a checkpoint', async (t) => {
+  it('Azure discovery does not follow a next-page URL that points to another server, even when it resumes a listing', async (t) => {
     const [{ provider, fake }, other] = [await providerOfFake(t), await providerOfFake(t)];
     fake.origin = other.fake.origin;
     const refusal = { failure: 'denied', message: /points outside/ };

@@ -40,13 +40,13 @@ describe('the writer of Azure', () => {
     assert.equal(access(), true);
   });
 
-  it("creating an Azure subnet refuses special names like GatewaySubnet, which ippool's ownership suffix would break", async (t) => {
+  it('ippool refuses to create an Azure subnet with a reserved name such as GatewaySubnet', async (t) => {
     const { writer, creation } = await open(t);
     for (const name of ['GatewaySubnet', 'azurebastionsubnet', 'AzureFirewallSubnet', 'RouteServerSubnet'])
       assert.throws(() => writer.callsOf({ ...creation, name }), { details: { field: 'name' } });
   });
 
-  it('an Azure subnet creation is pending after a lost response, and another creation meanwhile counts as throttled', async (t) => {
+  it('if the response to creating an Azure subnet is lost, ippool sees that the creation is pending and does not repeat it', async (t) => {
     const { writer, inspect, fake, creation } = await open(t);
     const { next } = await inspect(creation);
     fake.intercept = () => 'cut';
@@ -59,7 +59,7 @@ describe('the writer of Azure', () => {
     assert.deepEqual((await carryOut(writer, creation)).sent, []);
   });
 
-  it("the Azure writer passes on an operation's error, and can delete what the operation left", async (t) => {
+  it("if creating an Azure subnet fails, ippool reports Azure's error, and can delete the failed subnet", async (t) => {
     const { writer, inspect, fake, creation } = await open(t);
     fake.failure = { code: 'InternalServerError', message: 'It has gone wrong' };
     const failure = { failure: 'transient', message: /InternalServerError: It has gone wrong/, requestId: /^request-/ };
@@ -69,13 +69,13 @@ describe('the writer of Azure', () => {
     assert.equal((await carryOut(writer, { kind: 'delete_subnet', ...target })).sent.length, 1);
   });
 
-  it('the Azure writer does not follow an operation to another origin', async (t) => {
+  it('when creating an Azure subnet, ippool does not poll an operation URL that points to another server', async (t) => {
     const [{ writer, fake, creation }, other] = [await open(t), await open(t)];
     fake.origin = other.fake.origin;
     await assert.rejects(carryOut(writer, creation), { failure: 'transient', message: /points outside/ });
   });
 
-  it('before ippool deletes an Azure subnet, it reports interfaces and services that use it, or finds nothing if the VNet is gone', async (t) => {
+  it('the check before deleting an Azure subnet reports the interfaces and services that use it, and tolerates a deleted VNet', async (t) => {
     const { inspect, creation } = await open(t);
     const deletion = (id: string) => inspect({ kind: 'delete_subnet', ...targetOf(creation, { id }) });
     assert.equal((await deletion('shop-(eu)/main/web')).usedBy, '1 IP configuration');
@@ -114,7 +114,7 @@ describe('the writer of Azure', () => {
     assert.deepEqual(calls, []);
   });
 
-  it('the Azure provider uses exactly the permissions of its two roles', async (t) => {
+  it('the supplied Azure read and write roles list exactly the permissions that ippool uses', async (t) => {
     const { provider, writer, calls, creation } = await open(t);
     const actionsOf = (file: string) => {
       const text = readFileSync(new URL(`../../../config/providers/${file}`, import.meta.url), 'utf8');
@@ -131,7 +131,7 @@ describe('the writer of Azure', () => {
     assert.deepEqual(used(), new Set([...reading, ...actionsOf('azure-write-role.json')]));
   });
 
-  it('with ippool killed at each step, Azure gets one PUT and one DELETE per subnet, and no other change', async (t) => {
+  it('at whichever step ippool is killed, it creates and deletes each Azure subnet exactly once, and changes nothing else', async (t) => {
     const site = await providerOfFake(t);
     const arrived: string[] = [];
     let changes = 0;

@@ -37,7 +37,7 @@ const FAULTS: Readonly<Record<string, (random: () => number) => WriteFaults>> = 
 describe('the executor, killed at each point of each kind of action', () => {
   for (const [throttling, isThrottled] of Object.entries(THROTTLING)) {
     for (const [lag, faultsOf] of Object.entries(FAULTS)) {
-      it(`each change to the fake cloud takes effect once, at whichever step ippool is killed, with ${throttling}, ${lag}`, async () => {
+      it(`at whichever step ippool is killed, each change to the fake cloud takes effect once (${throttling}; ${lag})`, async () => {
         const world = new World();
         const site = writableFake(() => world.now);
         const { control } = site.fake;

@@ -71,12 +71,16 @@ describe('the fake of Google Cloud', () => {
   const found = new Map<string, Promise<Found>>();
   const foundBy = (client: string) => found.get(client) ?? found.set(client, readWith(client)).get(client)!;
 
-  it("Google's library can create, patch, and delete in the fake, and sees operation errors", { skip }, async () => {
-    const { outcomes, changed, left } = (await foundBy('library')).changes!;
-    assert.deepEqual([outcomes, left], [['DONE', 'INVALID_USAGE', 'DONE', 'DONE'], []]);
-    const { cidrs, tags } = translateGcpSubnet(changed)!;
-    assert.deepEqual({ cidrs, tags }, { cidrs: ['10.1.0.0/24', '10.2.0.0/16'], tags: { ippool: 'mark' } });
-  });
+  it(
+    "Google's client library can create, patch, and delete a subnetwork in the fake Google Cloud, and receives its errors",
+    { skip },
+    async () => {
+      const { outcomes, changed, left } = (await foundBy('library')).changes!;
+      assert.deepEqual([outcomes, left], [['DONE', 'INVALID_USAGE', 'DONE', 'DONE'], []]);
+      const { cidrs, tags } = translateGcpSubnet(changed)!;
+      assert.deepEqual({ cidrs, tags }, { cidrs: ['10.1.0.0/24', '10.2.0.0/16'], tags: { ippool: 'mark' } });
+    },
+  );
 
   for (const client of hasGcloud ? ['library', 'gcloud'] : ['library']) {
     it(

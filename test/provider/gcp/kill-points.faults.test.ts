@@ -6,7 +6,7 @@ import { runRealizations } from '../realization-run.ts';
 import { isChange, writableGoogle } from './writable.ts';
 
 describe('Google Cloud, with a node that is killed at every point', () => {
-  it('with ippool killed at each step, a throttling Google Cloud gets one insert per subnetwork and no wrong deletion', async (t) => {
+  it('at whichever step ippool is killed, it creates and deletes each Google Cloud subnetwork exactly once, despite throttling', async (t) => {
     const site = await writableGoogle();
     t.after(site.close);
     const arrived: string[] = [];

@@ -73,7 +73,7 @@ describeProvider('a fake of Google Cloud', async () => {
 });
 
 describe('resources of Google Cloud', () => {
-  it('Google Cloud listings have each resource in one location, and omit those without an address', async (t) => {
+  it('Google Cloud discovery lists each resource under exactly one location, and omits resources without an address', async (t) => {
     const { provider } = await providerOfFake(t);
     assert.deepEqual(
       (await readSite(provider)).filter(({ resources }) => resources.length > 0),

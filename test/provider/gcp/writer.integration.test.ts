@@ -31,7 +31,7 @@ async function open(t: TestContext, settings = {}) {
 }
 
 describe('operations of Google Cloud', () => {
-  it('a Google Cloud subnet creation stays pending if waiting for it fails, and a retry with the same token starts no second one', async (t) => {
+  it('if polling the creation of a Google Cloud subnet fails, a retry with the same idempotency token resumes the same operation', async (t) => {
     const { inspect, fake, creation } = await open(t);
     const [{ next }, token] = [await inspect(creation), randomUUID()];
     fake.subnetworks.isHeld = true;
@@ -75,7 +75,7 @@ describe('operations of Google Cloud', () => {
 
 describe('the writer of Google Cloud', () => {
   for (const settings of [{}, { credentials: 'key' }]) {
-    it(`ippool uses a Google Cloud token with write access only to create a subnet and await the result, with ${JSON.stringify(settings)}`, async (t) => {
+    it(`with the settings ${JSON.stringify(settings)}, only the calls that create a Google Cloud subnet and poll the result use a write token`, async (t) => {
       const { create, calls } = await open(t, settings);
       await create();
       const writing = calls.filter(({ canWrite }) => canWrite).map(({ permission }) => permission);
@@ -99,7 +99,7 @@ describe('the writer of Google Cloud', () => {
     assert.deepEqual((await carryOut(writer, range)).subnet?.cidrs, ['10.0.1.0/24', '10.4.0.0/16', '10.5.0.0/16']);
   });
 
-  it('the Google Cloud writer counts the users of a subnetwork or a range in every project', async (t) => {
+  it('the check before deleting a Google Cloud subnetwork or range counts the interfaces and static IPs that use it, in all projects', async (t) => {
     const { writer, inspect, create, fake } = await open(t);
     const target = await create();
     const range = { ...target, cidr: '10.4.0.0/16' };
@@ -123,7 +123,7 @@ describe('the writer of Google Cloud', () => {
     }
   });
 
-  it('the Google Cloud writer refuses an invalid or out-of-scope action unsent, and names the field', async (t) => {
+  it('an invalid or out-of-scope change to a Google Cloud subnet is refused before any request, and the error names the field', async (t) => {
     const { writer, inspect, calls, creation } = await open(t);
     const target = targetOf(creation, { id: 'w1' });
     const rows: [string, ProviderAction][] = [
@@ -147,7 +147,7 @@ describe('the writer of Google Cloud', () => {
     assert.deepEqual(calls, []);
   });
 
-  it('the Google Cloud writer uses exactly the permissions that its role adds to the read role', async (t) => {
+  it('the supplied Google Cloud write role lists exactly the extra permissions that ippool needs to change subnets', async (t) => {
     const { writer, create, calls } = await open(t);
     const target = await create();
     await carryOut(writer, { kind: 'add_range', ...target, cidr: '10.4.0.0/16', name: 'pods' });

@@ -132,7 +132,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     assert.equal(counting.attempts.length, 2);
   });
 
-  it("reads libvirt's test driver, which has a running domain, the default network, and no leases", async () => {
+  it("discovery of libvirt's test:///default driver finds its VM and its default network, and no DHCP leases", async () => {
     const provider = LIBVIRT.create({ uri: 'test:///default' }, context());
     const [site] = await readSite(provider);
     assert.deepEqual(

@@ -9,7 +9,7 @@ import { testContext } from '../context.ts';
 import { never } from '../reading.ts';
 
 // libvirt refuses so only on a host that has learned routes from a router, so a script stands in for virsh.
-it("libvirt's error about IPv6 forwarding on the host counts as a definite refusal", async (t) => {
+it('libvirt\'s refusal to start a network because of the host\'s accept_ra setting is reported as "denied", not as transient', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-virsh-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const reason = 'internal error: Check the host setup: interface eth0 needs accept_ra set to 2';

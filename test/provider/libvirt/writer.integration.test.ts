@@ -94,7 +94,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal((await read(action)).subnet?.tags?.ippool, action.mark);
   });
 
-  it("a libvirt network's users include domains on its bridge, in the live or the stored definition", async () => {
+  it('a libvirt network counts as in use by every VM whose live or persistent XML names the network or its bridge', async () => {
     const { target } = await created(creationIn(site, 106));
     const bridge = /virbr\d+/.exec(await virsh('net-info w106'))?.[0];
     const nic = '<interface type="network"><source network="w106"/></interface>';
@@ -117,7 +117,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal((await read({ kind: 'delete_subnet', ...target })).usedBy, 'other prefixes of its network');
   });
 
-  it('networks are created in libvirt even if the service is killed at any of its commits', async () => {
+  it('ippool finishes creating libvirt networks even if the service is killed at any write to its store', async () => {
     await runRealizations(site, 2);
   });
 

@@ -72,7 +72,7 @@ describe('the neighbor table of a real kernel', { skip: missingChroot('neighbor'
     });
   });
 
-  it('a neighbor sync succeeds, and does not mark entries stale that the kernel has forgotten', async () => {
+  it("discovery from the kernel's neighbor table does not mark devices as stale after the table is flushed", async () => {
     const site = await startSite({ providerAccess: { environment: wire.environment } });
     await site.post('/providers', { name: 'wire', type: 'neighbor', interval_seconds: 0 });
     for (let round = 0; round < 2; round++) {

@@ -83,7 +83,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     }
   });
 
-  it("OpenStack discovery lists an address under its network's project if the port's own project is not synced or is empty", async (t) => {
+  it("OpenStack discovery lists a port's address under the network's project if the port has no project that ippool reads", async (t) => {
     const { id: network_id } = seeded.infra.resources.find(({ name }) => name === 'shared')!;
     const device_owner = 'network:router_interface_distributed';
     const fixed_ips = [{ ip_address: '10.0.0.7' }];

@@ -67,7 +67,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       await assert.rejects(show(subnet.id), /404/);
     });
 
-    it('the call that creates a Neutron subnet also sets the ownership tag, and repeating the call is refused with a request ID', async () => {
+    it("a Neutron subnet is created and tagged as ippool's in one call, and repeating the call is refused as an overlap", async () => {
       const action = creationIn(site, 3);
       const { next = assert.fail() } = await read(action);
       assert.match((await next.send('', never())).requestId ?? '', /^req-/);
@@ -86,7 +86,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       assert.equal(context.attempts.filter(({ operation }) => operation === 'tokens').length, 2);
     });
 
-    it('the Neutron writer keeps the text of tags that the action does not name', async () => {
+    it('changing some tags of a Neutron subnet keeps its other tags exactly as they were written', async () => {
       const action = creationIn(site, 5);
       await sendNext(site, action);
       const { subnet = assert.fail() } = await read(action);
@@ -97,7 +97,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       assert.deepEqual(((await show(subnet.id)).tags as string[]).sort(), ['a=', 'b=1', 'b=2', 'c=3', 'new']);
     });
 
-    it("the Neutron writer acts for the account's project, and only within its credentials and settings", async () => {
+    it('ippool creates a Neutron subnet in the requested project, and denies changes that its role or settings do not allow', async () => {
       const admin = { ...site, environment: openStack.variablesOf('operator', 'admin') };
       const action = creationIn(site, 6);
       const subnet = await complete(action, admin);
@@ -166,7 +166,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       );
     });
 
-    it('the Neutron writer refuses input that Neutron would reject, or that would change a path', async () => {
+    it('a change to a Neutron subnet is refused if a field is invalid, such as an overlong tag or an ID that contains "../"', async () => {
       const creation = creationIn(site, 7);
       for (const [field, action] of [
         ['account', { ...creation, account: 'aws:1' }],
