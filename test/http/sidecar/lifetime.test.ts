@@ -54,7 +54,7 @@ describe('take_over: false', () => {
 });
 
 describe('the lifetime of an allocation', () => {
-  it('a release with if_lifetime succeeds only if the VM\'s latest start asked for the lifetime "run", not "kept"', async () => {
+  it("a release with if_lifetime=run gets 409 unless the VM's latest request asked for an IP that lasts only until the VM stops", async () => {
     const { run, end, list } = await start();
     assert.equal((await run({ lifetime: 'kept' })).lifetime, 'kept');
     for (const query of ['', '&network=*'])
@@ -77,10 +77,10 @@ describe('the lifetime of an allocation', () => {
   type Site = Awaited<ReturnType<typeof start>>;
   const takers: Record<string, (site: Site, id: string) => PromiseLike<{ ok: boolean; text: string }>> = {
     'an /ip/allocate call without a lifetime': ({ allocate }) => allocate({ vm_id: 'a' }),
-    'a call of the generic hook': ({ api }) =>
+    'a bulk allocation request for the VM': ({ api }) =>
       api.post('/api/v1/allocations/bulk').send({ requests: [{ network: 'default', vm_id: 'a', host: 'h1' }] }),
-    'a declaration': ({ api }) => api.put('/api/v1/vms/a').send({ nics: [{ name: 'eth0', networks: ['default'] }] }),
-    'a declaration in another network': async ({ api }) => {
+    'a PUT of the VM': ({ api }) => api.put('/api/v1/vms/a').send({ nics: [{ name: 'eth0', networks: ['default'] }] }),
+    'a PUT of the VM in another network': async ({ api }) => {
       await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
       return api.put('/api/v1/vms/a').send({ nics: [{ name: 'eth0', networks: ['lan'] }] });
     },
@@ -111,7 +111,7 @@ describe('the lifetime of an allocation', () => {
     await end().expect(200);
   });
 
-  it('an allocation made for one run of a VM gets the lifetime "kept" when an operator moves or restores the VM', async () => {
+  it('an allocation that was to last only until its VM stops becomes permanent when an operator moves or restores the VM', async () => {
     const { api, run, list, end } = await start();
     await run();
     await end().expect(200);
@@ -139,7 +139,7 @@ describe('the lifetime of an allocation', () => {
 });
 
 describe('the filters host and lifetime', () => {
-  it("filtering by host and lifetime=run lists the allocations that a host's script may clean up, in all networks", async () => {
+  it("filtering by host and lifetime=run lists that host's allocations that last only until their VM stops, in all networks", async () => {
     const { api, allocate, run, list } = await start();
     await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
     await run();

@@ -6,7 +6,7 @@ import { PATH, startRenumberable as start } from '../../support/renumbering.ts';
 import { requestOf, SCOPE } from '../../support/service.ts';
 
 describe('a hook that names a renumbered network', () => {
-  it('in a renumbering, a hook gets the old address until the VM has moved, then the new one', async () => {
+  it("while a network is renumbered, /ip/allocate returns a VM's old address until its move is confirmed, and then the new address", async () => {
     const { begin, hook, confirm, get, post, remove, ipsOf } = await start();
     await begin();
     assert.deepEqual([await hook('vm-1'), await hook('vm-3')], ['10.1.0.2', '10.2.0.4']);
@@ -52,7 +52,7 @@ describe('a hook that names a renumbered network', () => {
     assert.equal((await remove('/ip/release/vm-3?network=*&host=hv-2')).status, 200);
   });
 
-  it("a hook that still names the original network finds its VM's IP after several renumberings, including one back", async () => {
+  it("/ip/allocate returns a VM's current IP after its network is renumbered twice, and then back to the original network", async () => {
     const { add, begin, confirm, post, patch, work, hook } = await start();
     const move = async (from: string, to: string) => {
       await post(`/networks/${from}/renumbering`, { to });
@@ -69,7 +69,7 @@ describe('a hook that names a renumbered network', () => {
     assert.match(await hook('vm-1'), /^10\.1\./);
   });
 
-  it("during a renumbering, a request by network attributes keeps the VM's old address although the new network also matches", async () => {
+  it("during a renumbering, a request that selects a network by site returns the VM's old address, although both networks match", async () => {
     const { add, patch, begin, post } = await start();
     await patch('/networks/default', { site: 'ams1' });
     await begin({ to: (await add('10.0.0.0/24', { site: 'ams1' })).id });
@@ -98,7 +98,7 @@ describe('a hook that names a renumbered network', () => {
     assert.equal((await ips('?network=new')).length, 3);
   });
 
-  it('a hook may name two networks that are renumbered into the same network', async () => {
+  it('/ip/allocate for two networks that are both renumbered into a third returns the same new IP for each', async () => {
     const { add, begin, confirm, post } = await start();
     await begin();
     await confirm('vm-1', 'vm-2');
@@ -114,7 +114,7 @@ describe('a hook that names a renumbered network', () => {
     );
   });
 
-  it("during a renumbering, a VM's start protects both its old and its new address from a release by reconcile", async () => {
+  it('if a VM that was reported missing starts during a renumbering, POST /reconcile releases neither its old nor its new address', async () => {
     const { begin, post, hook, pass, ipsOf } = await start();
     const reconcile = async () => {
       const { status, text } = await post('/reconcile', { live: ['vm-2'], dry_run: false });

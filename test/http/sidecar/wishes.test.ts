@@ -83,7 +83,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal((await allocate({ vm_id: 'gone', ip: '172.16.0.91' })).ip, '172.16.0.91');
     });
 
-    it('a preferred address is not granted while it is kept for its previous owner, but that owner may ask for another', async () => {
+    it("a VM cannot get another VM's sticky address by preferring it, and the previous owner may prefer a different address", async () => {
       const { allocate, api, refusalOf } = await start();
       await api.patch('/api/v1/networks/default').send({ sticky_seconds: 600 }).expect(200);
       await allocate({ vm_id: 'a', ip: '172.16.0.90' });
@@ -146,7 +146,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       }
     });
 
-    it('in a network that ties MACs to addresses, /ip/allocate returns the tied pair, and warns if it ignores a requested IP or MAC', async () => {
+    it('in a network with a fixed MAC for each address, /ip/allocate ignores a conflicting IP or MAC in the request, with a warning', async () => {
       const { allocate, api } = await start({ cidr: '10.0.0.0/29' });
       const fixed_macs = { '10.0.0.2': MAC, '10.0.0.3': OTHER_MAC, '10.0.0.4': '52:54:00:00:00:03' };
       await api

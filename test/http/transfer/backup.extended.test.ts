@@ -30,7 +30,7 @@ const namesIn = (text: string) =>
     .map((line) => Object.keys(JSON.parse(line) as object)[0]);
 
 describe('GET /api/v1/backup', () => {
-  it('a backup streams all data as lines, with token digests instead of the tokens', async () => {
+  it('a backup is streamed as newline-delimited JSON, and includes API tokens without their secrets', async () => {
     const { backup, secrets } = await start();
     const { status, text, headers } = await backup('root');
     assert.equal(status, 200);

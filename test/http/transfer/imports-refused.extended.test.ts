@@ -27,7 +27,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     ]);
   });
 
-  it('an import without any list is rejected, instead of succeeding with nothing imported', async () => {
+  it('POST /import answers 400 if the body has neither "networks" nor "allocations"', async () => {
     const { api } = await startIntake();
     for (const body of [{}, { format: 'ippool', version: 1 }]) {
       assertError(await api.post('/api/v1/import').send(body), 400, 'invalid_request', 'networks');

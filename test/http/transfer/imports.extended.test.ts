@@ -5,7 +5,7 @@ import type { Network } from '../../../src/api/schemas/networks.ts';
 import { at, startIntake } from './imports.ts';
 
 describe('POST /api/v1/import', () => {
-  it('an import warns about special-use networks as POST /networks does, also in an export', async () => {
+  it('POST /import warns about multicast and link-local networks, also in a dry run and when it restores an export', async () => {
     const { take, get, api, remove } = await startIntake();
     const networks = ['224.1.0.0/16', '10.1.0.0/24', 'fe80::/64'].map((cidr) => ({ cidr }));
     const texts = [

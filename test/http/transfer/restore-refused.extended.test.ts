@@ -79,7 +79,7 @@ describe('POST /api/v1/import of an export', () => {
     assert.equal((await get<NetworkAllocation[]>('/allocations?vm_id=leased')).body.length, 1);
   });
 
-  it('restoring an export succeeds if one of its networks has the ID of an unused existing network, and another its CIDR', async () => {
+  it('restoring an export replaces an unused network whose ID and CIDR belong to two different networks in the export', async () => {
     const { taken, post, get } = await startIntake();
     const { id } = (await post<Network>('/networks', { cidr: '10.9.0.0/24' })).body;
     const networks = [network('x', '10.9.0.0/24'), network(id, '10.1.0.0/24'), network('y', '10.2.0.0/24')];
@@ -92,7 +92,7 @@ describe('POST /api/v1/import of an export', () => {
     ]);
   });
 
-  it('restoring an export refuses a network that takes the ID or CIDR of an existing network that the export also contains', async () => {
+  it('restoring an export is refused if it lists an existing network and also a second network with the same ID or CIDR', async () => {
     const { refused, post, get } = await startIntake();
     const { id } = (await post<Network>('/networks', { cidr: '10.9.0.0/24' })).body;
     const kept = (await get<{ networks: { id: string }[] }>('/export')).body.networks.filter((each) => each.id === id);

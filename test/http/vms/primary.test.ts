@@ -62,7 +62,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(primaryOf(await declare('web1', [extended], { replace: true })), ['eth0', '10.3.0.0/24']);
   });
 
-  it('a NIC stays primary when a PATCH of its allocation renames it, but not when the PATCH moves the address to another MAC', async () => {
+  it('a primary NIC stays primary when it is renamed, but moving its address to another NIC does not make that NIC primary', async () => {
     const { declare, patch, vm } = await startVmSite();
     const { nics } = await declare('web1', [eth0, { ...eth1, primary: true }]);
     const path = `/allocations/${nics[1]!.addresses[0]!.allocation_id}`;

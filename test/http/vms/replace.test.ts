@@ -120,7 +120,7 @@ describe('replacing an address', () => {
     assert.equal(stored()[0].expires_at, undefined);
   });
 
-  it('an allocator token cannot replace an address in a network with a quota, since the old address would stay reserved', async () => {
+  it("in a network with a quota, replacing a VM's address requires the operator role, because the old address stays reserved", async () => {
     const { replace, patch, limit } = await start();
     await patch('/networks/lan', { max_addresses: 5 });
     limit({ role: 'allocator' });
@@ -151,14 +151,14 @@ describe('replacing an address', () => {
     assert.equal((await put('web', { nics, replace: true })).body.code, 'invalid_request');
   });
 
-  it("replacing an address with one that is tied to a MAC is refused if the NIC's other addresses would lack that MAC", async () => {
+  it('a NIC with several addresses and no MAC is refused a replacement address that requires a fixed MAC', async () => {
     const { patch, give, replace } = await start({ mac: null });
     await give({ network: 'lan6', vm_id: 'web' });
     await patch('/networks/lan', { fixed_macs: { [NEW]: MAC } });
     assert.equal((await replace([NEW])).body.code, 'address_mismatch');
   });
 
-  it('replacing an address warns if the NIC keeps a MAC that is tied to the old address, which nobody else can then use', async () => {
+  it("replacing a VM's address warns if the NIC keeps the old address's fixed MAC, because no other VM can then use that address", async () => {
     const { patch, put, post, remove, replace } = await start({ nic: 'eth0' });
     const changed = await patch('/networks/lan', { ranges: [OLD, NEW], fixed_macs: { [OLD]: MAC } });
     assert.equal(changed.status, 200, changed.text);
@@ -176,7 +176,7 @@ describe('replacing an address', () => {
     assert.equal((await other()).body.ip, OLD);
   });
 
-  it('replacing an address with one that is tied to another MAC is refused, with a command that changes both', async () => {
+  it('a replacement address that requires a different MAC is refused, and the error shows how to change the IP and the MAC together', async () => {
     const { patch, put, replace } = await start({ nic: 'eth0' });
     await patch('/networks/lan', { fixed_macs: { [OLD]: MAC, [NEW]: OTHER_MAC } });
     const { code, error } = (await replace([NEW])).body;

@@ -26,7 +26,7 @@ describe('restoring a VM', () => {
     assert.deepEqual([both.map(({ restored }) => restored).sort(), stored()], [[false, true], before]);
   });
 
-  it('restoring a VM omits floating addresses, expired leases, and addresses it had lost earlier', async () => {
+  it('restoring a deleted VM skips floating addresses, expired leases, and addresses that were released before the deletion', async () => {
     const { give, declare, remove, restore, pass } = await start();
     await give({ network: 'lan', vm_id: 'web', nic: 'vip', ip: '10.1.0.99', floating: true });
     await give({ network: 'lan', vm_id: 'web', nic: 'brief', ip: '10.1.0.98', ttl: 5 });

@@ -81,7 +81,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual([body.nic, body.host, body.labels?.team], ['eth1', 'hv1', 'web']);
   });
 
-  it("a hook's request returns the address that PUT gave the VM's NIC with that MAC, or the first NIC if it has no MAC", async () => {
+  it('an allocation request for a declared VM returns the address of the NIC with the given MAC, or of the first NIC by default', async () => {
     const { declare, post, get, vm } = await startVmSite();
     await declare('web', [nic('eth0', { mac: MAC }), nic('eth1', { mac: OTHER_MAC })]);
     const hook = { network: 'lan', vm_id: 'web' };
@@ -351,7 +351,7 @@ describe('VMs of two tenants with the same ID in a shared VRF', () => {
     assertError(await get('/vms/a/config'), 400, 'invalid_request', 'nic');
   });
 
-  it("two tenants' VMs with the same ID are one VM for a PUT that lists the networks of both", async () => {
+  it('if two tenants use the same VM ID, a PUT that lists the networks of both treats their IPs as belonging to one VM', async () => {
     const { declare, put, post } = await startTenants();
     const before = await declare('a', [nic('eth0', { networks: ['lan', 'wan'], mac: MAC })]);
     assert.deepEqual(ipsOf(before), { eth0: ['10.1.0.2', '10.2.0.2'] });
@@ -365,7 +365,7 @@ describe('addresses with the same NIC name and different MACs', () => {
   const macsOf = ({ nics }: Vm) => nics.map(({ mac, addresses }) => [mac, ...addresses.map(({ ip }) => ip)]);
 
   for (const name of [undefined, 'eth0']) {
-    it(`a VM's addresses with one NIC name but two MACs count as two NICs, and its config needs a NIC chosen (${name ?? 'unnamed'})`, async () => {
+    it(`two addresses of a VM with different MACs are shown as two NICs, even if both NICs are ${name ?? 'unnamed'}`, async () => {
       const { declare, give, get, vm } = await startVmSite();
       await give({ network: 'lan', vm_id: 'a', nic: name, mac: MAC });
       await give({ network: 'wan', vm_id: 'a', nic: name, mac: OTHER_MAC });
@@ -394,7 +394,7 @@ describe('addresses with the same NIC name and different MACs', () => {
     ]);
   });
 
-  it("a VM's addresses with the same NIC name count as one NIC if only a floating address has a different MAC", async () => {
+  it("a floating address with its own MAC is listed under the VM's NIC of the same name, not as a separate NIC", async () => {
     const { give, vm } = await startVmSite();
     await give({ network: 'lan', vm_id: 'a', nic: 'eth0', ip: '10.1.0.9', floating: true, mac: OTHER_MAC });
     await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: MAC });
@@ -471,7 +471,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('deleting an old instance of a VM releases its addresses in a VRF that the newer instance does not use', async () => {
+  it('after a VM is recreated in another VRF, a DELETE with the old ?instance= releases only the address in the old VRF', async () => {
     const { add, declare, remove, vm } = await startVmSite();
     await add('10.3.0.0/24', { name: 'far', vrf: 'blue', gateway: 'first' });
     await declare('a?instance=old', [nic('eth0')]);
@@ -480,7 +480,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await vm('a')), { eth0: ['10.3.0.2'] });
   });
 
-  it('deleting a VM by ?instance= also covers its floating addresses, but a floating address that moves loses that instance', async () => {
+  it('DELETE of a VM releases a floating address only if ?instance= matches, or if the address has moved there from another VM', async () => {
     const { declare, give, post, remove, ips } = await startVmSite();
     const floating = { network: 'wan', nic: 'ha', ip: '10.2.0.9', floating: true };
     await give({ ...floating, vm_id: 'a' });
