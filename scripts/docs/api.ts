@@ -2,6 +2,7 @@ import type { Endpoint } from '../../src/api/endpoints.ts';
 import type { Operation } from '../../src/api/operations/operation.ts';
 import { type Area, AREAS, endpointsOf, linkTo } from './api-areas.ts';
 import { type Example, EXAMPLES, requestOf } from './api-examples.ts';
+import { formatsTable, withFormatLinks } from './formats.ts';
 import { bullets, code, codeList, page, plain, sentence, shell, table } from './markdown.ts';
 import { rolesOf } from './permissions.ts';
 import { descriptionOf, fieldNames, fieldsOf, responseText, type Schema, typeOf, withoutType } from './schema.ts';
@@ -17,6 +18,7 @@ const INPUT_HEADS = ['name', 'in', 'type', 'description'];
 /** The index names these statuses once for all calls. */
 const USUAL_ERRORS = [400, 403, 413, 415, 503, 507];
 const USUAL_RATE_CLASSES = { get: 'read', other: 'network' };
+const USUAL_GET_ROLES = 'viewer, approver, allocator, operator, admin';
 
 const placeOf = ([, place = '']: Row) => place;
 /** A call's heading shows the parameters of its path, and the index says which calls take X-Actor. */
@@ -28,7 +30,7 @@ const INPUTS = new SharedRows(
     endpointsOf(area).map((subject) => ({ subject, page: area.name, rows: inputRows(subject.operation) })),
   ),
   (row) => inputNames([row]),
-  isImplied,
+  (row) => ['path', 'header'].includes(placeOf(row)),
 );
 
 export function apiIndexPage(): string {
@@ -49,14 +51,17 @@ export function apiIndexPage(): string {
     bullets([
       `A call can fail with any of these [statuses](errors.md): ${USUAL_ERRORS.join(', ')}. Its section lists any further ones.`,
       `A call that needs a token has the [rate limit class](../operate/limits.md#rates) ${code(USUAL_RATE_CLASSES.get)} if it is a GET, and otherwise ${code(USUAL_RATE_CLASSES.other)}. Its section names any other class.`,
+      `A GET needs one of these [roles](roles.md), unless its section says otherwise: ${USUAL_GET_ROLES}.`,
       'A GET that returns an array is also available as [`application/x-ndjson`](api-conventions.md#streaming-a-list).',
     ]),
     '## Common parameters',
-    'Many calls accept these parameters. The section of each call names the ones that it accepts in its query. Calls that change something accept `X-Actor`.',
+    'Many calls accept these parameters. The section of each call names the ones that it accepts, apart from those in its path. Calls that change something accept `X-Actor`.',
     table(
       INPUT_HEADS,
       INPUTS.common.toSorted((a, b) => placeOf(a).localeCompare(placeOf(b))),
     ),
+    '## Formats',
+    formatsTable(),
   );
 }
 
@@ -64,7 +69,7 @@ export function apiPage(area: Area): string {
   return page(
     `HTTP API: ${area.title}`,
     area.intro,
-    '[All calls](../api.md) · [Usual errors and rate limits](../api.md#what-all-calls-have-in-common) · [Conventions](../api-conventions.md)',
+    '[All calls](../api.md) · [Usual roles, errors, and rate limits](../api.md#what-all-calls-have-in-common) · [Conventions](../api-conventions.md)',
     ...endpointsOf(area).flatMap(section),
   );
 }
@@ -77,7 +82,7 @@ function section(endpoint: Endpoint): string[] {
     `## ${code(id)}`,
     sentence(operation.summary),
     shell(EXAMPLES.filter(({ call }) => call === id).map(curl)),
-    table(INPUT_HEADS, own),
+    withFormatLinks(table(INPUT_HEADS, own)),
     bullets([
       ...borrowed.map(({ from, rows }) => `As in ${linkTo(from)}: ${inputNames(rows)}`),
       ...(named.length > 0 ? [`[Common parameters](../api.md#common-parameters): ${inputNames(named)}`] : []),
@@ -112,12 +117,14 @@ function inputRows({ parameters = [], body }: Operation): string[][] {
 function facts(endpoint: Endpoint): string[] {
   const { bodyLimit, isFrozen, isTolerant, hasETag, errors, rateClass } = endpoint.operation;
   const roles = rolesOf(endpoint);
-  const usualClass = USUAL_RATE_CLASSES[endpoint.id.startsWith('GET ') ? 'get' : 'other'];
+  const isGet = endpoint.id.startsWith('GET ');
+  const hasUsualRoles = isGet && roles?.join(', ') === USUAL_GET_ROLES;
+  const usualClass = USUAL_RATE_CLASSES[isGet ? 'get' : 'other'];
   const furtherErrors = errors.filter((status) => !USUAL_ERRORS.includes(status)).toSorted((a, b) => a - b);
   return [
     ...responses(endpoint),
     furtherErrors.length > 0 && `Further errors: ${furtherErrors.join(', ')}`,
-    roles ? `Roles: ${roles.join(', ')}` : 'Needs no token',
+    !hasUsualRoles && (roles ? `Roles: ${roles.join(', ')}` : 'Needs no token'),
     roles !== undefined && rateClass !== usualClass && `Rate limit class: ${code(rateClass)}`,
     bodyLimit !== undefined &&
       `The body may have up to ${bodyLimit < MIB ? `${bodyLimit / KIB} KiB` : `${bodyLimit / MIB} MiB`}`,

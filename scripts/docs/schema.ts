@@ -29,8 +29,9 @@ export function fieldsOf({ properties = {}, required = [], anyOf = [], allOf = [
   return fields.filter(({ name }, index) => fields.findIndex((field) => field.name === name) === index);
 }
 
-/** A nullable field has two descriptions, of which the shorter only states the format. */
+/** A nullable field has two descriptions, of which the shorter only states the format, unless it names an alias. */
 export function descriptionOf({ description = '', anyOf = [] }: Schema): string {
+  if (description.startsWith('an alias of ')) return description;
   const inner = anyOf.length === 2 && anyOf[1]?.type === 'null' ? (anyOf[0]?.description ?? '') : '';
   return inner.length > description.length ? inner : description;
 }

@@ -30,14 +30,14 @@ export class SharedRows<Subject> {
   /**
    * @param sections in reading order
    * @param nameOf how a section names a row that is described elsewhere
-   * @param isImplied whether a section need not name a row. Such a row is common as soon as two sections have it.
+   * @param isSecondary whether a row is secondary to its section, as a header is. Such a row is common as soon as two sections have it.
    */
   constructor(
     sections: readonly Section<Subject>[],
     nameOf: (row: Row) => string,
-    isImplied: (row: Row) => boolean = () => false,
+    isSecondary: (row: Row) => boolean = () => false,
   ) {
-    this.common = commonRows(sections, nameOf, isImplied);
+    this.common = commonRows(sections, nameOf, isSecondary);
     for (const { subject, rows } of sections) this.#placements.set(subject, this.#place(rows));
   }
 
@@ -69,7 +69,7 @@ export class SharedRows<Subject> {
 function commonRows(
   sections: readonly Section<unknown>[],
   nameOf: (row: Row) => string,
-  isImplied: (row: Row) => boolean,
+  isSecondary: (row: Row) => boolean,
 ): Row[] {
   const uses = new Map<string, { row: Row; pages: string[] }>();
   for (const { page, rows } of sections) {
@@ -77,7 +77,7 @@ function commonRows(
   }
   return [...uses.values()]
     .filter(({ row, pages }) =>
-      isImplied(row) ? pages.length > 1 : pages.length >= MIN_COMMON_USES && new Set(pages).size > 1,
+      isSecondary(row) ? pages.length > 1 : pages.length >= MIN_COMMON_USES && new Set(pages).size > 1,
     )
     .toSorted((a, b) => b.pages.length - a.pages.length)
     .map(({ row }) => row)
