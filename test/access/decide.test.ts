@@ -28,21 +28,21 @@ function start(...specs: readonly Partial<TokenSpec>[]) {
 
 describe('access.decideAddToken', () => {
   const wrong: readonly [string, Partial<TokenSpec>, code: string, field: string][] = [
-    ['a role that nobody knows', { role: 'god' }, 'invalid_request', 'role'],
-    ['a role that every object has', { role: 'constructor' }, 'invalid_request', 'role'],
-    ['an admin of some networks', { networks: ['net-1'] }, 'invalid_request', 'networks'],
+    ['an unknown role', { role: 'god' }, 'invalid_request', 'role'],
+    ['the name of a built-in object property as its role', { role: 'constructor' }, 'invalid_request', 'role'],
+    ['the admin role together with a list of networks', { networks: ['net-1'] }, 'invalid_request', 'networks'],
     ['an expiry in the past', { expires_at: 1000 }, 'invalid_request', 'expires_at'],
     ['a name in use', { name: 'root', digest: 'other' }, 'token_exists', 'name'],
     ['a secret in use', { digest: 'root' }, 'token_exists', 'secret'],
   ];
   for (const [what, spec, code, field] of wrong) {
-    it(`creating a token refuses ${what}`, () => {
+    it(`a request to create a token is refused if it specifies ${what}`, () => {
       const { add } = start({});
       assert.throws(() => add({ name: 'new', ...spec }), { code, details: { field } });
     });
   }
 
-  it('creating a token accepts read and write as role names', () => {
+  it('a token created with the role "read" or "write" gets the role viewer or operator', () => {
     const { tokens } = start({}, { name: 'a', role: 'read' }, { name: 'b', role: 'write' });
     assert.deepEqual(
       [...tokens].map(({ role }) => role),
@@ -57,7 +57,7 @@ describe('access.decideAddToken', () => {
     assert.equal(add(), 1);
   });
 
-  it('creating a token again with the same secret changes nothing', () => {
+  it('repeating an identical request to create a token changes nothing', () => {
     const { add } = start({}, { name: 'a', role: 'viewer', networks: ['net-1'] });
     assert.equal(add({ name: 'a', role: 'viewer', networks: ['net-1'] }), 0);
     assert.throws(() => add({ name: 'a', role: 'viewer' }), { code: 'token_exists' });

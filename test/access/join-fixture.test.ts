@@ -10,7 +10,7 @@ const JOURNAL = new URL('../store/journal/fixture-v9-joins/journal-0.jsonl', imp
 const USED_DIGEST = '5e7ea565981ef3ea71bdc6f692510a6255dd1bc038113442aa94c13d5d4f79fa';
 
 describe('stored join tokens', () => {
-  it('stored join tokens are read from a journal of format 9, and survive a snapshot', async (t) => {
+  it('the tokens with which hosts join the service are loaded from a journal of format version 9', async (t) => {
     const place = await Place.make(t);
     await place.restore(new Map([['journal-0.jsonl', readFileSync(JOURNAL)]]));
     const access = new AccessReducer();

@@ -49,7 +49,7 @@ describe('access.TokenTable', () => {
     assert.equal(tokens.find('a-digest', 0), undefined);
   });
 
-  it('the token table remembers ended sessions until they would have expired anyway', () => {
+  it("the server remembers that a session was signed out only until the session's expiry time", () => {
     const ended = (session: string, at: number, until: number): AccessEvent => {
       return { type: 'signed_out', name: 'oidc:anna', session, until, ...origin, at };
     };
@@ -65,7 +65,7 @@ describe('access.TokenTable', () => {
     assert.deepEqual([tokens.find('new', 0), tokens.find('a-digest', 0), tokens.isEmpty], [undefined, undefined, true]);
   });
 
-  it('the token table rejects an event with an unknown token, a duplicate ID, or a secret in use', () => {
+  it('the token table rejects a change to an unknown token, and a new token whose ID or secret is already in use', () => {
     const tokens = tableOf(added('a'), rotated('a', 'new', { digest: 'a-digest', until: 2000 }));
     const wrong = [revoked('b'), rotated('b', 'x'), added('a', { digest: 'x' }), added('b', { digest: 'a-digest' })];
     for (const event of wrong) assert.notEqual(tokens.violation(event), undefined, JSON.stringify(event));
