@@ -184,7 +184,7 @@ describe('an agent', () => {
     assert.deepEqual([new Set(ips).size, hv.lines('dhcp').length, hv.lines('hosts').length], [100, 101, 101]);
   });
 
-  it('an agent refuses to start a VM in a full network, and a second agent cannot start on the same folders', async (t) => {
+  it('an agent refuses to start a VM in a full network, and locks its data folders against a second agent', async (t) => {
     const { hv } = await start(t);
     await Promise.all([2, 3, 4, 5].map((vm) => hv.boot(vm)));
     await assert.rejects(hv.boot(6), { code: 'pool_exhausted' });

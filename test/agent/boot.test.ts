@@ -21,7 +21,7 @@ function booting(t: TestContext, problem?: string) {
 }
 
 describe('a segment after a boot', () => {
-  it('after a boot, a VM start waits briefly for the bridge to get its address', async (t) => {
+  it('just after a host has booted, the agent delays a VM start briefly until the bridge has an IP address', async (t) => {
     const { segment, dnsmasq, pass } = booting(t);
     const early = segment.confirm([ENTRY]);
     await pass(6);
@@ -33,7 +33,7 @@ describe('a segment after a boot', () => {
     assert.equal(await late, undefined);
   });
 
-  it('after a boot, the agent warns of a missing dnsmasq only after two minutes', async (t) => {
+  it('after a host has booted, the agent waits two minutes before it warns that dnsmasq is not running', async (t) => {
     const { segment, warnings, pass } = booting(t, 'not running');
     await segment.keeper.start();
     await pass(119);

@@ -19,7 +19,7 @@ async function start(t: TestContext, lan: object = {}) {
   return { ...site, hv1, hv2 };
 }
 
-describe('a VM that may be running on another host (rule 3)', () => {
+describe('a VM that may be running on another host', () => {
   it('a VM cannot start again on its old host while the service still lists its migration as unfinished', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv2.agent.starts.receive(hv2.vm(1));
@@ -50,7 +50,7 @@ describe('a VM that may be running on another host (rule 3)', () => {
     assert.equal(await hv1.boot(1), IP);
   });
 
-  it('if a VM is deleted in ippool while its guest may still use the address, another host can receive it by migration but cannot boot it', async (t) => {
+  it('a deleted VM whose address is still held for one host may migrate to a second host, but may not boot there', async (t) => {
     const { admin, hv2 } = await start(t);
     await admin.vms.delete('vm1');
     await assert.rejects(hv2.boot(1), { code: 'host_mismatch', message: /hv1/ });
@@ -58,8 +58,8 @@ describe('a VM that may be running on another host (rule 3)', () => {
   });
 });
 
-describe('an address that an agent may be serving (rule 1)', () => {
-  it("an address leaves the agent's cache before the agent asks for its release", async (t) => {
+describe('an address that an agent may be serving', () => {
+  it("an agent does not start a VM from its cache after releasing the VM's address, even if the response to the release was lost", async (t) => {
     const { app, admin, hv1 } = await start(t);
     const { handler } = app;
     let isCut = false;
@@ -92,7 +92,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
     await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
   });
 
-  it('an address whose lease is shortened stays blocked after it expires, because an offline agent may still be serving it', async (t) => {
+  it("if an allocation's TTL is shortened while the agent is down, the address is not reused when it expires", async (t) => {
     const { app, admin, hv1 } = await start(t);
     await admin.vms.set('vm1', { ttl: 86_400, nics: ETH0 });
     await hv1.caughtUp();
@@ -131,7 +131,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
 });
 
 describe('a known VM', () => {
-  it('a VM keeps an expiring address from a pool for as long as the VM runs', async (t) => {
+  it('the agent renews the expiring address of a running VM, but not that of a stopped VM', async (t) => {
     const { app, admin, hv1 } = await start(t, { pools: [{ name: 'short', range: '10.9.0.2-10.9.0.6', ttl: 3600 }] });
     await hv1.boot(2);
     await hv1.agent.vms.stopped('vm2');

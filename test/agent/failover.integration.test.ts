@@ -107,7 +107,7 @@ describe('agents with several nodes', () => {
         },
       );
 
-      await t.test('VMs start while a node is killed together with the etcd leader, and then returns', async () => {
+      await t.test('VMs still start when a cluster node and the etcd leader are killed at the same time', async () => {
         const statuses = await Promise.all(etcd.endpoints.map((url) => new EtcdGateway(url).status()));
         const index = Math.max(
           0,

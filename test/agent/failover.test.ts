@@ -60,13 +60,13 @@ function clusterOf(t: TestContext, nodes: Record<string, Behavior>) {
 describe('the ranking of nodes', () => {
   const hosts = Array.from({ length: 3000 }, (_, index) => `hv${index}`);
 
-  it('node ranking spreads hosts evenly over their first and second choices', () => {
+  it('the order in which agents try the cluster nodes varies by host, and every order is about equally common', () => {
     const orders = hosts.map((host) => rankNodes(SERVERS, host).join());
     const counts = [...new Set(orders)].map((order) => orders.filter((each) => each === order).length);
     assert.ok(counts.length === 6 && counts.every((count) => Math.abs(count - 500) < 75), String(counts));
   });
 
-  it('node ranking depends neither on the order of the list nor on the other nodes in it', () => {
+  it("an agent's order of preference among cluster nodes stays the same if its list of servers is reordered or extended", () => {
     for (const host of hosts.slice(0, 50)) {
       const ranked = rankNodes(['http://d', ...SERVERS.toReversed()], host);
       assert.deepEqual(
@@ -82,12 +82,12 @@ describe('an agent with several nodes', () => {
     'is down': isDown,
     hangs,
     'hangs in the middle of a response': staysOpen,
-    'has lost its store': answers(503, 'store_unavailable'),
+    'cannot reach its database': answers(503, 'store_unavailable'),
     'is loading': answers(503, 'loading'),
     'is overloaded': answers(503, 'overloaded'),
     'is down behind a proxy': answers(502),
-    'is unknown to its proxy': answers(404),
-    'does not know its own name': answers(403, 'foreign_origin'),
+    'is behind a proxy that answers 404': answers(404),
+    'rejects the Host header': answers(403, 'foreign_origin'),
     'refuses the token': answers(401, 'unauthorized'),
   };
   for (const [name, behavior] of Object.entries(FAILURES))
@@ -179,7 +179,7 @@ describe('an agent with several nodes', () => {
     assert.deepEqual([asked, feed.state], [[FIRST, THIRD], 'ended']);
   });
 
-  it('a few minutes after a failover, an agent returns to the cluster node that it prefers most among those that are ready again', async (t) => {
+  it('a few minutes after a failover, an agent switches back to its preferred cluster node if that node has recovered', async (t) => {
     const { failover, nodes, request } = clusterOf(t, { [FIRST]: answers(503, 'loading'), [SECOND]: isDown });
     const serverAfter = async (minutes: number) => {
       t.mock.timers.tick(minutes * MINUTE_MS);
@@ -206,7 +206,7 @@ describe('a node without a quorum', () => {
     assert.deepEqual(asked, [SECOND, `${FIRST}/readyz`, `${THIRD}/readyz`]);
   });
 
-  it('a node without a quorum does not keep the agent from reaching a majority of other nodes', async (t) => {
+  it('an agent fails over from a cluster node that has lost quorum, and keeps using the node that answers', async (t) => {
     const { failover, request } = clusterOf(t, { [FIRST]: isAlone });
     assert.deepEqual([(await request()).status, failover.server], [200, SECOND]);
   });

@@ -44,7 +44,7 @@ describe('a known VM', () => {
     }
   });
 
-  it("an agent starts a cached VM, but no new VM, if the service rejects the host name in the agent's server URL", async (t) => {
+  it("if the service rejects the agent's HTTP Host header, the agent starts a VM from its cache, but no new VM", async (t) => {
     const { app, hv } = await start(t);
     const { handler } = app;
     app.handler = (request, response) => {
@@ -87,7 +87,7 @@ describe('a known VM', () => {
 });
 
 describe('the 404 of a proxy', () => {
-  it("a proxy's 404 is named in the error when it keeps a new VM from starting", async (t) => {
+  it("if a proxy's 404 response keeps a new VM from starting, the agent's error says that a proxy answered instead of the service", async (t) => {
     const { hv, answer } = await start(t);
     answer(404, '<html>nginx</html>');
     await assert.rejects(hv.boot(2), {
@@ -95,7 +95,7 @@ describe('the 404 of a proxy', () => {
     });
   });
 
-  it("an agent keeps serving a deleted VM's address if its attempt to register the VM again gets a 404 from a proxy", async (t) => {
+  it("an agent keeps a guest's DHCP entry if a proxy, rather than the service, answers 404 to a request about the VM", async (t) => {
     const { admin, hv, answer } = await start(t);
     await hv.stop();
     await admin.hosts.declareDead('hv1', { force: true });

@@ -38,7 +38,7 @@ async function start(t: TestContext) {
 }
 
 describe('a released address that is still served under the former ID of its VM', () => {
-  it("a released address stays blocked until the agent removes it from dnsmasq, even if it is listed there under the VM's former ID", async (t) => {
+  it('a released address is held until the agent removes the DHCP entry that it wrote before the VM was linked to a UUID', async (t) => {
     const { hv, settle, repair } = await start(t);
     assert.equal(await settle(), 1);
     await repair();
@@ -46,7 +46,7 @@ describe('a released address that is still served under the former ID of its VM'
     assert.deepEqual(servedBy(hv), []);
   });
 
-  it("a released address that dnsmasq served under a VM's former ID stays blocked until the guest stops", async (t) => {
+  it('if a guest boots while dnsmasq has an outdated entry for its MAC, the released address in that entry is held until the guest stops', async (t) => {
     const { admin, hv, boot, settle, repair } = await start(t);
     await settle();
     await admin.allocations.create({ network: 'lan', vm_id: UUID, host: 'hv1', mac: macOf(1), ip: '10.9.0.5' });

@@ -63,7 +63,7 @@ describe('a host with a full disk', () => {
     assert.equal(await hv.boot(2), '10.9.0.3');
   });
 
-  it('a host with a full disk stops serving a released floating address, and starts a VM although it cannot update DNS names', async (t) => {
+  it('an agent whose disk is full still removes a released floating address from dnsmasq', async (t) => {
     const { admin, hv } = await start(t);
     const floating = { network: 'lan', floating: true, ip: '10.9.0.6', nic: 'vip', mac: macOf(9), host: 'hv1' };
     const { id } = await admin.allocations.create({ ...floating, vm_id: 'vm1', hostname: 'vip' });
@@ -80,7 +80,7 @@ describe('a host with a full disk', () => {
     assert.equal((await hv.agent.starts.start(hv.vm(1))).failure, undefined);
   });
 
-  it('a host with a full disk stops serving a released address, but frees it for other VMs only once it can save its state', async (t) => {
+  it('an agent whose disk is full removes a released address from dnsmasq, but the address is held until the disk has space again', async (t) => {
     const { admin, hv, held } = await start(t);
     const repair = fillDisk(t, hv);
     await admin.vms.delete('vm1');
@@ -130,7 +130,7 @@ describe('a host with a full disk', () => {
     assert.equal(await held(), 1);
   });
 
-  it('a host with a full disk does not start a VM that has migrated away, even after an offline reboot', async (t) => {
+  it("an agent that restarts during a service outage does not start a VM that migrated away while the host's disk was full", async (t) => {
     const { hv } = await start(t);
     const repair = fillDisk(t, hv);
     await hv.boot(1);
@@ -145,7 +145,7 @@ describe('a host with a full disk', () => {
     assert.deepEqual(fs.readdirSync(`${hv.settings.state_dir}/vms`), ['vm1.json']);
   });
 
-  it("an agent that has marked a VM's cache entry as outdated no longer trusts the entry's claim that the VM migrated to this host", () => {
+  it('an agent does not take an outdated cache entry as proof that a VM last ran on its host', () => {
     for (const arrival of [{ state: 'incoming' }, { state: 'running', news: { hasArrived: true } }] as const) {
       const record = { ...newRecord('vm1'), ...arrival };
       assert.deepEqual([ranHereLast(record, 'hv1'), ranHereLast(asOutdated(record), 'hv1')], [true, false]);

@@ -71,7 +71,7 @@ describe('the address of a guest that is not running', () => {
     [{ kind: 'saved' }, undefined],
     [SNAPSHOT, false],
   ] as const) {
-    it(`a VM does not start from its ${image.kind} memory image after its address has gone to another VM (hook reports a resume: ${resumes})`, async (t) => {
+    it(`a guest with a ${image.kind} memory image starts only by force once its address belongs to another VM (hook's resume flag: ${resumes})`, async (t) => {
       const { admin, hv, nextAddress } = await start(t);
       await hv.agent.vms.stopped('vm1');
       await hv.inspect({ vm1: [image] });
@@ -144,7 +144,7 @@ describe('the address of a running guest', () => {
     await keptBy(['running']);
   });
 
-  it("if a running guest's lease expires while its agent is down, the address stays blocked, and the agent serves it again", async (t) => {
+  it("if a running VM's allocation expires while the agent is down, the address is held, and DHCP still offers it to the guest", async (t) => {
     const { app, admin, hv, keptBy } = await start(t);
     await admin.vms.set('vm1', { ttl: 6, nics: [ETH0] });
     await eventually(() => assert.deepEqual(hv.lines('dhcp'), [`${SERVED},2m`]));
@@ -174,7 +174,7 @@ describe('the address of a running guest', () => {
 });
 
 describe('an agent that has not asked its hypervisor', () => {
-  it('an agent releases no address until it has queried its hypervisor, not even that of a VM whose deletion it has seen', async (t) => {
+  it("a restarted agent does not release a deleted VM's address until it has asked the hypervisor which guests exist", async (t) => {
     const { admin, hv } = await start(t);
     await hv.cutOff();
     await hv.agent.vms.release('vm1');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { IdleRounds } from '../../src/agent/idle-rounds.ts';
 
-it('an agent skips some of its periodic work only if the host has many VMs and none of them has changed', () => {
+it('an agent runs its periodic checks less often if the host has many VMs and none of them has changed', () => {
   const records = { all: Array.from({ length: 200 }), changes: 0 };
   const idle = new IdleRounds(records);
   const skips = (length: number) => Array.from({ length }, () => idle.skip());

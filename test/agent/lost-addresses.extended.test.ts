@@ -51,7 +51,7 @@ async function start(t: TestContext) {
 }
 
 describe('a VM whose host returns after it was declared dead', () => {
-  it('if a VM loses its address while its host is declared dead, ippool warns of the loss for one day, even across agent restarts', async (t) => {
+  it("if a VM's address was given away while its host was declared dead, ippool warns for one day after the host returns", async (t) => {
     const { admin, hv1, clock, loseAddress, messages } = await start(t);
     await hv1.agent.vms.stopped('vm1');
     await loseAddress();
@@ -65,7 +65,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     for (const text of (await messages()).slice(0, 2)) assert.doesNotMatch(text, /has lost/);
   });
 
-  it('a guest that still runs with an address that its VM has lost is reported, but not to a token limited to some networks', async (t) => {
+  it('ippool warns that a running guest may still use an address that now belongs to another VM, but hides the warning from limited tokens', async (t) => {
     const { admin, clientWith, hv1, clock, loseAddress, messages } = await start(t);
     await loseAddress();
     await hv1.start();
@@ -79,7 +79,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     for (const text of await messages()) assert.match(text, RENUMBERED);
   });
 
-  it('an agent does not warn that a stopped guest may still use a lost address, even if an outdated state file says so', async (t) => {
+  it("once a guest has stopped, the agent no longer warns that it may use another VM's address, even if the agent's state file is outdated", async (t) => {
     const { hv1, loseAddress, messages } = await start(t);
     await loseAddress();
     await hv1.start();
@@ -97,7 +97,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     assert.match((await messages())[0], /at its next start/);
   });
 
-  it("if the agent's list of lost addresses is damaged, a VM still starts, and the log advises deleting the file", async (t) => {
+  it("if the agent's file of addresses that were taken from its VMs (lost.json) is corrupt, VMs still start, and the log advises deleting it", async (t) => {
     const { hv1, messages } = await start(t);
     await hv1.stop();
     writeFileSync(join(hv1.settings.state_dir, 'lost.json'), '{');
@@ -106,7 +106,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     assert.match((await messages())[2], /Ignoring \S+lost\.json: .* Delete the file/);
   });
 
-  it('a VM that has lost its address is reported even if it starts before the agent has synchronized with the service', async (t) => {
+  it("ippool warns that a VM's address was given to another VM, even if the VM starts before the agent has synchronized with the service", async (t) => {
     const { hv1, loseAddress, messages } = await start(t);
     await hv1.agent.vms.stopped('vm1');
     await loseAddress();

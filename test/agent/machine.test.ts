@@ -27,7 +27,7 @@ function nic(name: string, address: string, more: Files = { 'device/vendor': '' 
 }
 
 describe('the marks of a machine', () => {
-  it("a machine's identity survives renaming or bonding a NIC, and ignores unstable interfaces", (t) => {
+  it("a host's hardware fingerprint does not change when a NIC is renamed or bonded, or when virtual interfaces are added", (t) => {
     const marks = marksOf(t, board('A'), nic('eth0', '00:01'));
     assert.equal(marks.filter((mark) => MACHINE_MARK.test(mark)).length, 2);
     const bonded = { 'device/vendor': '', addr_assign_type: '3', 'bonding_slave/perm_hwaddr': '00:01' };
@@ -51,7 +51,7 @@ describe('the marks of a machine', () => {
     assert.equal(marks().length, 1);
   });
 
-  it("a machine's identity distinguishes a clone from the same machine with another NIC", (t) => {
+  it("a host's hardware fingerprint still matches if one of two NICs is replaced, but not if the mainboard or all NICs differ", (t) => {
     const original = marksOf(t, board('a'), nic('eth0', '00:01'), nic('eth1', '00:02'));
     const isSame = (...parts: Files[]) => isSameMachine(original, marksOf(t, ...parts));
     assert.deepEqual(

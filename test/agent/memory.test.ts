@@ -5,7 +5,7 @@ import { newRecord } from '../../src/agent/record.ts';
 
 const entry = (ip: string, mac: string) => ({ vrf: 'default', ip, mac, guarded: true });
 
-it('if an address moves from NIC B to NIC A and A is then unplugged, the agent remembers that the guest may still use the address on B', () => {
+it("the agent remembers that a running guest may still use a NIC's previous address, even if that address moved to a NIC that was then unplugged", () => {
   const booted = { ...newRecord('vm1'), state: 'running', dhcp: [entry('10.9.0.2', 'a'), entry('10.9.0.3', 'b')] };
   const moved = withMemory(booted, { ...booted, dhcp: [entry('10.9.0.3', 'a'), entry('10.9.0.4', 'b')] }, true);
   const unplugged = withMemory(moved, { ...moved, dhcp: [entry('10.9.0.4', 'b')], news: { removedMacs: ['a'] } }, true);
@@ -20,7 +20,7 @@ it("the agent remembers that a guest may still use a NIC's old address if the NI
 });
 
 describe('an unknown hold after a restore', () => {
-  it('an agent assumes that a running guest may use a held address missing from its cache only while its host recovers from a restore', () => {
+  it("if a VM's address is put on hold while the host recovers from a restore, the agent assumes that the running guest may be using it", () => {
     const running = { ...newRecord('vm'), state: 'running' as const };
     const awaited = { ...running, view: { ...running.view, awaited: 'this_host' as const } };
     const held = { ...awaited, view: { ...awaited.view, held: [{ id: 'res', vrf: 'default', ip: '10.0.0.3' }] } };

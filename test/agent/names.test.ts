@@ -41,7 +41,7 @@ describe('the aliases that an agent serves', () => {
 });
 
 describe('the bridges of a host', () => {
-  it('all bridges of a host resolve the names of one DNS domain, unless their networks differ in tenant or VRF', async (t) => {
+  it("a VM's DNS name resolves on all bridges of its host whose networks have the same DNS domain, tenant, and VRF", async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const host = new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') });
     await admin.networks.update('lan', { domain: 'vm.test' });

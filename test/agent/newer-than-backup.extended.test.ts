@@ -37,7 +37,7 @@ describe('a host that has joined after the backup', () => {
     assert.doesNotMatch(await status(), /host add/);
   });
 
-  it('the service lists up to 20 agents whose tokens it has refused, for 90 seconds, and only those with valid host names', async () => {
+  it('the service remembers for 90 seconds the host names of the last 20 agents whose tokens it has refused', async () => {
     let now = 0;
     const agents = new RefusedAgents(() => now);
     const identify = agents.watching(() => {
@@ -53,7 +53,7 @@ describe('a host that has joined after the backup', () => {
 });
 
 describe('a host whose hardware was replaced after the backup', () => {
-  it('a host whose hardware was replaced after the restored backup was taken can start its cached VMs, unless the old machine also connects', async (t) => {
+  it("if a restored backup records a host's former hardware, the new machine can start its cached VMs unless the former machine connects too", async (t) => {
     const { app, url, admin, tokenOf } = await startLan(t);
     const token = await tokenOf('hv1');
     const machineOf = (mark: string) =>

@@ -136,7 +136,7 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
     assert.notEqual((await ippool(['status', '--server', urls[0]], { env })).code, 0, 'a named node is not replaced');
   });
 
-  it('an agent and a logged-in CLI forget their configured node when it is removed from the cluster', async () => {
+  it('an agent and a logged-in CLI drop a node from their server lists when it leaves the cluster, even the node that they were set up with', async () => {
     await succeeds('cluster remove-node 1');
     const { client, nodes } = agentOf('hv1');
     await eventually(

@@ -42,7 +42,7 @@ describe('a bridge that is bound to another network while a guest runs', () => {
   }
 
   for (const when of ['before', 'during']) {
-    it(`switching a bridge to another network ${when} a restore does not let a running guest's address go to other VMs`, async (t) => {
+    it(`a running guest's address is not given to another VM if the host's bridge is switched to another network ${when} a restore from backup`, async (t) => {
       const { app, admin, hv, rebind, keptBy, allocate } = await start(t);
       const restored = [...app.reducers.afterRestore(app.clock.now)];
       if (when === 'before') await rebind();
@@ -63,7 +63,7 @@ describe('a bridge that is bound to another network while a guest runs', () => {
     });
   }
 
-  it('after a restore, a network allocates nothing until a host with a guest in it reports, even if that host now serves another network', async (t) => {
+  it('after a restore from backup, allocation in a network waits for a host that still has a guest there but no longer serves the network', async (t) => {
     const { app, hv, rebind, allocate } = await start(t);
     await rebind();
     await hv.stop();
