@@ -202,7 +202,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.drops(1, arp('10.9.0.2'));
   });
 
-  it('the port filter drops no packets while its data may be incomplete: after a lost cache or a restore, or with an older service', async (t) => {
+  it('the port filter drops no packets if the agent has lost its cache, the service is too old, or a backup has just been restored', async (t) => {
     const { host, wire, app } = await startLab(t);
     await host.stopAgent();
     rmSync(host.hv.settings.state_dir, { recursive: true });
@@ -236,7 +236,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.passes(2, arp('10.9.0.3'), FREE);
   });
 
-  it('the port filter applies no stale rules to a reused port name, a moved NIC, or another VRF', async (t) => {
+  it("the port filter stops applying a guest's rules when its NIC moves to an unmanaged bridge, or another guest reuses its port name", async (t) => {
     const { host, wire, boot, addNetwork } = await startLab(t);
     const { bindings, state_dir } = host.hv.settings;
     await addNetwork('twin', '10.9.0.0/29', '10.9.0.1', { vrf: 'blue', excluded: ['10.9.0.6'] });

@@ -10,7 +10,7 @@ import { startLan } from '../service.ts';
 const JOURNAL = new URL('../../store/journal/fixture-v9-filter/journal-0.jsonl', import.meta.url);
 
 describe('the service and port filters', () => {
-  it("the service tells port filters to protect a network's gateway and allocatable addresses, except ranges that are allocated as a whole", async (t) => {
+  it("the service tells agents to filter a network's gateway and allocatable addresses, except floating addresses and allocated ranges", async (t) => {
     const { admin } = await startLan(t);
     const network = 'office';
     const shape = {
@@ -52,7 +52,7 @@ describe('the service and port filters', () => {
     assert.deepEqual(await counts(), [0, 0]);
   });
 
-  it('port filter violations and exemptions are read from a format 9 journal, and a snapshot keeps them', async (t) => {
+  it('port filter violations and exemptions are loaded from a journal of format version 9, and the server keeps them in its next snapshot', async (t) => {
     const place = await Place.make(t);
     await place.restore(new Map([['journal-0.jsonl', readFileSync(JOURNAL)]]));
     const reducers = reducersOf();

@@ -67,7 +67,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     });
   }
 
-  it("when the port filter only reports a guest's wrong address, the service records that address as seen on the network", async (t) => {
+  it('in report mode, the port filter sends the service a sighting when a guest uses an address that is not its own', async (t) => {
     const { host, wire, app } = await startLab(t, 'report');
     host.hv.settings.bindings[0]!.observe = true;
     await wire.passes(2, arp('10.9.0.5'));
@@ -79,7 +79,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     );
   });
 
-  it('when a saved guest resumes with an address that now belongs to another VM, ARP tables keep the MAC of that other VM', async (t) => {
+  it('the port filter keeps a resumed guest from claiming by ARP an address that now belongs to another VM', async (t) => {
     const { host, wire, boot, admin } = await startLab(t);
     await host.destroy(1);
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.5'] });
@@ -107,7 +107,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     assert.doesNotMatch(await wire.run('nft list set bridge ippool seen4'), /vnet2/);
   });
 
-  it('the port filter keeps its rules without the agent, the service, and libvirtd', async (t) => {
+  it('the port filter keeps dropping spoofed packets while the agent, the service, or libvirtd is down', async (t) => {
     const { host, wire } = await startLab(t);
     host.stopLibvirtd();
     for (const step of [() => host.stopAgent(), () => host.startAgent('unreachable'), () => host.startAgent()]) {
