@@ -61,14 +61,14 @@ describe('the reports about guests', () => {
     assert.deepEqual(sent, ['10.9.0.7']);
   });
 
-  it('an agent sends its reports about guests less often while they fail', async (t) => {
+  it('an agent sends its guest status reports less often while the service is down', async (t) => {
     const { service, round } = startReporter(t, 1);
     service.isDown = true;
     for (let count = 0; count < 60; count++) await round();
     assert.ok(service.calls >= 10 && service.calls < 30, `${service.calls} calls`);
   });
 
-  it("an agent's report says which guest addresses the router's DHCP serves, and omits that field if an older service refuses it", async (t) => {
+  it("an agent reports which addresses are served by the router's DHCP server, and omits this field for an older service", async (t) => {
     const { book, records, service, round } = startReporter(t, 1);
     book.userOf = () => ({ ...records.all[0], view: { vm: { nics: [] } } });
     Object.assign(book.segments[0], { isLeftToRouter: () => true, nameFaultAt: () => undefined });
@@ -79,7 +79,7 @@ describe('the reports about guests', () => {
     assert.deepEqual(await sent(), [['running', undefined]]);
   });
 
-  it('an agent keeps the record of a refused VM start during a service outage, and reports it afterwards', async (t) => {
+  it('if an agent refuses a VM start while the service is down, it reports the refusal when the service returns', async (t) => {
     const { reporter, service, round } = startReporter(t, 0);
     service.isDown = true;
     reporter.refused({ id: 'vm1', nics: [] }, 'No service');

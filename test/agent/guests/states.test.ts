@@ -16,7 +16,7 @@ function watch() {
 }
 
 describe('the state of a guest', () => {
-  it('the agent reports a new guest without a DHCP lease as booting, and reports a lease as lost only if it is missing twice in a row', () => {
+  it('the agent reports that a guest has lost its DHCP lease only if the lease is missing in two consecutive checks', () => {
     const { states, read } = watch();
     states.started(record, false, 0);
     assert.deepEqual([read(undefined, 1), read()], ['booting', 'never']);
@@ -30,7 +30,7 @@ describe('the state of a guest', () => {
     assert.deepEqual([read('100'), read('200')], ['earlier', 'current']);
   });
 
-  it('when the agent discovers a running guest, it expects a DHCP lease to appear only until the boot timeout has passed', () => {
+  it("the agent stops waiting for a running guest's first DHCP lease when the time allowed for booting has passed", () => {
     const { states, read } = watch();
     const expects = (now: number, expiry?: string) => {
       read(expiry, now);
@@ -57,7 +57,7 @@ describe('the state of a guest', () => {
     );
   });
 
-  it('the agent still counts the earlier DHCP lease of a guest that resumes from saved state as current', () => {
+  it('when a saved guest resumes, the agent treats the DHCP lease from before the save as still valid', () => {
     const { states, read } = watch();
     read('100');
     states.started(record, true, 0);

@@ -220,7 +220,7 @@ describe('ippool why, with serve --dnsmasq', { skip: missingHost() }, () => {
     await assertWhy('web', undefined, /ok +Lease/);
   });
 
-  it('with serve --dnsmasq, ippool why names a host name that two VMs share', async () => {
+  it('if the server manages dnsmasq itself (serve --dnsmasq), ippool why reports that two VMs have the same host name', async () => {
     for (const id of ['a', 'b'])
       await api('PUT', `vms/${id}`, { hostname: 'twin', nics: [{ name: 'eth0', networks: ['lan'], mac: 'auto' }] });
     await assertWhy('a', 'DNS name', /twin also resolves/);
