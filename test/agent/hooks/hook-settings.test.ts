@@ -10,18 +10,18 @@ const settingsOf = (...names: string[]) => ({
 });
 
 describe('an installed hook.conf', () => {
-  it('an installed hook.conf counts as current whatever its header comment says', () => {
+  it("the libvirt hook's settings file is considered up to date if only its header comment differs from the generated file", () => {
     const text = hookSettings(settingsOf('lan')).replace(/^#.*/, '# Settings of the libvirt hook.');
     assert.equal(matchesHookSettings(text, settingsOf('lan')), true);
   });
 
-  it('rewriting hook.conf keeps the wait time that an operator has added', () => {
+  it("regenerating the libvirt hook's settings file keeps an IPPOOL_HOOK_WAIT timeout that an operator has added", () => {
     const text = `${hookSettings(settingsOf('lan'))}IPPOOL_HOOK_WAIT=30\n`;
     assert.equal(matchesHookSettings(text, settingsOf('lan')), true);
     assert.match(hookSettings(settingsOf('dmz'), text), /'dmz'\n.*\nIPPOOL_HOOK_WAIT=30\n$/);
   });
 
-  it("rewriting hook.conf keeps the operator's wait time if the file has other line endings", () => {
+  it("regenerating the libvirt hook's settings file keeps an operator's IPPOOL_HOOK_WAIT timeout if the file has CRLF line endings", () => {
     const installed = installedHookSettings(
       fileURLToPath(new URL('../../input/fixtures/13-hook-crlf.conf', import.meta.url)),
     );

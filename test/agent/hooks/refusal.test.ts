@@ -14,16 +14,16 @@ function textOf(details: Record<string, unknown>): string {
 }
 
 describe('what virsh shows of a full network', () => {
-  it("virsh's error for a full network names the network and the remedy", () => {
+  it("when a VM cannot start because its network is full, the hook's error names the network and says what to do", () => {
     const text = textOf({ network: 'net-1', vrf: 'default' });
     assert.match(text, /^Network 10\.9\.0\.0\/29 is full .*undefine one.*ippool network update net-1 --range/);
   });
 
-  it("virsh's error for a full network names the VRF, because many hosts may share the subnet", () => {
+  it("when a VM cannot start because its network is full, the hook's error names the network's VRF", () => {
     assert.match(textOf({ network: 'net-1', vrf: 'host-hv1' }), /^Network 10\.9\.0\.0\/29 in the VRF host-hv1 is full/);
   });
 
-  it("virsh's error for a full network says when a cool-down ends", () => {
+  it("when a VM cannot start because its network is full, the hook's error says when a cool-down ends", () => {
     assert.match(textOf({ network: 'net-1', vrf: 'default', retry_after: 40 }), /cool-down in 40 seconds/);
   });
 });
@@ -44,7 +44,7 @@ describe('any refusal', () => {
       );
   });
 
-  it('a refused migration suggests no command, because the guest keeps running', () => {
+  it("the hook's error for a refused migration does not suggest ippool force", () => {
     for (const error of errors)
       assert.doesNotMatch(refusalOf(error, { vm: undefined, remove: 'destroy' }).message, /force/);
   });

@@ -82,7 +82,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
   }
   const plain = "IPPOOL_HOOK_SOCKET=./none.sock\nIPPOOL_HOOK_BRIDGES='br0\nbr1'\n\tIPPOOL_HOOK_WAIT=0";
 
-  it('a plain ASCII hook.conf is read without any helper program', async () => {
+  it('the hook scripts read an ASCII hook.conf even if curl is the only program in PATH', async () => {
     const [settings, path] = [Buffer.from(plain), pathWith(['curl'])];
     assert.deepEqual(await prepare(settings, 'br1', path), notRunning('./none.sock'));
     assert.deepEqual(
@@ -124,7 +124,7 @@ describe('agent.json', () => {
     assert.throws(() => readSettings(join(folder, 'missing')), { message: /does not exist: create it/ });
   });
 
-  it('agent.json may name a token file in any encoding', async (t) => {
+  it('the agent reads its token file in any common text encoding', async (t) => {
     const secret = 'made-up-'.repeat(5);
     const server = await startService({ memory: true, 'admin-token-file': write(secret, 'admin') });
     t.after(() => server.stop());
