@@ -49,7 +49,7 @@ const servedBy = ({ hv }: LibvirtHost) => hv.lines('dhcp').map((line) => line.sp
 
 describe('a permit that the hook has used while the agent was paused', () => {
   for (const when of ['before', 'after'] as const) {
-    it(`ippool force permits only one start: a second start fails ${when} the agent reads the hook's record of the first`, async (t) => {
+    it(`after a forced start that only the hook has recorded, a second start of the VM fails ${when} the agent reads that record`, async (t) => {
       const { hv1, hv2 } = await start(t);
       await hv2.hook('force', uuidOf(1));
       await hv1.start(1);
@@ -61,7 +61,7 @@ describe('a permit that the hook has used while the agent was paused', () => {
     });
   }
 
-  it('ippool force allows no second start of a VM even if the hook could not record the first', async (t) => {
+  it('if the libvirt hook tracks the single start that ippool force permits, the agent does not permit an additional start', async (t) => {
     const { hv2 } = await start(t);
     await hv2.hook('force', uuidOf(1), true);
     await assert.rejects(hv2.start(1), { code: 'host_mismatch' });
@@ -120,7 +120,7 @@ describe('a forced start without the service', () => {
 });
 
 describe('a forced start', () => {
-  it('a force-started VM keeps its addresses if the agent cannot write its state folder, and the forced start reaches the audit log later', async (t) => {
+  it('a force-started VM keeps its addresses even if the agent cannot write to its state folder', async (t) => {
     const { admin, hv1, audited } = await start(t);
     const floating = { floating: true, ip: '10.9.0.3', nic: 'vip', mac: macOf(2) };
     await admin.allocations.create({ network: 'lan', vm_id: uuidOf(1), host: 'hv1', ...floating });
@@ -200,7 +200,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
   });
 
-  it('after a restore from backup, a running VM is not reassigned to its new host while a third host may still be using its address', async (t) => {
+  it("after a restore from backup, a host cannot claim a running VM while another host's guest may be using the same address", async (t) => {
     const { app, admin, hv1, hv2 } = await start(t);
     for (const host of [hv1, hv2]) await host.stopAgent();
     app.pass(LATER_MS);
@@ -232,7 +232,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
 });
 
 describe('a forced start whose hook has stopped waiting', () => {
-  it('a forced start that reaches the agent only after the hook has timed out does not reassign a VM that runs on another host', async (t) => {
+  it('the agent does not take a VM from another host if a request for a forced start arrives after the hook has timed out', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start(1);
     const path = join(hv2.hv.settings.state_dir, 'agent.sock');
@@ -251,7 +251,7 @@ describe('a forced start whose hook has stopped waiting', () => {
     assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
   });
 
-  it('a forced start that stalls in the agent until the hook has timed out does not reassign a VM that runs on another host', async (t) => {
+  it('the agent does not take a VM from another host if the hook times out while the agent is processing a forced start', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start(1);
     const { now } = Date;
@@ -285,7 +285,7 @@ describe('after a restore, a guest that has started without the service', { conc
     [false, 'hv1'],
     [false, 'hv2'],
   ] as const) {
-    it(`a VM that was moved to hv2 and started offline keeps that host after a restore (the backup ${hasVm ? 'has' : 'lacks'} the VM, ${first} reconnects first)`, async (t) => {
+    it(`a VM that started on its new host hv2 during an outage keeps that host after a restore (the backup ${hasVm ? 'has' : 'lacks'} the VM, ${first} reconnects first)`, async (t) => {
       const site = await start(t);
       const { admin, hv1, hv2 } = site;
       await hv1.stopAgent();
@@ -301,7 +301,7 @@ describe('after a restore, a guest that has started without the service', { conc
     });
   }
 
-  it('after a restore, a VM is assigned to the host that runs it, although the service had last assigned it to another host', async (t) => {
+  it('after a restore from backup, the service reassigns a VM to the host that started it during the outage', async (t) => {
     const { app, admin, hv1, hv2 } = await start(t);
     await hv1.startAgent('unreachable');
     await forceStart(hv2, 1);
@@ -321,7 +321,7 @@ describe('after a restore, a guest that has started without the service', { conc
     await assert.rejects(hv2.start(1), /belong to host hv1/);
   });
 
-  it("after a restore from backup, the service keeps waiting for a host that started a VM offline until that host's agent can query libvirt", async (t) => {
+  it('after a restore from backup, the service keeps a host that started a VM during the outage in recovery until its agent can query libvirt', async (t) => {
     const { app, admin, hv1 } = await start(t);
     await hv1.startAgent('unreachable');
     await hv1.start(1);
@@ -345,7 +345,7 @@ describe('the report of a forced start', () => {
     await audited('Forced the start of vm1 on host hv1');
   });
 
-  it('a forced start is still reported after the guest has stopped and the agent has restarted', async (t) => {
+  it('a forced start during a service outage reaches the audit log later, even if the guest has stopped and the agent has restarted', async (t) => {
     const { hv2, audited } = await start(t);
     await hv2.startAgent('unreachable');
     await forceStart(hv2, 2);
@@ -355,7 +355,7 @@ describe('the report of a forced start', () => {
     await audited('Forced the start of vm2 on host hv2');
   });
 
-  it('if a force-started VM has since started on another host, the agent names that host and the command that moves the address', async (t) => {
+  it('if a force-started VM turns out to belong to another host, the agent suggests ippool vm move to transfer the address', async (t) => {
     const { admin, hv1, hv2, audited, reported } = await start(t);
     await hv2.startAgent('unreachable');
     await forceStart(hv2, 1);
@@ -371,7 +371,7 @@ describe('the report of a forced start', () => {
     assert.deepEqual(servedBy(hv2), [IP]);
   });
 
-  it('a forced start takes no address from another VM, and the conflict is reported until the forced guest restarts', async (t) => {
+  it("if a force-started guest uses another VM's address, the owner keeps the allocation, and the agent reports the conflict", async (t) => {
     const { admin, hv1, hv2, audited, reported } = await start(t);
     await hv1.startAgent('unreachable');
     await admin.hosts.declareDead('hv1', { force: true });
@@ -403,7 +403,7 @@ describe('a host whose only network card was replaced', () => {
     assert.equal(isCached, true);
   });
 
-  it('a host with a new network card starts cached VMs offline once an operator accepts the new hardware, but a clone of that host does not', async (t) => {
+  it("after an operator approves a host's new network card, the host starts VMs during a service outage, but a clone of the host does not", async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const token = await tokenOf('hv1');
     const withCard = (card: string, disk?: Hypervisor) => {

@@ -33,7 +33,7 @@ async function start(t: TestContext, xml = xmlOf(1)) {
 }
 
 describe('an agent that has lost its cache', () => {
-  it("an agent without its cache leaves dnsmasq's files alone until it has read all its VMs", async (t) => {
+  it("an agent that has lost its cache does not change dnsmasq's files until it has fetched all of its VMs from the service", async (t) => {
     const { app, hv1, loseCache } = await start(t);
     await loseCache();
     hv1.stopLibvirtd();
@@ -154,7 +154,7 @@ describe('a save file that the agent has never seen', () => {
   });
 
   for (const fate of ['allocated', 'held'])
-    it(`an agent that has lost its cache refuses to resume a guest that may have been saved before the VM got its ${fate} address`, async (t) => {
+    it(`an agent that has lost its cache refuses to resume a saved guest whose address has been changed (the new address is ${fate})`, async (t) => {
       const { admin, hv1, hv2, loseCache, keptBy } = await save(t);
       await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
       await keptBy();
@@ -255,12 +255,12 @@ describe('a Defined event between the two hooks of a migration', () => {
     assert.match(await hv2.hook('prepare', incoming), new RegExp(`VM_NIC0_IP='${IP}'`));
   });
 
-  it('if libvirt redefines a VM during an incoming migration, the agent assumes an offline migration and does not let the VM start', async (t) => {
+  it('the target host of a migration does not let the VM start if the libvirt domain is redefined there, as in an offline migration', async (t) => {
     const { hv2, incoming } = await announce(t, 'first', 'second');
     await assert.rejects(hv2.start(1, incoming), /belong to host hv1/);
   });
 
-  it('the agent treats an incoming migration as offline if a libvirt Defined event arrives and the definition cannot be found', async (t) => {
+  it('the target host of a migration does not let the VM start if libvirt reports a new definition that the agent cannot find', async (t) => {
     const { hv2, incoming } = await announce(t);
     await assert.rejects(hv2.start(1, incoming), /belong to host hv1/);
   });
@@ -282,7 +282,7 @@ describe('a managed save of a new VM, before any event has reached the agent', (
 });
 
 describe('a hold that only a restored backup has', () => {
-  it('after a restore from backup, an agent frees a held address that it has no record of, even if the VM that had the address is running', async (t) => {
+  it('after a restore from backup, a held address is freed if the agent has no record that the running guest ever used it', async (t) => {
     const { app, admin, hv1, keptBy } = await start(t);
     await hv1.stopAgent();
     // The agent never sees this address, just as it no longer remembers a hold that it has confirmed.
@@ -317,7 +317,7 @@ describe('a NIC that is plugged into a running VM which was deleted in the pool'
 
 describe('a NIC that is plugged into a bridge with the MAC of an entered VM', () => {
   for (const host of ['hv1', 'hv2']) {
-    it(`if a guest hot-plugs a NIC with the MAC of another VM on ${host}, that VM's address stays blocked until the guest stops`, async (t) => {
+    it(`a deleted VM's address is held while a guest on hv1 runs with a hot-plugged NIC that has the same MAC (the VM was on ${host})`, async (t) => {
       const { app, admin, hv1, keptBy } = await start(t);
       await admin.vms.set('entered', { host, nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
       hv1.domain(1).xml = xmlOf(1, [1, 2]);
@@ -371,7 +371,7 @@ describe('a transient domain that vanishes while the agent is down', () => {
     await assert.rejects(hv1.start(3), /would resume with/);
   });
 
-  it('a transient domain that vanishes without a host reboot keeps its address until its VM is deleted', async (t) => {
+  it('a transient libvirt domain that vanishes without a host reboot keeps its address until a user deletes the VM in ippool', async (t) => {
     const { admin, hv2, missing } = await vanish(t, 'first');
     await missing(1, 2, 3, 4, 5);
     for (const number of [2, 4]) await admin.vms.delete(uuidOf(number));

@@ -50,7 +50,7 @@ describe('a saved guest', () => {
     await keptBy();
   });
 
-  it('a saved guest resumes with its address even if reconcile has released that address as leaked', async (t) => {
+  it('a saved guest resumes with its address even if the address was reclaimed as a leak in the meantime', async (t) => {
     const { admin, hv1, hv2, keptBy, ipsOf } = await start(t);
     await hv1.managedSave(1);
     for (let round = 0; round < 2; round++)
@@ -61,7 +61,7 @@ describe('a saved guest', () => {
     assert.equal(await hv1.start(1), IP);
   });
 
-  it("discarding a guest's saved state frees its address", async (t) => {
+  it("a deleted VM's held address is freed when the guest's libvirt managed save is removed", async (t) => {
     const { admin, hv1, hv2, keptBy } = await start(t);
     await hv1.managedSave(1);
     await admin.vms.delete(uuidOf(1));
@@ -88,7 +88,7 @@ describe('a saved guest', () => {
 });
 
 describe('a snapshot with memory', () => {
-  it("a memory snapshot keeps a removed NIC's address for a revert, until the snapshot is deleted", async (t) => {
+  it('the address of an unplugged NIC stays allocated until the memory snapshot that contains the NIC is deleted', async (t) => {
     const both = xmlOf(1, [1, 101]);
     const { hv1, hv2, ipsOf } = await start(t, both);
     const unplug = async () => {
@@ -117,7 +117,7 @@ describe('a snapshot with memory', () => {
 });
 
 describe('a domain that libvirt lacks', () => {
-  it('a domain that libvirtd lost in a restart keeps its address until an operator runs ippool forget', async (t) => {
+  it('if all libvirt domains are missing after libvirtd restarts, each keeps its address until an operator runs ippool forget', async (t) => {
     const { hv1, hv2, ipsOf, keptBy, missingVms } = await start(t);
     await hv1.start(2);
     for (const number of [1, 2]) await hv1.destroy(number);
@@ -205,7 +205,7 @@ describe('an agent of libvirt', () => {
     assert.deepEqual([await ipsOf(1), await hv2.start(2)], [[IP], '10.9.0.3']);
   });
 
-  it("the agent tells an incoming migration from a second start by a marker that it has put into the libvirt domain's XML", async (t) => {
+  it("the agent lets another host's VM start only if the domain XML has the marker that the agent added for the current migration", async (t) => {
     const { admin, hv2 } = await start(t);
     const failed = await hv2.hook('migrate', xmlOf(1));
     await assert.rejects(hv2.start(1), /belong to host hv1/);
@@ -230,7 +230,7 @@ describe('an agent of libvirt', () => {
     assert.equal(await hv1.start(2), '10.9.0.3');
   });
 
-  it("the agent's status still has the fields of the first release", async (t) => {
+  it("the agent's status output is backward compatible with the first version of ippool", async (t) => {
     const { url, hv1 } = await start(t);
     const { agent, libvirt } = await hv1.status();
     const { dnsmasq } = hv1.hv.settings.bindings[0] ?? assert.fail();

@@ -40,7 +40,7 @@ describe('a new transient domain whose start gets no answer', () => {
     });
   }
 
-  it('if the agent is killed during a VM start, another VM with that MAC is refused, and the error names the command that frees the MAC', async (t) => {
+  it('if a MAC stays allocated because the agent was killed during a VM start, a new VM with that MAC is refused with advice to run ippool forget', async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.hv.agent.records.beginAttempt(uuidOf(1));
     await hv1.stopAgent();
@@ -60,7 +60,7 @@ describe('a new transient domain whose start gets no answer', () => {
     assert.deepEqual(readdirSync(`${hv1.hv.settings.state_dir}/vms`), [`${uuidOf(1)}.json`]);
   });
 
-  it('the agent abandons an unanswered request to start a VM only after it has been connected to the service for a full minute', () => {
+  it("if a new VM's allocation request gets no response, the agent forgets the VM only after a full minute of connection to the service", () => {
     const attempts = new UnansweredStarts();
     const pass = (rounds: number, isConnected: boolean) =>
       Array.from({ length: rounds }, () => attempts.countRound(isConnected)).flat();
@@ -71,7 +71,7 @@ describe('a new transient domain whose start gets no answer', () => {
 });
 
 describe('a host whose libvirt is down', () => {
-  it("while libvirt is down, a host reboot lets the host's VM fail over to another host, but an agent restart leaves the VM marked as running", async (t) => {
+  it('an agent that cannot reach libvirt treats its VMs as stopped after a host reboot, but not after a restart of the agent alone', async (t) => {
     const { admin, hv1, hostOf } = await start(t);
     const hv2 = await hostOf('hv2');
     await hv1.start(1);

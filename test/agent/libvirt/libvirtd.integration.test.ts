@@ -86,7 +86,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv1, 39);
   });
 
-  it('a libvirt VM keeps its address when it is renamed, and if it is undefined while running, until it stops', async () => {
+  it('a libvirt VM keeps its address when it is renamed, or when it is undefined but still running', async () => {
     const ips = await boot(3);
     await hv1.run("virsh 'destroy vm3; domrename vm3 renamed'");
     await site.until(3, '"hostname":"renamed"');
@@ -175,7 +175,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     [21, 'on a bridge', onBridge(21)],
     [22, 'in a network that forwards to a bridge', inNetwork('forward', 22)],
   ] as const) {
-    it(`a libvirt domain keeps its address over live migrations, even aborted ones, ${kind}`, async () => {
+    it(`a libvirt domain ${kind} keeps its address through completed and aborted live migrations`, async () => {
       const ips = await boot(number, nic);
       await hv1.run(`virsh resume vm${number}`);
       const failing = '/etc/libvirt/hooks/qemu.d/zz';

@@ -19,7 +19,7 @@ async function start(t: TestContext, vm_id: string | undefined) {
 
 describe('the disk of a VM from a dead host', () => {
   for (const id of [undefined, 'web1', uuidOf(1)]) {
-    it(`a VM moved from a dead host keeps its imported address when it starts under a new UUID (imported for ${id ?? 'no VM'})`, async (t) => {
+    it(`a dead host's VM keeps its imported address when it is recreated elsewhere with the same MAC and a new UUID (imported for ${id ?? 'no VM'})`, async (t) => {
       const { admin, hv1, hv2 } = await start(t, id);
       const served = [`${macOf(1)},id:*,${IP}`];
       await hv1.stopAgent();

@@ -20,13 +20,13 @@ describe('a missing domain', () => {
     assert.deepEqual(missing.judge([plain, saved, flaky], 5).due, []);
   });
 
-  it("if a manually created VM disappears from libvirt, the agent advises ippool forget instead of deleting the VM's record", (t) => {
+  it('if the libvirt domain that is linked to a user-created VM disappears, the agent suggests running ippool forget', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const linked = { ...vmOf('uuid'), vm: { linked_uuid: 'uuid' } } as KnownVm;
     assert.match(new MissingDomains('boot').judge([linked], 6).kept[0]!.remedy, /ippool forget uuid$/);
   });
 
-  it('a vanished libvirt domain whose VM was deleted is released after ten minutes, even if most domains have vanished', (t) => {
+  it('the agent releases a VM that was deleted in ippool ten minutes after its libvirt domain vanishes, even if all domains have vanished', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const missing = new MissingDomains('boot');
     const all = [vmOf('plain'), vmOf('saved', { kind: 'saved' })].map((vm) => ({ ...vm, isReleased: true }));

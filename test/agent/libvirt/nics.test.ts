@@ -15,7 +15,7 @@ const portWith = (vlan: string) =>
   parsePort(portXml(uuidOf(1), 'vm1', nic.mac, 'trunk', 'br0').replace('<plug', `${vlan}<plug`));
 
 describe('a libvirt NIC in a VLAN of a bound bridge', () => {
-  it("a libvirt NIC with a VLAN tag, its own or its port group's, gets no untagged address", () => {
+  it("a libvirt NIC in a tagged VLAN gets no address from the bridge's untagged network", () => {
     for (const definitionWith of [domainWith, portWith]) {
       for (const vlan of [VLAN, "<vlan trunk='yes'><tag id='42' nativeMode='untagged'/><tag id='0'/></vlan>"])
         assert.deepEqual(localVmOf(definitionWith(vlan), agentWith()).nics, []);

@@ -128,7 +128,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(received, [BOUND, BOUND]);
   });
 
-  it('the libvirt hook tells the agent its version, and prints the domain XML that the agent has marked for a migration', async () => {
+  it('during a migration, the libvirt hook sends its own version to the agent, and prints the domain XML that the agent returns', async () => {
     await serve((xml, version) => `${xml}<!-- ${version} -->`);
     for (const xml of [BOUND, UNBOUND])
       assert.deepEqual(await call('migrate', xml), { ...SILENT, stdout: `${xml}<!-- 2 -->` });
@@ -261,7 +261,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       ['hangs', () => appendFileSync(join(folder, 'hook.conf'), 'curl() { return 28; }\n')],
       ['refuses', () => serve(() => Promise.reject(new Error('The disk is full')))],
     ] as const)
-      it(`while the agent ${trouble}, ippool force removes only the forced domain's short-lived addresses from dnsmasq`, async () => {
+      it(`if the agent ${trouble}, the hook removes a force-started VM's temporary addresses from dnsmasq, and leaves all other entries`, async () => {
         await arrange();
         const dhcp = join(folder, 'my dnsmasq/dhcp');
         mkdirSync(dhcp, { recursive: true });
@@ -299,7 +299,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.match((await call('prepare', BOUND)).stderr, /has a syntax error.*ippool force/);
     });
 
-    it('the libvirt hook marks its force request to the agent, to say that the hook keeps track of the one permitted start', async () => {
+    it('the libvirt hook sends a force command with the X-Forced header, which tells the agent that the hook keeps count of forced starts', async () => {
       await serve((_name, _version, isForced) => String(isForced), ['force']);
       assert.equal((await force()).stdout, 'true');
       await call('started', BOUND);
@@ -318,7 +318,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(await call('prepare', BOUND), SILENT);
   });
 
-  it('the libvirt hook script passes the manual commands show and forget to the agent', async () => {
+  it('when an operator runs the libvirt hook script with "show" or "forget", the script passes the command to the agent', async () => {
     await serve(() => 'text\n');
     assert.deepEqual(await run(['show', 'my vm']), { code: 0, stdout: 'text\n', stderr: '' });
     assert.deepEqual(await run(['forget', uuidOf(1)]), { code: 0, stdout: 'text\n', stderr: '' });

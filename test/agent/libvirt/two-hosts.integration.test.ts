@@ -8,7 +8,7 @@ import { uuidOf } from './xml.ts';
 
 describe('a VM that was started by force while it runs on another host', () => {
   for (const isDeclaredDead of [true, false])
-    it(`a VM forced to run on two hosts is reported until one guest stops, if the other host is ${isDeclaredDead ? 'declared dead' : 'alive'}`, async (t) => {
+    it(`ippool why reports that a force-started VM runs on two hosts, until one copy stops (the original host is ${isDeclaredDead ? 'declared dead' : 'alive'})`, async (t) => {
       const { url, admin, tokenOf } = await startLan(t);
       const hostOf = async (name: string) => new LibvirtHost(t, name, url, await tokenOf(name)).startAgent();
       const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];

@@ -5,7 +5,7 @@ import { parseEvent } from '../../../src/agent/libvirt/events.ts';
 import { uuidOf } from './xml.ts';
 
 describe('the output of virsh', () => {
-  it('the virsh parser reads domains with any name', () => {
+  it('the parser for virsh list accepts domain names that are numbers or contain whitespace', () => {
     assert.deepEqual(
       [...parseDomainList(`${uuidOf(1)} 7 web 1\n${uuidOf(2)} -1 4711\n${uuidOf(3)} - \r\n`)],
       [
@@ -21,7 +21,7 @@ describe('the output of virsh', () => {
     assert.throws(() => parseDomainList(`${uuidOf(1)}\n`), /unexpected line/);
   });
 
-  it('the virsh parser reads snapshot times in any zone, and counts an unknown line as a snapshot', () => {
+  it('the parser for virsh snapshot-list handles time zone offsets, and treats an unrecognized line as a snapshot', () => {
     const output =
       ' before upgrade   2026-01-02 03:04:05 +0000   running\n b   2026-01-02 04:04:05 +0100   paused\n odd\n';
     const created = String(Date.UTC(2026, 0, 2, 3, 4, 5));

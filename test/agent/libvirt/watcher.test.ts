@@ -29,11 +29,11 @@ describe('a starting agent', () => {
     assert.deepEqual(watcher.status, { watching: true, passes: 1, error: null });
   });
 
-  it('a starting agent does not wait for a libvirt that starts after it', async (t) => {
+  it('the agent finishes its startup without waiting for libvirt if libvirt is not running yet', async (t) => {
     assert.equal(await isPending(start(t, Promise.resolve(false)).started), false);
   });
 
-  it('a starting agent stops waiting when libvirt refuses the connection', async (t) => {
+  it('the agent finishes its startup without further waiting if libvirt refuses the connection', async (t) => {
     const { libvirt, started } = start(t, Promise.resolve(true));
     libvirt.emit('refused');
     assert.equal(await isPending(started), false);
