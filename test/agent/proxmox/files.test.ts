@@ -7,7 +7,7 @@ import { Root } from './root.ts';
 const UUID = 'abcdef00-0000-4000-8000-000000000001';
 
 describe('the configuration of a Proxmox VM', () => {
-  it('the Proxmox config parser keeps description, pending changes, and snapshots apart from options', () => {
+  it("the Proxmox config parser keeps a VM's current options separate from its description, pending changes, and snapshots", () => {
     const text = `#name: not this\n#[nor this]\nname: web\nsmbios1: base64=1,serial=YQ==,uuid=${UUID.toUpperCase()}\n
 [PENDING]\nname: next\n\n[special:cloudinit]\nname: former\n\n[before]\nname: old\n`;
     const { options, otherSections } = parseConfig(text);
@@ -20,7 +20,7 @@ describe('the configuration of a Proxmox VM', () => {
     assert.equal(parseConfig(text, 'container').id, 'e4e726a3-8475-886b-8d72-0f39a090a98c');
   });
 
-  it("a Proxmox VM's NICs are matched to networks by bridge and tag, in numerical order", () => {
+  it("a Proxmox VM's NICs are matched to the agent's bindings by bridge and VLAN tag, and sorted by number (net2 before net10)", () => {
     const bindings = ['vmbr0', 'vmbr0.20', 'vmbr1v30'].map((bridge) => ({ bridge, dnsmasq: `/${bridge}` }));
     const options = {
       net10: 'virtio=BC:24:11:00:00:0A,bridge=vmbr0',
@@ -55,7 +55,7 @@ describe('the VLANs of a Proxmox node', () => {
     assert.deepEqual(served(root, [...bindings, { bridge: 'vmbr0.1' }], 'bridge=vmbr0', nics[0]), ['vmbr0', 'vmbr0.1']);
   });
 
-  it("a Proxmox VLAN is identified by its bridge and tag, whatever the interface's name says", (t) => {
+  it("Proxmox NICs are matched by the VLAN that a binding specifies, even if the name of the binding's bridge suggests another VLAN", (t) => {
     const bindings = [
       { bridge: 'vlan20', vlan: { bridge: 'vmbr0', tag: 20 } },
       { bridge: 'vmbr0v40', vlan: { bridge: 'vmbr0', tag: 41 } },
@@ -64,7 +64,7 @@ describe('the VLANs of a Proxmox node', () => {
     assert.deepEqual(served(new Root(t), bindings, ...nics), ['vlan20', undefined, undefined, 'vmbr0v40']);
   });
 
-  it('a Proxmox VLAN is the same whether it is given by a tag or by an SDN vnet', async (t) => {
+  it("a Proxmox NIC with a VLAN tag and a NIC on that VLAN's SDN vnet are matched to the same binding", async (t) => {
     const root = new Root(t);
     root.define(100, 'name: web\n');
     const before = [await root.files.fingerprint(), (await root.files.cluster()).vms[0]];
@@ -106,7 +106,7 @@ describe('the files of a Proxmox node', () => {
     assert.deepEqual(await root.files.processes(), [{ vmid: '100', uuid: UUID }]);
   });
 
-  it("another SMBIOS field is not mistaken for a Proxmox VM's UUID", async (t) => {
+  it('the Proxmox agent reads a VM\'s UUID from the QEMU command line, and ignores "uuid=" inside the values of other SMBIOS fields', async (t) => {
     const root = new Root(t);
     root.run(100, `serial=a,,,uuid=${UUID},version=b,,uuid=${UUID.replace('a', 'b')}`);
     assert.deepEqual(await root.files.processes(), [{ vmid: '100', uuid: UUID }]);

@@ -93,7 +93,7 @@ async function start(t: TestContext, { all_guests = true, networks = ['lan'] } =
 }
 
 describe('with the hookscript alone', () => {
-  it("a Proxmox VM never gets another guest's static address, from any node or config section", async (t) => {
+  it("a Proxmox VM never gets an address that is set statically in another guest's configuration, even on another node or as a pending change", async (t) => {
     const { pve1, ips, count } = await start(t, { all_guests: false });
     pve1.root.defineContainer(200, `${veth(2, 'ip=10.9.0.2/29')}\n[pve:pending]\n${veth(2, 'ip=10.9.0.3/29')}`, 'pve3');
     pve1.root.define(103, vm(3, 'ipconfig0: ip=10.9.0.4/29\n\n[special:cloudinit]\nipconfig0: ip=10.9.0.5/29\n'));
@@ -104,7 +104,7 @@ describe('with the hookscript alone', () => {
     assert.deepEqual([await ips(100), await count()], ['10.9.0.6', 1]);
   });
 
-  it("static addresses of Proxmox guests are not given to others even if the agent's full report would be too large", async (t) => {
+  it("a Proxmox guest's static address is not allocated to another VM, even if the agent has too many guests to report them all in full", async (t) => {
     const { admin, pve1 } = await start(t, { all_guests: false });
     const { inventory } = pve1.hooks.guests;
     const vms = Array.from({ length: 3001 }, (_, index) => ({
@@ -158,7 +158,7 @@ describe('with the hookscript alone', () => {
     assert.equal(fullest.name, 'lan');
   });
 
-  it("the Proxmox agent names a guest's static address that an older service cannot protect, and advises an upgrade", async (t) => {
+  it("the Proxmox agent advises an upgrade if the service is too old to keep a guest's static address from being allocated to other VMs", async (t) => {
     const { admin, pve1 } = await start(t, { all_guests: false });
     const { report } = HostsClient.prototype;
     const older = t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
@@ -208,7 +208,7 @@ describe('with the hookscript alone', () => {
     assert.deepEqual([await ips(100), await count()], ['10.9.0.5', 1]);
   });
 
-  it('a Proxmox VM starts after its node dies, although a stopped clone has its static address', async (t) => {
+  it("a dead Proxmox node's VM starts on another node, even if a stopped clone is configured with the same static address", async (t) => {
     const { admin, pve1, pve2, roots, get, ips, count } = await start(t, { all_guests: false });
     const configOf = (number: number) => vm(number, `${HOOK}name: web${number}\nipconfig0: ip=10.9.0.5/29\n`);
     pve1.root.define(100, configOf(1));
@@ -223,7 +223,7 @@ describe('with the hookscript alone', () => {
     assert.deepEqual([await ips(100), (await get(100)).host, await count()], ['10.9.0.5', 'pve2', 1]);
   });
 
-  it('a Proxmox VM does not start after its node dies while a clone runs with its static address', async (t) => {
+  it("a dead Proxmox node's VM does not start on another node while a clone is running with the same static address", async (t) => {
     const { admin, pve1, pve2, roots, ips } = await start(t, { all_guests: false });
     const configOf = (number: number, more = '') => vm(number, `${more}ipconfig0: ip=10.9.0.5/29\n`);
     pve1.root.define(100, configOf(1, HOOK));
@@ -268,7 +268,7 @@ describe('with the hookscript alone', () => {
 });
 
 describe('a guest without the hookscript', () => {
-  it('a Proxmox guest without the hookscript gets an address once it is unlocked, and later the static address in its configuration', async (t) => {
+  it('the agent allocates an address for a cloned Proxmox guest without the hookscript only after Proxmox removes the clone lock', async (t) => {
     const { pve1, ips, count, holds } = await start(t);
     pve1.root.define(100, vm(1, 'lock: clone\n'));
     await pve1.pass();
@@ -335,7 +335,7 @@ describe('a guest without the hookscript', () => {
     }
   });
 
-  it('a Proxmox guest without the hookscript is reassigned to the node that it moves to, and no refused start is recorded', async (t) => {
+  it('when a Proxmox guest without the hookscript moves to another node, ippool records the new host without logging a refused start', async (t) => {
     const { admin, pve1, pve2, roots, get } = await start(t);
     pve1.root.define(100, vm(1));
     await pve1.pass();
@@ -345,7 +345,7 @@ describe('a guest without the hookscript', () => {
     assert.doesNotMatch(JSON.stringify(await admin.vms.why(uuidOf(1))), /"refused\w*":\{/);
   });
 
-  it('a guest tagged ippool-ignore gets no new address, and keeps its old one on another node', async (t) => {
+  it('a Proxmox guest tagged ippool-ignore gets no new addresses, but keeps its existing address, even when it moves to another node', async (t) => {
     const { admin, pve1, pve2, roots, get, count } = await start(t);
     pve1.root.define(100, vm(1));
     pve1.root.define(101, vm(2, IGNORE));
@@ -382,7 +382,7 @@ describe('a guest without the hookscript', () => {
     assert.equal((await get(200)).host, 'pve2');
   });
 
-  it('a Proxmox node is refused a VM that belongs to a host outside its cluster, and retries only occasionally until ippool force is run', async (t) => {
+  it('the Proxmox agent retries with backoff if the service refuses a VM because it belongs to a host outside the Proxmox cluster', async (t) => {
     const { pve1, pve2, get } = await start(t);
     pve1.root.define(100, vm(1));
     await pve1.pass();
@@ -417,7 +417,7 @@ describe('a guest without the hookscript', () => {
 });
 
 describe('a guest that needs no address', () => {
-  it('ippool why explains why a Proxmox guest gets no address, and the agent does not report that guest as a problem', async (t) => {
+  it('ippool why explains that a Proxmox guest has no address because it is a template, is configured manually, or is on an unmanaged VLAN', async (t) => {
     const { admin, pve1, get, problems } = await start(t);
     pve1.root.defineContainer(200, veth(2, 'ip=manual'));
     pve1.root.defineContainer(201, veth(3, 'ip=192.0.2.1/24'));
@@ -447,7 +447,7 @@ describe('a container', () => {
     assert.deepEqual([await ips(100), await ips(200)], ['10.9.0.3', '10.9.0.2']);
   });
 
-  it("a Proxmox container gets an IPv4 or IPv6 address only if its NIC is set to DHCP or to a static address in ippool's network for that family", async (t) => {
+  it('a Proxmox container gets an address only if its ip or ip6 option is dhcp, or a static address inside a network that ippool manages', async (t) => {
     const { pve1, ips, count } = await start(t, { networks: ['lan', 'six'] });
     pve1.root.defineContainer(201, veth(2, 'ip=manual,ip6=auto'));
     pve1.root.defineContainer(202, veth(3, 'ip=192.0.2.1/24'));
@@ -490,7 +490,7 @@ describe('a container', () => {
     assert.equal(await count(), 0);
   });
 
-  it('the agent stores a Proxmox container in a file version that older agents ignore, and a VM in one that they read', async (t) => {
+  it('the agent caches Proxmox containers in file format 3, but VMs in format 2, which older agents can read', async (t) => {
     const { pve1, get } = await start(t);
     pve1.root.define(100, vm(1));
     pve1.root.defineContainer(200, veth(2));

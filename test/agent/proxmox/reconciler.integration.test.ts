@@ -86,7 +86,7 @@ describe('a Proxmox VM with an image of its memory', () => {
     ['saved', null, configOf({ more: 'lock: suspended\nvmstate: local:state\n' })],
     ['snapshot', 'before', `${configOf()}\n[before]\n${configOf({ more: 'snaptime: 1\nvmstate: local:state\n' })}`],
   ] as const) {
-    it(`a Proxmox VM's released address stays blocked by a memory image (${by}), but not by a disk-only snapshot`, async (t) => {
+    it(`a deleted Proxmox VM's address is held while the guest has a ${by} memory image, but not for a disk-only snapshot`, async (t) => {
       const { pve1, admin } = await start(t);
       pve1.root.define(100, config);
       await pve1.pass();
@@ -100,7 +100,7 @@ describe('a Proxmox VM with an image of its memory', () => {
       await eventually(async () => assert.equal((await admin.hosts.get('pve1')).held_addresses, 0));
     });
 
-    it(`a Proxmox VM starts only by force after the address in its memory image (${by}) has gone to another VM`, async (t) => {
+    it(`a Proxmox VM with a ${by} memory image starts only by force once its address has been given to another VM`, async (t) => {
       const { pve1, admin } = await start(t);
       pve1.root.define(100, config);
       await pve1.pass();
@@ -183,7 +183,7 @@ describe('a Proxmox VM whose file has vanished', () => {
     await assert.rejects(addresses(), GONE);
   });
 
-  it('two vanished Proxmox VMs are released together, even if they are the last ones', async (t) => {
+  it('the agent releases two Proxmox VMs that are destroyed at the same time, even if the node has no VMs left', async (t) => {
     const { pve1, addresses } = await startWithFour(t);
     for (const uuids of [
       [1, 2],
@@ -242,7 +242,7 @@ describe('a Proxmox VM whose file is blank', () => {
 });
 
 describe('a Proxmox VM with a new UUID', () => {
-  it('a Proxmox VM with a new UUID cannot take over its former address until the snapshot with its old UUID is deleted', async (t) => {
+  it('a Proxmox VM whose UUID was changed gets its address back only after the snapshot that contains the previous UUID is deleted', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(100, `${configOf({ uuid: 2 })}\n[before]\n${configOf()}`);
     await pve1.pass();
@@ -255,7 +255,7 @@ describe('a Proxmox VM with a new UUID', () => {
 });
 
 describe('a changed NIC of a Proxmox VM', () => {
-  it("a stopped Proxmox VM's NIC keeps its address with a new MAC, and frees the old MAC", async (t) => {
+  it("when a stopped Proxmox VM's MAC is changed, the VM keeps its address, and another VM can use the previous MAC", async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(100, configOf({ mac: 2 }));
     assert.deepEqual(await pve1.pass(), []);
@@ -275,7 +275,7 @@ describe('a changed NIC of a Proxmox VM', () => {
     assert.deepEqual(await addresses(), [`${macOf(2)} ${IP}`]);
   });
 
-  it('a running Proxmox guest keeps the static address of a changed NIC until it stops', async (t) => {
+  it("when a running Proxmox guest's NIC is replaced, the static address of the removed NIC stays allocated until the guest stops", async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.run(100, `uuid=${uuidOf(1)}`);
     pve1.root.define(100, configOf({ mac: 2, more: `ipconfig0: ip=${IP}/29\n` }).replace('net0', 'net1'));
@@ -326,7 +326,7 @@ describe('a Proxmox VM that has moved to another node', () => {
     await assert.rejects(ipconfig('100'), /VM 110 on pve3 has the same UUID.*ippool force 100/);
   });
 
-  it('a Proxmox VM is not taken over from a node that has left the cluster but whose folder remains', async (t) => {
+  it('a Proxmox node cannot claim a VM from a node that has left the cluster, even if that node still has a folder in /etc/pve', async (t) => {
     const { root, ipconfig } = await (await start(t)).nodeOf('pve2');
     root.define(100, configOf());
     root.setMembers(['pve2', 'pve3']);
@@ -358,7 +358,7 @@ describe('a Proxmox VM that was resumed during its backup, without a hook', () =
     assert.match((await pve1.pass()).join(), /VM 110 on pve1 has the same UUID as VM 100/);
   });
 
-  it("a Proxmox VM resumed without a hook is reported if it has another VM's static address", async (t) => {
+  it("the agent reports a Proxmox VM that was started without the hookscript and is configured with another VM's address", async (t) => {
     const { pve1 } = await start(t);
     const clone = configOf({ uuid: 2, mac: 2, more: `ipconfig0: ip=${IP}/29\n` });
     pve1.root.define(101, `lock: backup\n${clone}`);
@@ -368,7 +368,7 @@ describe('a Proxmox VM that was resumed during its backup, without a hook', () =
 });
 
 describe('a destroyed Proxmox VM that a restored backup brings back', () => {
-  it('a destroyed Proxmox VM that reappears when ippool is restored is reported as missing, and deleting it frees its address', async (t) => {
+  it('if restoring an ippool backup brings back a destroyed Proxmox VM, the VM is reported as missing, and deleting it frees its address', async (t) => {
     const { pve1, app, admin } = await start(t);
     const { host, root } = pve1;
     const backup = [...app.reducers.snapshot().events].filter(({ type }) => type === 'ip_allocated');

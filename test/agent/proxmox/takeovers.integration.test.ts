@@ -136,7 +136,7 @@ describe('a Proxmox node without the service', () => {
     ['UUID', UUID],
     ['MAC', OTHER_UUID],
   ]) {
-    it(`if two Proxmox VMs share a ${shared} while the service is down, only the one with the recorded VMID starts`, async (t) => {
+    it(`while the service is down, a failed Proxmox node's VM starts on another node, but a copy with the same ${shared} does not`, async (t) => {
       const { pve2, pve3, admin, fail, place } = await startCluster(t);
       await fail();
       await pve3.restart('cutOff');
@@ -182,14 +182,14 @@ describe('a Proxmox node without the service', () => {
     assert.deepEqual(await pve2.start(), [IP]);
   });
 
-  it("a Proxmox node does not start a failed node's VM without the service if the VM's failover file in /etc/pve is damaged", async (t) => {
+  it('while the service is down, a Proxmox VM cannot fail over if the copy of its allocations in /etc/pve is corrupt', async (t) => {
     const { pve2, fail } = await startCluster(t);
     await fail();
     pve2.root.write(`etc/pve/nodes/pve1/ippool/${UUID}.offer`, '{"version":1,"vmid":"100","view":{}}');
     await assert.rejects(pve2.start(), NEEDS_SERVICE);
   });
 
-  it("a Proxmox VM's offline failover is aborted if the original node withdraws the VM's addresses from /etc/pve at the same moment", async (t) => {
+  it("a Proxmox VM's failover during a service outage is aborted if the copy of its addresses in /etc/pve is removed at the same moment", async (t) => {
     const { pve2, fail } = await startCluster(t);
     await fail();
     const { shared } = pve2.root.files;
@@ -224,7 +224,7 @@ describe('a Proxmox VM with a restored copy', () => {
     assert.equal(await pve2.has('offer'), true);
   });
 
-  it('a Proxmox VM does not fail over without the service after a copy of it was started by force', async (t) => {
+  it('while the service is down, a Proxmox VM cannot fail over if a copy with the same UUID has been force-started', async (t) => {
     const { pve1, pve2, place } = await startCluster(t);
     pve1.root.stop(100);
     for (const node of [pve1, pve2]) await node.restart('cutOff');
@@ -239,7 +239,7 @@ describe('the shared files of version 1', () => {
   const copyFixture = ({ root }: Node, node: string) =>
     cpSync(`test/agent/proxmox/fixture-v1/${node}`, root.pathOf(`etc/pve/nodes/${node}`), { recursive: true });
 
-  it('a Proxmox VM starts on another node from a failover file of format version 1', async (t) => {
+  it('a Proxmox VM fails over to another node using allocations that were saved in /etc/pve in file format 1', async (t) => {
     const { pve1, pve2, fail } = await startCluster(t);
     await fail();
     pve1.root.remove(`etc/pve/nodes/pve1/ippool/${UUID}.offer`);
@@ -247,7 +247,7 @@ describe('the shared files of version 1', () => {
     assert.deepEqual(await pve2.start(), [IP]);
   });
 
-  it('the Proxmox agent reads a failover file of format 1, and refuses to start a second VM with the same UUID', async (t) => {
+  it('the Proxmox agent refuses to start a VM if a format 1 file in /etc/pve shows that another node has started a VM with the same UUID', async (t) => {
     const { pve1, place } = await startCluster(t);
     pve1.root.stop(100);
     place('pve2');
@@ -258,7 +258,7 @@ describe('the shared files of version 1', () => {
 });
 
 describe('an offered address', () => {
-  it("a Proxmox node keeps a VM's failover file in /etc/pve if its first reports to the service fail", async (t) => {
+  it('a restarted Proxmox agent keeps the allocations that it saved in /etc/pve for failover, even if its reports to the service time out', async (t) => {
     const { pve1 } = await startCluster(t);
     await pve1.host.reconnect();
     pve1.hooks = new ProxmoxHookCalls(pve1.host.agent, pve1.root.files);
@@ -273,7 +273,7 @@ describe('an offered address', () => {
     assert.deepEqual([await pve1.has('offer'), failing.mock.callCount()], [true, 2]);
   });
 
-  it("a Proxmox node removes another node's failover file if the service is downgraded to a release without failover support", async (t) => {
+  it('a Proxmox agent deletes the allocations that another node saved in /etc/pve for failover if the service is too old to support failover', async (t) => {
     const { pve1, pve2 } = await startCluster(t);
     await pve1.host.stop();
     const { takeovers } = pve2.hooks;
@@ -283,13 +283,13 @@ describe('an offered address', () => {
     assert.equal(await pve1.has('offer'), false);
   });
 
-  it('an unreadable failover file in /etc/pve does not keep its Proxmox VM from starting', async (t) => {
+  it("an unreadable copy of a Proxmox VM's allocations in another node's /etc/pve folder does not keep the VM from starting", async (t) => {
     const { pve1 } = await startCluster(t);
     pve1.root.write(`etc/pve/nodes/pve3/ippool/${UUID}.offer/obstacle`, '');
     assert.deepEqual(await pve1.start(), [IP]);
   });
 
-  it("a Proxmox VM's failover file in /etc/pve is not rewritten when the VM or the agent restarts", async (t) => {
+  it("the Proxmox agent does not rewrite the copy of a VM's allocations in /etc/pve when the VM or the agent restarts", async (t) => {
     const { pve1 } = await startCluster(t);
     const write = t.mock.method(pve1.root.files.shared, 'write');
     pve1.root.stop(100);
@@ -299,7 +299,7 @@ describe('an offered address', () => {
     assert.deepEqual([await pve1.has('offer'), write.mock.callCount()], [true, 0]);
   });
 
-  it('a Proxmox VM still starts if its failover file cannot be written, and the agent reports the failure', async (t) => {
+  it("if the Proxmox agent cannot save a VM's allocations in /etc/pve for failover, it reports the error, and the VM still starts", async (t) => {
     const { pve1 } = await startCluster(t);
     pve1.root.remove(`etc/pve/nodes/pve1/ippool/${UUID}.offer`);
     pve1.root.write(`etc/pve/nodes/pve1/ippool/${UUID}.offer.tmp/obstacle`, '');
@@ -307,7 +307,7 @@ describe('an offered address', () => {
     assert.deepEqual(await pve1.start(), [IP]);
   });
 
-  it("a deleted Proxmox VM's failover file is removed before its address can go to another VM", async (t) => {
+  it("a deleted Proxmox VM's address is reused only after the agent has removed the copy that it saved in /etc/pve for failover", async (t) => {
     const { pve1, admin, takeAddress } = await startCluster(t);
     pve1.root.stop(100);
     await pve1.pass();
@@ -331,7 +331,7 @@ describe('an offered address', () => {
     await takeAddress();
   });
 
-  it('if a deleted Proxmox VM had failed over to a node that is now off, declaring that node dead, as the agent advises, frees the address', async (t) => {
+  it('if a deleted Proxmox VM had failed over to a node that is now off, its address is freed once an operator declares that node dead', async (t) => {
     const { app, url, pve1, pve2, admin, fail, takeAddress } = await startCluster(t);
     await fail();
     await pve2.start();
@@ -352,7 +352,7 @@ describe('an offered address', () => {
   });
 
   for (const when of ['before', 'after']) {
-    it(`an address released ${when} its Proxmox node is declared dead stays blocked until the other nodes have removed the VM's failover file`, async (t) => {
+    it(`if a Proxmox VM is deleted ${when} its node is declared dead, its address is held until the surviving nodes remove it from /etc/pve`, async (t) => {
       const { pve1, pve2, pve3, admin, fail, takeAddress } = await startCluster(t);
       await fail();
       if (when === 'before') await admin.vms.delete(UUID);
@@ -369,7 +369,7 @@ describe('an offered address', () => {
   }
 
   for (const isClaimed of [false, true]) {
-    it(`after a restore, the failover file of a dead Proxmox node's VM is ${isClaimed ? 'registered if another node has used it' : 'removed'} before the node's addresses are freed`, async (t) => {
+    it(`after a restore from backup, an address that a dead Proxmox node saved in /etc/pve for failover is ${isClaimed ? 'registered if another node has used it' : 'removed'} before allocation resumes`, async (t) => {
       const { pve1, pve2, pve3, admin, fail, takeAddress, restore } = await startCluster(t);
       await pve1.host.stop();
       // A release without an epoch leaves no hold, so the pool looks like an older backup.
@@ -399,7 +399,7 @@ describe('an offered address', () => {
     });
   }
 
-  it('a Proxmox node removes the failover files of another node whose agent was downgraded to an older release', async (t) => {
+  it("if a Proxmox node's agent is downgraded, another node deletes the allocations that the agent had saved in /etc/pve for failover", async (t) => {
     const { pve1, pve2, admin } = await startCluster(t);
     await pve1.host.stop();
     await admin.hosts.report('pve1', { bindings: [{ networks: ['lan'] }] });
