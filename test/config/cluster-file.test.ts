@@ -45,11 +45,11 @@ describe('cluster.json', () => {
     });
   }
 
-  it("a joining node's cluster.json may omit that node from the members", () => {
+  it('the cluster.json of a node that joins an existing cluster need not list that node in initial_members', () => {
     assert.deepEqual(read({ node_id: 4, raft_addr: 'd:5004', join: true }).initial_members, THREE);
   });
 
-  it('cluster.json may name its nodes', () => {
+  it('cluster.json accepts host names such as hv1 as node IDs', () => {
     const file = read({ node_id: 'hv1', initial_members: { hv1: 'a:5001', 'hv2.example.com': 'b:5002' } });
     assert.equal(file.node_id, 'hv1');
     assert.throws(() => read({ initial_members: { '1': 'a:5001', 'b=c': 'b:5002' } }), /invalid node ID "b=c"/);
@@ -92,7 +92,7 @@ describe('the etcd of a node', () => {
     assert.equal(memberClientAddress(read({ client_addr: '10.0.0.1:2379' })), '10.0.0.1:2379');
   });
 
-  it("a node's etcd listens on the peer address, or on all addresses if that is a host name", () => {
+  it("a node's etcd listens for peers on the raft_addr from cluster.json, or on all addresses if raft_addr is a host name other than localhost", () => {
     assert.ok(flags().includes('--listen-peer-urls=http://0.0.0.0:5001'));
     assert.ok(flags().includes('--initial-advertise-peer-urls=http://a:5001'));
     const file = read({ raft_addr: 'localhost:5001', initial_members: { '1': 'localhost:5001' } });

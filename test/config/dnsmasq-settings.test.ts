@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { loadConfig, type Raw } from '../../src/config/load.ts';
 
 describe('the setting dnsmasq', () => {
-  it('writing dnsmasq files is off by default, and covers the default VRF when it is turned on', () => {
+  it('the server writes dnsmasq files only if it is configured to, and by default writes them for the default VRF', () => {
     assert.equal(loadConfig({}, undefined, {}).dnsmasq, undefined);
     assert.deepEqual(loadConfig({}, undefined, { IPPOOL_DNSMASQ: 'dir' }).dnsmasq, { dir: 'dir', vrf: 'default' });
   });

@@ -17,7 +17,7 @@ describe('the environment of the service', () => {
     assert.throws(() => read({ IPPOOL_PORT: 'http://10.96.0.5' }), { code: 'usage' });
   });
 
-  it('the environment can turn on request logging as in the Rust ippool', () => {
+  it('RUST_LOG=debug turns on request logging, for compatibility with the Rust implementation of ippool', () => {
     const table: readonly (readonly [string, boolean])[] = [
       ['debug', true],
       ['TRACE', true],
@@ -54,7 +54,7 @@ describe('under the name ipam', () => {
 });
 
 describe('the names of a Kubernetes Service', () => {
-  it('the host names of a Kubernetes Service are allowed unless the server listens on loopback', () => {
+  it('the server allows Kubernetes Service names (*.svc) in the Host header, unless it listens only on loopback', () => {
     const isAllowed = (host: string) => read({}, { host }).allowedHosts.includes('.svc');
     for (const host of ['0.0.0.0', '::', '10.0.0.7']) assert.equal(isAllowed(host), true, host);
     for (const host of ['127.0.0.1', '127.1.2.3', 'localhost', '::1']) assert.equal(isAllowed(host), false, host);

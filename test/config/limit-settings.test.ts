@@ -22,13 +22,13 @@ const ROWS: readonly [flags: Raw, env: NodeJS.ProcessEnv, profile: string, redis
 
 describe('the limits', () => {
   for (const [flags, env, profile, redis] of ROWS) {
-    it(`the flags ${JSON.stringify(flags)} and variables ${JSON.stringify(env)} select the rate limit profile ${profile}, counted in ${redis ?? 'memory'}`, () => {
+    it(`the flags ${JSON.stringify(flags)} and environment ${JSON.stringify(env)} select the rate limit profile "${profile}", with its counters stored in ${redis ?? 'memory'}`, () => {
       const { limits } = loadConfig(flags, undefined, env);
       assert.deepEqual([limits.profile, limits.redis], [profile, redis]);
     });
   }
 
-  it('an unknown rate limit setting is refused without showing its password', () => {
+  it('invalid rate limit settings are refused, and the error for an invalid --redis URL hides the password', () => {
     assert.match(refusal({ limits: 'some' }).message, /--limits "some" must be one of off, dotmac, shared/);
     assert.match(refusal({ redis: 'http://user:secret@a' }).message, /--redis "http:\/\/user:…@a" must be a URL/);
     assert.match(refusal({}, undefined, { IPAM_RATE_LIMITING_ENABLED: 'maybe' }).message, /must be true or false/);

@@ -20,7 +20,7 @@ describe('loadConfig', () => {
     for (let length = 8; length <= 30; length++) assert.equal(network(`10.0.0.0/${length}`)?.prefixLength, length);
   });
 
-  it('loadConfig reads IPv6 networks from /8 to /126, and gateways and exclusions of IPv6', () => {
+  it("the server's network, gateway, and exclude settings accept IPv6 values", () => {
     const { network, gateway, exclude } = loadConfig(
       { network: 'FD00:1::/64', gateway: 'fd00:1::0:fe', exclude: 'fd00:1::10-fd00:1::1f,fd00:1::100/120' },
       undefined,

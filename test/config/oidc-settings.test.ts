@@ -28,7 +28,7 @@ describe('the OpenID Connect provider', () => {
     });
   });
 
-  it('the host name in --public-url, where browsers return after OpenID Connect sign-in, is added to the allowed hosts', () => {
+  it('the server allows the host name of --public-url in the Host header, so that browsers can return from OpenID Connect sign-in', () => {
     const flags = { ...API, 'oidc-client-id': 'web', 'public-url': 'https://ippool.test:8443' };
     assert.ok(loadConfig(flags, undefined, {}).allowedHosts.includes('ippool.test'));
   });

@@ -52,7 +52,7 @@ describe('the place of the data', () => {
     return { memory, etcd: etcd?.join(), postgres };
   };
 
-  it('if flags, the environment, and the file name different stores, the source with the highest precedence wins', () => {
+  it('when the server chooses its storage backend, a flag overrides the environment, and the environment overrides the settings file', () => {
     const etcd = 'http://127.0.0.1:2379';
     const none = { memory: false, etcd: undefined, postgres: undefined };
     assert.deepEqual(placeOf({ postgres: URL }, { IPPOOL_ETCD: etcd }), { ...none, postgres: URL });

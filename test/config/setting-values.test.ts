@@ -380,7 +380,7 @@ describe('setting sources', () => {
     });
   }
 
-  it('with a cluster file, etcd-binary comes from the flag, then the environment, then the default', () => {
+  it('a cluster node takes the path of etcd from --etcd-binary, then from IPPOOL_ETCD_BINARY, and defaults to "etcd"', () => {
     const cluster = fileWith({
       node_id: 1,
       cluster_id: 1,

@@ -11,7 +11,7 @@ const ALL = {
 const settingsOf = (flags: Raw) => loadConfig(flags, undefined, {}).siteDns;
 
 describe('the settings of a DNS server', () => {
-  it('DNS updates are off by default, and otherwise use port 53 and the default VRF', () => {
+  it('updates to an external DNS server are off unless configured, and default to port 53 and the default VRF', () => {
     assert.equal(settingsOf({}), undefined);
     const zones = ['vm.test', '10.in-addr.arpa'];
     assert.deepEqual(settingsOf(ALL), {
@@ -24,7 +24,7 @@ describe('the settings of a DNS server', () => {
     });
   });
 
-  it('the DNS server settings take an address with or without a port', () => {
+  it("the server's --dns-server flag accepts an IPv4 or IPv6 address with an optional port", () => {
     const read = ['10.0.0.1:54', 'fd00::53', '[fd00::1]:54'].map((text) => settingsOf({ ...ALL, 'dns-server': text }));
     assert.deepEqual(
       read.map((each) => `${each?.host} ${each?.port}`),
