@@ -19,7 +19,7 @@ describe('the build context of the image', () => {
     for (const line of exceptions) assert.match(line, /^![\w./*-]+$/);
   });
 
-  it("the image's build context contains every file that its files import", () => {
+  it(".dockerignore excludes no file that the image's source code imports", () => {
     const files = ['src', 'scripts']
       .flatMap((folder) => readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true }))
       .filter((entry) => entry.isFile() && /\.(?:tsx?|[cm]?js)$/.test(entry.name))

@@ -163,7 +163,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     "under the README's docker run": readmeOptions,
   };
   for (const [how, optionsFor] of Object.entries(checked)) {
-    it(`the image leaves no process behind after health checks ${how}, even if they hang or are killed`, async (t) => {
+    it(`health checks of a server that runs ${how} leave no process behind in the container, even if they hang or are killed`, async (t) => {
       const volume = await newVolume(how);
       const server = create(t, volume, optionsFor(volume));
       await server.untilReady();
@@ -245,7 +245,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.equal(known.trim(), "[ 9, true, 'ippool' ]");
   });
 
-  it("the image uses its compile cache, and limits V8's young generation", async (t) => {
+  it('Node.js in the container image uses the compile cache, and runs the server with --max-semi-space-size=4', async (t) => {
     const server = await start(t, await newVolume('cached'));
     assert.match(await readFile(`/proc/${server.pid}/cmdline`, 'utf8'), /--max-semi-space-size=4/);
     const { stderr } = await server.exec(['env', 'NODE_DEBUG_NATIVE=COMPILE_CACHE', 'ippool', 'list']);
@@ -259,7 +259,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     }
   });
 
-  it('the container names the cause if its root file system has no /dev/null', async () => {
+  it('if the container has no /dev/null, the server exits with an error that says so', async () => {
     await rm(join(root, 'dev'), { recursive: true, force: true });
     const { status, stderr } = spawnSync('/usr/sbin/chroot', [root, 'ippool', '--port', '0', '--data', '/tmp/data'], {
       env: environmentOf(image),
