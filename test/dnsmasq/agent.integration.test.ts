@@ -103,7 +103,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('PTR', '10.88.0.11'), ['web2.vm.test']);
   });
 
-  it('guests get both hypervisors as DNS servers by DHCP, unless the operator has set the DNS server option in dnsmasq', async () => {
+  it("on a LAN with two hypervisors, DHCP offers both as DNS servers, unless the operator has set dnsmasq's dns-server option", async () => {
     const offers = (resolvers: string) =>
       host.machine.until(
         `${IN.guest} busybox udhcpc -i eth0 -f -q -n -s $PWD/bin/resolvers | grep -x 'bound ${resolvers}'`,
@@ -165,7 +165,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     }
   });
 
-  it('an older agent serves host names and ignores DNS aliases, and serves the aliases too after an upgrade', async () => {
+  it('an agent from a release without DNS aliases serves only host names, and serves the aliases too once it is upgraded', async () => {
     const resolves = (name: string) => `busybox nslookup -type=A ${name}.vm.test 10.88.0.2 | grep 10.88.0.11`;
     await kill('hv2.pid', 'TERM');
     await startAgent('hv2', `node ${quoted(cached('release-568267cc'))}/src/bin.cjs`);
@@ -179,7 +179,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     assert.match(await lease(2), /^10.88.0.11 10.88.0.2 /);
   });
 
-  it('the agent repairs its files from its cache after kill -9 of both the service and the agent', async () => {
+  it('an agent that restarts after kill -9 restores deleted dnsmasq files from its cache while the server is down', async () => {
     await host.crash();
     await kill('hv1.pid', 'KILL');
     await host.run('rm /var/lib/hv1/dhcp/* /var/lib/hv1/hosts/*; kill -HUP $(cat /var/lib/hv1/pid)');

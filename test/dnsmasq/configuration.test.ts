@@ -28,7 +28,7 @@ describe('the configuration of a dnsmasq', () => {
       assert.equal(isStaticFor(parseCidr(cidr)!, range), expected, range);
   });
 
-  it("dnsmasq's ranges are read from its command line, its files, and its folders", (t) => {
+  it("ippool finds dnsmasq's DHCP ranges on dnsmasq's command line, in a conf-file, and in a conf-dir", (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-conf-'));
     t.after(() => rmSync(dir, { recursive: true }));
     const main = join(dir, 'main');
@@ -90,7 +90,7 @@ describe('needsUntaggedOptions', () => {
   const [ours, libvirts] = ['set:a,10.0.0.0,static,255.255.255.0,1h', '10.0.0.1,static'];
   const needs = (cidr: string, ...ranges: string[]) => needsUntaggedOptions(parseCidr(cidr)!, ranges);
 
-  it("ippool writes DHCP options without a dnsmasq tag only if libvirt's DHCP range overlaps the sole subnet of that IP family", () => {
+  it('ippool writes untagged DHCP options for a subnet only if libvirt also has a DHCP range there and dnsmasq serves no other subnet of that IP family', () => {
     const dualStack = [libvirts, ours, 'set:b,fd00::,static,64,1h'];
     assert.deepEqual([needs('10.0.0.0/24', ...dualStack), needs('fd00::/64', ...dualStack)], [true, false]);
     assert.equal(needs('10.0.0.0/24', ours), false);

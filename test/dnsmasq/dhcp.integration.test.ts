@@ -110,7 +110,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('PTR', ip), []);
   });
 
-  it("dnsmasq serves a released address at the next VM's first DISCOVER, and ignores the previous VM", async () => {
+  it("dnsmasq offers a deleted VM's address to its next owner at the first DHCPDISCOVER, and no longer answers the deleted VM", async () => {
     const ips = new Set<string | undefined>();
     for (const mac of [10, 11, 12, 13, 14]) {
       const printed = await host.run(`IPPOOL_MAC=${macOf(mac)} sh ${quoted(HOOK)} start vm-${mac}`);
@@ -132,7 +132,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('A', 'declared.vm.test'), []);
   });
 
-  it('dnsmasq serves every VM, whatever its name', async () => {
+  it('dnsmasq offers a VM its address even if its host name is a dnsmasq keyword, a number, invalid, or a duplicate', async () => {
     const names = ['ignore', '4711', '12h', 'a,b,ignore', 'twin', 'twin'];
     const ips: string[] = [];
     for (const [index, hostname] of names.entries())
@@ -165,7 +165,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.equal((await discover(31)).ip, ip);
   });
 
-  it('dnsmasq serves IPv6 addresses and names, even an address that was released a moment ago', async () => {
+  it("dnsmasq serves a VM's IPv6 address by DHCPv6 and DNS, and can lease it to another VM immediately after its release", async () => {
     const ip = await allocate('six', 40, { network: 'v6', hostname: 'six' });
     const ipv4 = await allocate('six', 40, { hostname: 'six' });
     assert.deepEqual(await host.resolve('AAAA', 'six.vm.test'), [ip]);

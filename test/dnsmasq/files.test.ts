@@ -109,7 +109,7 @@ describe('several changed files of names', () => {
 });
 
 describe('a name that two tenants ask for', () => {
-  it('a DNS name that two tenants want stays with the tenant that had it first after a restart, in any order of the entries', async (t) => {
+  it('if VMs of two tenants request the same DNS name, a restart of ippool does not change which VM has the name', async (t) => {
     const { open, write } = setUp(t);
     await write(open([WEB_OF_B]));
     assert.equal(await write(open([WEB_OF_A, WEB_OF_B])), '10.2.0.2 web\n');
@@ -124,7 +124,7 @@ describe('a name that two tenants ask for', () => {
     assert.equal(await write(files), '10.2.0.2 web\n');
   });
 
-  it("renaming an address while dnsmasq's files are being written cannot take a DNS name away from another tenant", async (t) => {
+  it("a VM that is renamed while dnsmasq's files are being written cannot take the DNS name of another tenant's address", async (t) => {
     const { open, write } = setUp(t);
     const files = open([WEB_OF_A, { ...WEB_OF_B, name: 'db' }]);
     const before = await write(files);
@@ -143,7 +143,7 @@ describe('an alias', () => {
     assert.equal(await write(open([{ ...WEB_OF_A, aliases }])), '10.1.0.2 web www\n');
   });
 
-  it("dnsmasq's files drop a VM's DNS alias while another VM of the same tenant has it as its host name, and restore it afterwards", async (t) => {
+  it("if one VM's DNS alias is another VM's host name in the same tenant, dnsmasq's files omit the alias until that host name is removed", async (t) => {
     const { open, write } = setUp(t);
     const files = open([ALIAS_OF_A]);
     assert.equal(await write(files), '10.1.0.99 db web\n');
@@ -153,7 +153,7 @@ describe('an alias', () => {
     assert.equal(await write(files), '10.1.0.99 db web\n');
   });
 
-  it("when one tenant's DNS alias equals another tenant's host name, the one that was served first stays", async (t) => {
+  it("a VM keeps its published DNS alias when another tenant's VM later requests the same name as its host name", async (t) => {
     const { open, write } = setUp(t);
     assert.equal(await write(open([ALIAS_OF_A, WEB_OF_B])), '10.1.0.99 db\n10.2.0.2 web\n');
     await write(open([ALIAS_OF_A]));
@@ -165,7 +165,7 @@ describe('a repair', () => {
   const entry: DnsmasqEntry = { ...WEB_OF_A, mac: '52:54:00:00:00:01' };
 
   for (const name of ['ippool.conf', 'dhcp/ippool-10.1.0.2', 'hosts/ippool-10.1.0.0_28', 'options/ippool-10.1.0.0_24'])
-    it(`a repair of dnsmasq's files restores ${name} if only that file was changed or removed`, async (t) => {
+    it(`ippool restores the dnsmasq file ${name} after someone has edited or deleted it`, async (t) => {
       const { dir, open, write } = setUp(t);
       const files = open([entry]);
       await write(files);
@@ -179,7 +179,7 @@ describe('a repair', () => {
       }
     });
 
-  it("a repair of dnsmasq's files does not iterate over the entries if the files are intact", async (t) => {
+  it("checking dnsmasq's files for damage does not regenerate each VM's lines if the files are intact", async (t) => {
     const { open, write } = setUp(t);
     const get = t.mock.fn(() => entry.mac);
     const files = open([Object.defineProperty({ ...entry }, 'mac', { get })]);

@@ -112,7 +112,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
     }
   });
 
-  it('enlarging a subnet that two hypervisors serve reserves the added range, and lists the manual steps that remain', async () => {
+  it('when a network that two hypervisors serve is enlarged, ippool reserves the added addresses and lists what the operator must reconfigure', async () => {
     const steps = /1\. On the router \(10.88.1.254\).*255.255.252.0.*\n.*hv1 and hv2.*bridge.*\n.*restart dnsmasq/;
     assert.match(await lan.resize('--dry-run'), steps);
     assert.equal(await lan.isReserved(), false);
@@ -120,7 +120,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
     assert.equal(await lan.isReserved(), true);
   });
 
-  it('after a subnet is enlarged, guests renew their leases with the old settings until the hosts are reconfigured, even across an agent restart', async () => {
+  it('after a network is enlarged, guests renew their DHCP leases with the old netmask as long as the hypervisors are not reconfigured', async () => {
     await lan.stop('hv2.pid');
     await lan.startAgent('hv2');
     for (const name of NAMES) await reports(name, 'but the bridge has not.*has changed since dnsmasq started');
@@ -141,7 +141,7 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
     await lan.opened();
   });
 
-  it("a guest in a grown subnet's added range is served, and reaches the guests that kept running", async () => {
+  it('after a network is enlarged, a new guest gets one of the added addresses by DHCP, and can ping a guest that was already running', async () => {
     assert.equal(await lan.boot(3, 'hv2', '10.88.0.5'), `bound 10.88.0.5 ${NEW_MASK} ${ROUTER}`);
     await assertRenewals(NEW_MASK, NEW_MASK);
     await lan.run(`${inGuest(3)} ping -c 1 10.88.1.11`);
@@ -165,7 +165,7 @@ describe('a subnet of serve --dnsmasq', { skip: missingHost() }, () => {
     assert.equal(await lan.boot(2, 'hv1', '10.88.3.5'), `bound 10.88.3.5 ${NEW_MASK} ${ROUTER}`);
   });
 
-  it('with serve --dnsmasq, the added range of an enlarged IPv6 subnet is used once the server has been reconfigured', async () => {
+  it('with serve --dnsmasq, enlarging an IPv6 network completes once dnsmasq has restarted and the bridge has the new prefix length', async () => {
     await lan.run('ip address add fd88::1/120 dev br0 nodad');
     await lan.run(lan.api('POST', 'networks', { name: 'v6', cidr: 'fd88::/120', unique_mac: true }));
     const resize = lan.api('POST', 'networks/v6/resize', { cidr: 'fd88::/64' });

@@ -10,7 +10,7 @@ const skip = missingQemu();
 const GUEST = `-kernel vmlinuz -initrd initrd.cpio -append '${KERNEL_FLAGS}' -serial file:console.log -pidfile qemu.pid`;
 
 describe('the guide to DHCP and DNS', { skip }, () => {
-  it("the DHCP guide's VM answers a ping, and boots with its address after ippool is killed", async (t) => {
+  it('a VM that is set up as in the DHCP guide answers pings at its address, even if it reboots while ippool is down', async (t) => {
     const blocks = unwrappedText('docs/guides/dhcp-dns.md').matchAll(/^```shell\n([^]*?)\n```$/gm);
     const commands = [...blocks].flatMap(([, block = '']) => block.split('\n'));
     assert.ok(commands.length <= 10);

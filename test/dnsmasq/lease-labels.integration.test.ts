@@ -93,7 +93,7 @@ for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : [
     });
     after(() => host.machine.stop());
 
-    it("after an upgrade, existing DHCP leases are kept, and get the generated names that speed up dnsmasq's lookups", async () => {
+    it('an upgrade of ippool keeps existing DHCP leases, and gives them placeholder host names that speed up dnsmasq', async () => {
       const leases = `cut -d ' ' -f 1-3 ${DIR}/leases | sort`;
       await host.run(`${leases} > leases.before`);
       await host.crash();
@@ -105,14 +105,14 @@ for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : [
       await host.run(`${leases} | cmp - leases.before`);
     });
 
-    it('the lease names that ippool generates to speed up dnsmasq change no DHCP reply and no DNS answer', async () => {
+    it('the placeholder host names that ippool gives DHCP leases to speed up dnsmasq do not affect DHCP replies or DNS answers', async () => {
       await addNeighbor('10.89.0.2');
       assert.deepEqual(await observe(), released);
       await restartDnsmasq();
       assert.deepEqual(await observe(), released);
     });
 
-    it('the lease names that ippool generates to speed up dnsmasq are not added to DHCPv6 leases', async () => {
+    it('DHCPv6 leases do not get the placeholder host names that ippool gives IPv4 leases to speed up dnsmasq', async () => {
       const bound = await host.solicit(macOf(0));
       assert.equal(bound.new_ip6_address, 'fd88::10');
       await addNeighbor('10.88.0.3');
@@ -120,11 +120,11 @@ for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : [
       assert.doesNotMatch(await host.run(`grep fd88::10 ${DIR}/leases`), /ippool_/);
     });
 
-    it("the lease names that ippool generates to speed up dnsmasq cause no warnings in dnsmasq's log", async () => {
+    it("the placeholder host names that ippool gives DHCP leases to speed up dnsmasq cause no warnings in dnsmasq's log", async () => {
       assert.doesNotMatch(await host.run('cat dnsmasq.out'), /duplicate|more than one|not giving|bad |error/i);
     });
 
-    it('a lease name that ippool generates to speed up dnsmasq never becomes a PTR record, even if the host name changes', async () => {
+    it('a reverse DNS lookup never returns the placeholder host name that ippool gives a DHCP lease to speed up dnsmasq', async () => {
       await host.run('ippool allocation edit 10.88.0.11 --hostname not_valid');
       await host.machine.until(`! busybox nslookup 10.88.0.11 10.88.0.1 | grep 'name ='`);
       await host.run('ippool allocation edit 10.88.0.13 --hostname late');
@@ -132,7 +132,7 @@ for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : [
       assert.deepEqual(await host.resolve('PTR', '10.88.0.13'), ['late.vm.test']);
     });
 
-    it('the lease names that ippool generates to speed up dnsmasq are removed when dnsmasq is restarted with --dhcp-script', async () => {
+    it('the placeholder host names that ippool gives DHCP leases to speed up dnsmasq are removed when dnsmasq restarts with --dhcp-script', async () => {
       await restartDnsmasq('--dhcp-script=/bin/true');
       await host.machine.until(`! grep -r ippool_ ${DIR}/dhcp ${DIR}/hosts ${DIR}/leases`);
       assert.deepEqual(await host.resolve('PTR', '10.88.0.10'), ['web.vm.test']);

@@ -50,7 +50,7 @@ function setUp(t: TestContext) {
 }
 
 describe('lease labels', () => {
-  it('ippool generates lease names to speed up dnsmasq once there are many addresses, and keeps the names if the number drops again', async (t) => {
+  it('to speed up dnsmasq, ippool gives DHCP leases placeholder host names once there are 1,000 addresses, and keeps them if the count falls', async (t) => {
     const { open, write, text } = setUp(t);
     const files = open([WEB, ...OTHERS.slice(1)], true);
     await write(files);
@@ -62,7 +62,7 @@ describe('lease labels', () => {
     assert.equal(text(), LABELED);
   });
 
-  it("the lease names that ippool generates to speed up dnsmasq are neither added nor removed while dnsmasq's settings are unknown", async (t) => {
+  it("while ippool does not know dnsmasq's options, it neither adds nor removes the placeholder host names of DHCP leases", async (t) => {
     const { open, write, text } = setUp(t);
     for (const [isAllowed, expected] of [
       [undefined, PLAIN],
@@ -75,7 +75,7 @@ describe('lease labels', () => {
     }
   });
 
-  it('while ippool generates lease names to speed up dnsmasq, a new DHCP entry causes a reload only if its address is already leased', async (t) => {
+  it('when DHCP leases have placeholder host names to speed up dnsmasq, adding a DHCP entry reloads dnsmasq only if the address is already leased', async (t) => {
     const { open, write } = setUp(t);
     const files = open([WEB, ...OTHERS], true);
     const leases = parseLeases(`0 ${MAC} 10.1.0.5 ippool_10_1_0_5 *\n0 52:54:00:00:00:07 10.1.0.7 former *\n`);
@@ -92,7 +92,7 @@ describe('lease labels', () => {
     }
   });
 
-  it('ippool generates no lease names to speed up dnsmasq if the operator has set options such as --dhcp-script or --dhcp-host', (t) => {
+  it('ippool does not give DHCP leases placeholder host names if dnsmasq runs with an incompatible option such as --dhcp-script', (t) => {
     const { dir } = setUp(t);
     const [config, tags] = [join(dir, 'ippool.conf'), join(dir, 'tags.conf')];
     const allows = (...flags: string[]) =>

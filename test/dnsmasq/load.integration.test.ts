@@ -86,7 +86,7 @@ describe('dnsmasq under load', { skip: missingHost() }, () => {
     assert.equal(await host.run(`find ${DIR} -name '.*'`), '');
   });
 
-  it('dnsmasq picks up the three files of one VM start without a reload', async () => {
+  it('when a VM starts, dnsmasq reads the changed DHCP, hosts, and options files without a full reload', async () => {
     const log = await logOf(() => start(2));
     // If the agent learns the name before the MAC, the file of names changes again for the lease label.
     assert.match(noticedIn(log).join(), /^dhcp,hosts,(hosts,)?options$/);
@@ -94,7 +94,7 @@ describe('dnsmasq under load', { skip: missingHost() }, () => {
     assert.equal(await lease(2), '10.88.0.3');
   });
 
-  it('removing an address makes dnsmasq reload once, without reading single files', async () => {
+  it("removing a VM's address causes one full dnsmasq reload, and dnsmasq does not also read each changed file separately", async () => {
     const nics = [{ name: 'eth0', networks: ['default'], mac: macOf(9) }];
     await send('PUT', 'vms/gone', { host: 'hv1', nics });
     await host.machine.until(`grep -r ${macOf(9)} ${DIR}/dhcp`);
@@ -107,7 +107,7 @@ describe('dnsmasq under load', { skip: missingHost() }, () => {
     assert.deepEqual([noticedIn(log), reloadsIn(log)], [[], 1]);
   });
 
-  it('a hook waits until a busy dnsmasq has caught up with its files and its DHCP requests', async () => {
+  it("a VM's start hook waits until a stalled dnsmasq has worked through its backlog of DHCP requests", async () => {
     const mac = macOf(1).replaceAll(':', '');
     const discover = `01010600${'0'.repeat(48)}${mac}${'0'.repeat(404)}63825363350101ff`;
     write(

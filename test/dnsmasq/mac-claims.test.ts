@@ -62,7 +62,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       assert.deepEqual(await write(files), [second.ip]);
     });
 
-    it('a MAC with two addresses keeps the address that it had first, through a repair and a restart', async (t) => {
+    it("if a MAC gets a second address, dnsmasq's files keep only the first address, even after ippool rechecks the files or restarts", async (t) => {
       const { open, write } = setUp(t, pair);
       const files = open(second);
       await write(files);
@@ -83,7 +83,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       }
     });
 
-    it('dnsmasq offers a MAC both of its addresses if they are on different bridges, and ippool reports a conflict only for IPv4', async (t) => {
+    it("dnsmasq's files include both addresses of a MAC that is on two bridges, which ippool reports as a conflict for IPv4 but not for IPv6", async (t) => {
       const { host, open, write } = setUp(t, pair);
       const files = open(first, second);
       host.bridges = ['br0', undefined];
@@ -105,7 +105,7 @@ for (const [family, pair] of Object.entries(PAIRS)) {
       assert.deepEqual(await write(files), [second.ip]);
     });
 
-    it('a MAC with addresses of two VMs on one bridge is a conflict', async (t) => {
+    it("if two VMs on one bridge have the same MAC, ippool serves only the first VM's address, and reports a conflict", async (t) => {
       const { open, write } = setUp(t, pair);
       const files = open(second);
       await write(files);

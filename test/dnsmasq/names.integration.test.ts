@@ -67,7 +67,7 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
   });
   after(() => host.machine.stop());
 
-  it('guests get their host names by DHCP, even dnsmasq keywords such as "ignore", and the names resolve only with the DNS domain appended', async () => {
+  it('a guest gets its host name by DHCP, even if the name is a number or a dnsmasq keyword such as "ignore"', async () => {
     const names = ['web1', 'ignore', '4711', '12h', '1.2.3.4', 'mx.example.org'];
     for (const [index, hostname] of names.entries()) await declare(10 + index, { hostname });
     for (const [index, hostname] of names.entries()) assert.equal(await leasedName(10 + index), hostname);
@@ -87,7 +87,7 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     for (const name of ['vm.test', 'vm.test.vm.test']) assert.deepEqual(await host.resolve('A', name), ['10.88.0.16']);
   });
 
-  it("an alias never becomes a guest's host name, even after the domain is removed", async () => {
+  it("DHCP never sends a VM's DNS alias as the guest's host name, whether or not the network has a DNS domain", async () => {
     await declare(17, { aliases: ['www'] });
     await declare(18, { hostname: 'my_vm', aliases: ['www'] });
     await declare(19, { hostname: 'shop', aliases: ['www'] });
@@ -114,7 +114,7 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     await host.machine.until(IS_FORWARDED);
   });
 
-  it("ippool asks for no dnsmasq restart when a network has a DNS domain and dnsmasq runs with an earlier release's configuration", async () => {
+  it('creating a VM with a host name causes no warning if dnsmasq still runs with the configuration of an earlier ippool release', async () => {
     await host.crash();
     await host.run(`sed -i '/tags.conf/d; /local-names/d' ${DIR}/ippool.conf; rm ${DIR}/tags.conf ${DIR}/local-names`);
     await restartDnsmasq();
@@ -130,7 +130,7 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
   });
 
   if (isCached('dnsmasq-2.85'))
-    it('host names also reach the guests of dnsmasq 2.85, which keeps forwarding queries', async () => {
+    it('dnsmasq 2.85 sends a guest its host name in the DHCP lease, but forwards an AAAA query for an IPv4-only VM upstream', async () => {
       host.install('dnsmasq', `${withLibrariesOf(cached('dnsmasq'))} ${cached('dnsmasq-2.85')}/usr/sbin/dnsmasq`);
       await restartDnsmasq(OUR_SERVERS);
       assert.equal(await leasedName(12), '4711');

@@ -27,13 +27,13 @@ describe('a dnsmasq with a servers-file of its own', { skip: missingHost() }, ()
   });
   after(() => host.machine.stop());
 
-  it('dnsmasq can still be restarted after an operator has added a servers-file option of their own while it was running', () =>
+  it("ippool's configuration does not keep dnsmasq from restarting after an operator adds their own servers-file option", () =>
     assertStartsAfter('echo servers-file=/dev/null >> own.conf'));
 
-  it("dnsmasq with an operator's own servers-file option still starts after ippool has recreated its configuration file", () =>
+  it("if an operator has set dnsmasq's servers-file option, dnsmasq still starts after ippool recreates a deleted ippool.conf", () =>
     assertStartsAfter(`rm ${CONFIG}`));
 
-  it("a stopped dnsmasq that has the operator's own servers-file option still starts after ippool updates an old configuration file", async () => {
+  it("if an operator has set dnsmasq's servers-file option, a stopped dnsmasq still starts after ippool updates an outdated ippool.conf", async () => {
     await host.machine.until(`! kill $(cat ${DIR}/pid)`);
     await assertStartsAfter(`sed -i '/tags.conf/d; /servers-file/d; /dhcp-range/d' ${CONFIG}`);
     await host.run(DNSMASQ);

@@ -139,7 +139,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       assert.equal(await lease6(5), ipv6);
     });
 
-    it('a guest with two addresses keeps the one in use when the other is released, and switches when the one in use is released', async () => {
+    it('if a NIC has two addresses, DHCP switches the guest to the unused address only when the address in use is released', async () => {
       await declare(5, ['b']);
       await hasLines(5, 1);
       await assertUnchanged();
@@ -149,7 +149,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       assert.match(await lease(5), /^10\.91\./);
     });
 
-    it('if one dnsmasq serves the same MAC on two bridges, each guest gets its own address, and ippool reports a conflict only for IPv4', async () => {
+    it('two guests with the same MAC on different bridges of one dnsmasq each get their own IPv4 address, and ippool reports a conflict', async () => {
       await declare(7, ['default', 'a6']);
       await declare(17, ['c', 'c6'], macOf(7));
       await reported(`${macOf(7)} is on several bridges of one dnsmasq: 10.91.* on br0, 10.93.* on br1`);
