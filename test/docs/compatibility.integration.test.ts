@@ -184,7 +184,7 @@ for (const [page, header, checks] of [
     const rows = tableRows(page, header, 'reason').map(([difference = '']) => difference);
     const beginnings = Object.keys(checks).sort((a, b) => b.length - a.length);
 
-    it('the differences from other products that the migration guides list correspond one to one to test cases', () => {
+    it('every difference between ippool and another product that a migration guide lists has exactly one test case', () => {
       const checked = rows.map((row) => beginnings.find((beginning) => row.startsWith(beginning)) ?? row);
       assert.deepEqual(checked.sort(), beginnings.sort());
     });

@@ -38,7 +38,7 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     assert.match(await run('cat 8080.log'), /"DELETE"/);
   });
 
-  it("go-ipam's documented commands build ippool, and use it on one machine", async (t) => {
+  it('the commands that go-ipam documents for a single server also work with ippool', async (t) => {
     const { run, start, inClone } = await make(t);
     await start(await inClone('./ipam server'), 8080);
     const lines = ['network add', '--hostname web-server', '-k 5', './ipam list', './ipam stats', './ipam release'];
@@ -56,7 +56,7 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     assert.match(await run(guides.find(`curl ${API}/cluster/status`)), /"responds":true/);
   });
 
-  it("go-ipam's documented commands start three nodes on one machine, by a script", async (t) => {
+  it("the 3-node-cluster.sh command from go-ipam's documentation starts three ippool nodes on one machine", async (t) => {
     const { machine, run, inClone } = await make(t);
     await machine.start(await inClone('./scripts/3-node-cluster.sh'), 'script.log');
     for (const port of [8081, 8082, 8083]) {
@@ -74,7 +74,7 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     assert.match(await run(await inClone('./ipam cluster status')), /Cluster ID: +100/);
   });
 
-  it("go-ipam's documented commands start and use three named machines, and add and remove a node", async (t) => {
+  it('the commands that go-ipam documents for several machines start a three-node ippool cluster, then add and remove a fourth node', async (t) => {
     const { machine, run, start, inClone } = await make(t);
     // One machine plays all of them, so that only the ports of the API differ from the guide.
     const names = [1, 2, 3, 4].map((node) => `node${node}.example.com`);
@@ -99,19 +99,19 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     assert.equal(nodesIn(await run(`curl -s ${API}/cluster/status`)), 3);
   });
 
-  it('ippool starts with all environment variables set that the guide of DotMac, another IP address manager, documents', async (t) => {
+  it('the server starts when all documented environment variables of DotMac, another IP address manager, are set', async (t) => {
     const { start } = await make(t);
     await start(`env ${guides.variables.join(' ')} ippool`, 8080);
   });
 
-  it('serve --help lists every flag that the guides of the products that ippool replaces mention', async (t) => {
+  it("ippool serve --help lists every server flag from the documentation of ippool's predecessors", async (t) => {
     const { run } = await make(t);
     const help = await run('ippool serve --help');
     assert.ok(guides.flags.length > 0);
     for (const flag of guides.flags) assert.match(help, new RegExp(`--${flag}\\b`));
   });
 
-  it('each command in the guides of the products that ippool replaces is either tested against ippool or listed in a migration guide', () => {
+  it("every documented command of ippool's predecessors is either tested against ippool or listed in a migration guide", () => {
     const listed = ['rust-ippool', 'go-ipam', 'dotmac']
       .flatMap((product) => tableRows(`docs/migrate/${product}.md`, 'command', 'in ippool'))
       .flatMap(([cell = '']) => [...cell.matchAll(/`([^`]+)`/g)].map(([, text = '']) => text));

@@ -10,7 +10,7 @@ import { pageText } from '../support/page.ts';
 const ROOT = new URL('../../', import.meta.url);
 
 describe('the generated reference', () => {
-  it('the generated reference matches the code', async () => {
+  it("the manual's generated reference pages are up to date with the code", async () => {
     const pages = await generatedPages();
     const changed = [...pages.keys()].filter(
       (path) => !existsSync(new URL(path, ROOT)) || pageText(path) !== pages.get(path),

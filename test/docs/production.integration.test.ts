@@ -39,7 +39,7 @@ function runAsCron(host: Hypervisor, index: number): Promise<string> {
 }
 
 describe(PAGE, { skip: missingHypervisor() }, () => {
-  it('the production checklist sets up TLS, tokens, and backups, from which another machine takes over', async (t) => {
+  it("the production checklist's commands set up TLS, tokens, and backups, and the backups restore the server on another machine", async (t) => {
     const host = await makeHost(t);
     const lines = blocksFrom(PAGE, '1. Set up the server').slice(0, 4).join('\n').split('\n');
     const doctor = lines.pop();
@@ -91,7 +91,7 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     assert.match(await runAsCron(host, 0), /^exit 0/);
   });
 
-  it("the production checklist keeps the user's own certificate, even when the setup is undone", async (t) => {
+  it("a server that is set up with the user's own TLS certificate, as in the production checklist, keeps that certificate if the setup is undone", async (t) => {
     const host = await makeHost(t);
     const { ca, cert, key } = makeCertificates(join(host.machine.folder, 'own'), { names: 'DNS:ippool.example.com' });
     await host.run(`cp ${ca} ca.pem; cp ${cert} server.pem; cp ${key} server.key; ippool setup server`);

@@ -80,7 +80,7 @@ describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq:
 });
 
 describe('each bridge that the manual creates', { skip: missingMachine() }, () => {
-  it('each bridge that the manual creates has a random MAC, which stays when its ports change', async (t) => {
+  it("each bridge that the manual's commands create has a random MAC that does not change when a port is added", async (t) => {
     const machine = await Machine.make();
     t.after(() => machine.stop());
     const commands = readdirSync('docs', { recursive: true, encoding: 'utf8' })

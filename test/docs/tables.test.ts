@@ -19,7 +19,7 @@ describe('the table of exit codes in docs/reference/cli-conventions.md', () => {
 });
 
 describe('the table of jobs in docs/reference/health-checks.md', () => {
-  it('health-checks.md lists every job with its schedule', () => {
+  it("health-checks.md lists each of the server's background jobs with its default schedule", () => {
     const documented = tableRows('docs/reference/health-checks.md', 'job', 'default').map(([job = '', schedule = '']) =>
       [job, schedule].map((text) => text.replaceAll('`', '')),
     );
@@ -28,7 +28,7 @@ describe('the table of jobs in docs/reference/health-checks.md', () => {
 });
 
 describe('the table of rules in docs/reference/health-checks.md', () => {
-  it('health-checks.md lists every rule with its severity', () => {
+  it('health-checks.md lists every health check rule with its severity', () => {
     const documented = tableRows('docs/reference/health-checks.md', 'rule', 'severity').map(([rule = '', severity]) => [
       rule.replaceAll('`', ''),
       severity,
