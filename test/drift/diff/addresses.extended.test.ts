@@ -23,14 +23,14 @@ function linkedWorld(...excluded: string[]): World {
 }
 
 describe('the diff of addresses', () => {
-  it('drift detection skips gateways, and reserved, excluded, and public addresses', () => {
+  it('drift detection does not report a gateway or a reserved, excluded, or public address as in use without an allocation', () => {
     const world = linkedWorld('10.0.0.3');
     for (const ip of ['10.0.0.1', '10.0.0.2', '10.0.0.3', '10.0.0.4']) world.see(address(ip));
     world.see({ kind: 'address', id: 'eip', ip: '203.0.113.7', source: 'static' });
     assert.deepEqual(world.lines(), ['in_use_but_free 10.0.0.4']);
   });
 
-  it('several reports of one address become one drift, which uses the report that names the VM', () => {
+  it('an unallocated address that discovery finds twice causes one drift finding, based on the record that names a VM', () => {
     const world = linkedWorld();
     world.see(address('10.0.0.9', { id: 'a', mac: OWN }));
     const [first] = world.drifts();
@@ -41,7 +41,7 @@ describe('the diff of addresses', () => {
     );
   });
 
-  it("if an unexpected MAC uses an allocated address, ippool offers to record that MAC only if the owner's MAC is not seen there too", () => {
+  it("if discovery finds an unexpected MAC on an address, ippool offers to update the allocation's MAC, unless the expected MAC is also found", () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.9', { mac: OWN });
     world.see(address('10.0.0.9', { mac: OTHER }));
@@ -74,7 +74,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), []);
   });
 
-  it('allocated ranges and floating addresses are never reported as "unseen" by discovery', () => {
+  it('drift detection does not report an allocated range or a floating address that discovery never finds in use', () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.16', { end_ip: '10.0.0.31' });
     world.allocate('lan', '10.0.0.9', { floating: true });
@@ -82,7 +82,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), []);
   });
 
-  it('an allocated address is not reported as "unseen" if discovery has recently found a DHCP lease for it, even one that names no network', () => {
+  it('drift detection counts an allocated address as in use if discovery has recently found a DHCP lease for it', () => {
     const world = new World();
     world.plan('network', 'lan', '10.0.0.0/24', { vrf: 'red' });
     world.link('lan', world.see({ kind: 'subnet', id: 's', network: 'vpc', cidrs: ['10.0.0.0/24'] }));
@@ -95,7 +95,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), ['unseen 10.0.0.11']);
   });
 
-  it('no address is reported as "unseen" by discovery while a cloud account that shares its network cannot be read', () => {
+  it('drift detection reports no address of a shared cloud subnet as unused while one of the accounts that share the subnet cannot be read', () => {
     const world = linkedWorld();
     world.see(address('10.0.0.8', { network_account: 'aws:1' }), { account: 'aws:2' });
     for (const ip of ['10.0.0.8', '10.0.0.9']) world.allocate('lan', ip, { at: 3 * DAY });
@@ -106,7 +106,7 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), ['unseen 10.0.0.9']);
   });
 
-  it('an address that was blocked because of an unknown device is listed as drift, and can be unblocked once the device is gone', () => {
+  it('an address that was excluded because an unknown device uses it is listed as drift, with an offer to release it once the device is gone', () => {
     const world = linkedWorld('10.0.0.9');
     for (const ip of ['10.0.0.9', '10.0.0.10'])
       world.record({ type: 'address_declined', block: 'lan', address: ip, provider: 'aws' });

@@ -43,7 +43,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(world.lines(), ['unmanaged 10.0.0.0/12', 'unmanaged 10.0.0.0/16', 'unmanaged 10.0.0.0/8']);
   });
 
-  it('a CIDR that two on-premises providers report is one network, named by the first provider', () => {
+  it('drift detection reports no overlap when two on-premises providers, such as libvirt and the ARP table, find the same CIDR', () => {
     const world = new World();
     world.plan('network', 'lan', '10.0.0.0/24', { name: 'libvirt', meta: { account: 'onprem:libvirt' } });
     for (const provider of ['libvirt', 'arp']) {
@@ -94,7 +94,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(world.lines(), []);
   });
 
-  it("drift detection normalizes a cloud subnet's name and tags before comparing them, and reports a removed tag", () => {
+  it('drift detection reports a tag that was removed from a cloud subnet, but treats the names "Web (public)" and "Web-public" as equal', () => {
     const world = new World();
     const named = { ...subnet('s', 'a', '10.0.0.0/24'), name: 'Web (public)' };
     const tags = { Name: 'Web (public)', 'aws:createdBy': 'root' };
@@ -105,7 +105,7 @@ describe('the diff of networks and subnets', () => {
     assert.deepEqual(world.lines(), ['tag_mismatch 10.0.0.0/24']);
   });
 
-  it('a drift takes its severity from the first matching rule', () => {
+  it('if several user-defined drift rules match a finding, the first rule in name order sets the severity', () => {
     const world = new World();
     world.see({ ...vpc('a', '10.0.0.0/16'), tags: { env: 'lab' } });
     world.see({ ...vpc('b', '10.1.0.0/16'), tags: { env: 'prod' } });
@@ -124,7 +124,7 @@ describe('the diff of networks and subnets', () => {
     assert.equal(world.drifts()[0]?.id, 'drift-73ac7edc056a69d7');
   });
 
-  it('drift detection works in small steps, even when thousands of networks share one CIDR', () => {
+  it('drift detection yields regularly to other work while it compares 5,000 VPCs that have the same CIDR', () => {
     const world = new World();
     for (let index = 0; index < 5000; index++) world.see(vpc(`vpc-${index}`, '10.0.0.0/16'));
     let steps = 0;

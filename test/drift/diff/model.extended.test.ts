@@ -11,7 +11,7 @@ import { DAY, World } from './world.ts';
 const VRFS = ['default', 'default', 'blue'] as const;
 const MACS = [undefined, '52:54:00:00:00:01', '52:54:00:00:00:02'] as const;
 
-it(`drift detection agrees with a naive model, in any order of the observations, seed ${SEED}`, () => {
+it(`drift detection finds the same drift as a simple reference implementation, in any order of the discovered resources (seed ${SEED})`, () => {
   const seen = new Set<string>();
   for (let round = 0; round < sized(150, 600); round++) {
     const { world, model } = randomSite(new Random(SEED + round));

@@ -4,7 +4,7 @@ import type { MappedDomain } from '../../../src/drift/diff/domain.ts';
 import { findOverlaps } from '../../../src/drift/diff/overlaps.ts';
 import { HOME, World } from './world.ts';
 
-it('overlap detection takes linear time, even if thousands of subnets of one network share a CIDR', () => {
+it('overlap detection takes linear time, even if thousands of discovered subnets in one VPC have the same CIDR', () => {
   const [world, count] = [new World(), 2000];
   let reads = 0;
   const domainOf = (id: string, cidrs: readonly string[]) =>

@@ -91,7 +91,7 @@ describe('observed state', () => {
     fc.assert(property);
   });
 
-  it("incomplete cloud syncs update a resource's last-seen time at most once an hour", () => {
+  it("cloud syncs that stop before they finish update a discovered resource's last-seen time at most once an hour", () => {
     const { list } = start();
     list(0, [vm('a')], 'abandon');
     assert.deepEqual(list(SEEN_MS - 1, [vm('a')], 'abandon'), []);
@@ -135,7 +135,7 @@ describe('observed state', () => {
     assert.deepEqual([[...observed.all()], reducer.offline.isEmpty(), observed.version > version], [[], true, true]);
   });
 
-  it("ippool keeps a provider's last 20 syncs and its last successful one, and schedules the next sync from the most recent", () => {
+  it("a provider's sync history keeps the 20 most recent syncs, plus the latest successful sync if that is older", () => {
     const { observed, source } = start();
     assert.equal(nextSyncAt(source), 0);
     for (let sync = 1; sync <= 30; sync++) observed.apply(syncOf(sync, sync === 2 ? 'succeeded' : 'failed'));
@@ -146,7 +146,7 @@ describe('observed state', () => {
     assert.equal(observationKey('lab', VMS, 'vm', 'a'), 'res-503809c7bcce87a7');
   });
 
-  it('discovery treats two values as different if they differ in list order, list items, or object keys', () => {
+  it('when discovery checks a resource for changes, it notices reordered lists, added list items, and different object keys', () => {
     const values: object[] = [{}, { a: ['x'] }, { a: ['x', 'y'] }, { a: ['y', 'x'] }, { a: 'x' }, { constructor: 'x' }];
     for (const a of values) for (const b of values) assert.equal(isSame(a, structuredClone(b)), a === b);
   });
@@ -160,7 +160,7 @@ describe('parts of events', () => {
     assert.ok(parts.every((part) => JSON.stringify(part).length < 33_000));
   });
 
-  it('the combinations of account, region, and resource kind that a cloud sync has read survive encoding and decoding unchanged', () => {
+  it('the compact record of a cloud sync lists exactly the combinations of account, region, and resource kind that the sync has read', () => {
     const names = fc.constantFrom('a', 'b', 'c');
     const listing = fc.record({ account: names, region: names, kind: fc.constantFrom('vm', 'subnet') });
     const property = fc.property(fc.uniqueArray(listing, { selector: listingKey }), (listings) => {

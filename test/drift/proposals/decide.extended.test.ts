@@ -112,7 +112,7 @@ describe('the state of proposals', () => {
     assert.equal(resolveProposal(table, 'p').events.length, 52);
   });
 
-  it('the oldest finished proposals are pruned first, but those that left a cloud change half done are never pruned by age', () => {
+  it('finished proposals are deleted oldest first, but a proposal whose cloud change was only partly applied is never deleted for its age', () => {
     const table = new ProposalTable();
     end(table, 'half', 'half_done', 0);
     end(table, 'done', 'done', 0);

@@ -33,12 +33,12 @@ describe('the terms of a proposal', () => {
     });
   }
 
-  it("a policy's size limit is exact for IPv6 networks", () => {
+  it('an approval policy with a max_size of 2^64 addresses matches an IPv6 /64, but not a /63', () => {
     const required = (cidr: string) => terms([{ max_size: 2 ** 64, approvals: 'none' }], 'info', cidr).required;
     assert.deepEqual([required('fd00::/64'), required('fd00::/63')], [0, 1]);
   });
 
-  it('a proposal gets the strictest terms of all matching policies, in any order', () => {
+  it('a proposal that matches several approval policies gets the highest number of required approvals and the earliest expiry', () => {
     const broad = { approvals: 'none', expires_seconds: 60 } as const;
     const narrow = { kind: 'delete_subnet', approvals: 'two', expires_seconds: 120 } as const;
     assert.deepEqual(terms([broad, narrow]), { required: 2, policy: 'p1', expires_at: 61_000 });
@@ -65,7 +65,7 @@ describe('a policy', () => {
     );
   });
 
-  it('changing the approval policies can only tighten the rules for waiting proposals, and leaves running ones alone', () => {
+  it("changing an approval policy can tighten but never relax a pending proposal's requirements, and does not affect a proposal being applied", () => {
     const table = new ProposalTable();
     const termsNow = () => [...table.all.values()].map(({ made }) => [made.required, made.policy, made.expires_at]);
     set(table, { name: 'lax', approvals: 'none', expires_seconds: 600 });

@@ -39,7 +39,7 @@ function decideAny(table: ProposalTable, random: Random, step: number): Proposal
   }
 }
 
-it(`proposals restored from a snapshot behave as if replayed from their history, seed ${SEED}`, () => {
+it(`restoring proposals from a snapshot gives the same state as replaying all of their events (seed ${SEED})`, () => {
   const random = new Random(SEED);
   const reducer = new ProposalReducer();
   const stateOf = ({ table }: ProposalReducer) => [table.policies, [...table.all], [...table.open.keys()]];

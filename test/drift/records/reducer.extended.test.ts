@@ -54,7 +54,7 @@ describe('the event family of drift', () => {
     }
   });
 
-  it('ignoring a drift finding also deletes earlier "ignore" entries that have expired', () => {
+  it('when a user ignores a drift finding, ippool deletes earlier requests to ignore findings if they have expired', () => {
     const reducer = new DriftReducer();
     for (const at of [0, 10])
       reducer.apply({
@@ -69,7 +69,7 @@ describe('the event family of drift', () => {
     assert.equal([...reducer.snapshot()].length, 1);
   });
 
-  it('concurrent updates of drift records count as write conflicts with each other, but not with drift notifications', () => {
+  it('the store treats two concurrent changes to drift records as conflicting, but recording a drift notification conflicts with neither', () => {
     const reducer = new DriftReducer();
     const aspects = eventsAt(new Random(1), 0).map((event) => reducer.requirementsOf([event]).claims.join());
     assert.deepEqual(aspects, [
