@@ -93,7 +93,7 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     discard(folder);
   });
 
-  it('a failed attempt to join a cluster can be retried only from the same machine, and leaves no etcd member behind when rolled back', async () => {
+  it('after a failed attempt to join a cluster, only the same machine can reuse the invitation, and a rollback removes the new etcd member', async () => {
     const secret = await secretFor('hv2');
     const { invitation } = await admit(secret, 'first');
     assert.deepEqual(readdirSync(pathOf('hv1', 'invitations')), []);
@@ -109,7 +109,7 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     assert.deepEqual(await roles(), ['hv1']);
   });
 
-  it('the first node regains its quorum if an invited node fails after becoming a voter', async () => {
+  it("if a cluster's second node fails just after it has joined, rolling back the join restores the first node's quorum", async () => {
     const { admission, config } = await joinAs('hv2');
     assert.deepEqual(await roles(), ['hv1', 'hv2']);
     await stop('hv2');
@@ -123,7 +123,7 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     assert.deepEqual(readdirSync(pathOf('hv2')).sort(), ['cluster.json', 'key', 'sealed']);
   });
 
-  it('an invited node replaces a dead node, whose tokens are revoked', async () => {
+  it("cluster remove-node revokes a dead node's tokens, and a replacement can then join under the same name", async () => {
     await joinAs('hv2');
     const dead = clientOf('hv1', (await joinAs('hv3')).invitation.adminSecret);
     for (const name of ['backup-2', 'offsite']) await dead.tokens.create({ name, role: 'backup' });

@@ -66,7 +66,7 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
     assert.equal(other.config_change_id, status.config_change_id);
   });
 
-  it('a cluster refuses membership requests for an invalid, unknown, or existing node', async () => {
+  it('the cluster API refuses to add an invalid or existing node, or to remove an unknown node', async () => {
     const refused = async (method: string, path: string, body?: object) => {
       const response = await nodes.call(1, method, path, body);
       return [response.status, ((await response.json()) as { code: string }).code];

@@ -78,7 +78,7 @@ describe('a cluster that setup has made', { skip }, () => {
     discard(home);
   });
 
-  it("status, why, cluster status, doctor, and a refused VM start all explain a cluster's lost quorum in the same sentence", async (t) => {
+  it("the CLI's diagnostic commands and the error for a refused VM start use the same wording to report that a cluster has lost its quorum", async (t) => {
     const host = new Hypervisor(t, 'hv2', nodes.node(2).url, { token, dnsmasqOf: withoutProcess });
     Object.assign(host.settings, { ca_file: caFile });
     mkdirSync(host.settings.state_dir);
@@ -119,7 +119,7 @@ describe('a cluster that setup has made', { skip }, () => {
     };
 
     await t.test(
-      'on a node whose two peers are down, status, why, and doctor explain that the cluster has lost its quorum',
+      'the commands "status", "why", and "doctor" report a lost quorum when two of a cluster\'s three nodes are down',
       async () => {
         await nodes.kill(1, 3);
         const { term } = await clientOf(2).cluster.status();
@@ -129,7 +129,7 @@ describe('a cluster that setup has made', { skip }, () => {
     );
 
     await t.test(
-      'on a cluster node that has booted without its peers, status, why, and doctor explain that the cluster has lost its quorum',
+      'the commands "status", "why", and "doctor" report a lost quorum on a cluster node that has started while its peers are down',
       async () => {
         await nodes.kill(2);
         await nodes.boot(2);
@@ -156,7 +156,7 @@ describe('a cluster that setup has made', { skip }, () => {
     assert.deepEqual([/PATH=/.test(environment), /proxy=/i.test(environment)], [true, false]);
   });
 
-  it("a node that starts while etcd's database is full waits, and allocates again after the manual's commands have freed space", async () => {
+  it("if etcd's database is full, a starting node waits, and allocates addresses once the operator has freed space as the manual describes", async () => {
     const manual = readFileSync('docs/operate/etcd.md', 'utf8');
     const [, variables, remedy] = /((?:export ETCDCTL.*\n)+)([^`]*)/.exec(manual)!;
     const runOn = (id: number, script: string) => {
@@ -176,7 +176,7 @@ describe('a cluster that setup has made', { skip }, () => {
     await eventually(() => clientOf(3).ip.allocate({ vm_id: 'after-defrag' }));
   });
 
-  it('cluster status does not claim that the cluster survives a node failure while one node is unreachable at its registered address', async () => {
+  it('if the peers of a running node cannot reach its address, cluster status reports that the cluster would not survive a node failure', async () => {
     const survivalOn = async (id: number) => survivalOf(await clientOf(id).cluster.status());
     const file = JSON.parse(readFileSync(configOf(3), 'utf8'));
     const restartAt = async (raft_addr: string) => {

@@ -10,7 +10,7 @@ import { MAIN, startServer } from '../support/server.ts';
 
 // About 5 s.
 describe('a cluster of one node', { skip: missingEtcd() }, () => {
-  it('a one-node cluster allocates the lowest address first, and finds its data when it is started from another working folder', async (t) => {
+  it('a one-node cluster keeps its allocated addresses when it is restarted from a different working directory', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-single-'));
     t.after(() => rmSync(folder, { recursive: true, force: true }));
     const [port = 0] = await freePorts(1);

@@ -39,7 +39,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     });
   });
 
-  it('nodes with certificates refuse clients without a certificate', async () => {
+  it('the etcd of a cluster node that uses TLS refuses connections without a client certificate', async () => {
     const address = memberClientAddress(readClusterFile(join(nodes.dataDir(1), 'cluster.json')));
     const now = () => Date.now();
     const ask = async (url: string, more: object) => {
@@ -117,7 +117,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     await alone.remove();
   });
 
-  it('a node with TLS requires all three files: certificate, key, and CA', async () => {
+  it('a cluster node refuses to start with --etcd-ca but without --etcd-cert', async () => {
     const config = join(nodes.dataDir(1), 'cluster.json');
     const { code, stderr } = await runCli(['server', '--cluster', '--config', config, '--etcd-ca', files.ca]);
     assert.equal(code, 2);
