@@ -30,7 +30,7 @@ describe(
   'a full disk',
   { skip: missingTools({ unshare: 'util-linux', nsenter: 'util-linux', prlimit: 'util-linux' }) },
   () => {
-    it('on a full disk, the server refuses only changes, with 507, until there is space (ENOSPC)', async (t) => {
+    it('while the disk is full (ENOSPC), the server refuses changes with HTTP 507 but still answers reads', async (t) => {
       const disk = await smallDisk(t, '256k');
       const filler = join(disk.seen, 'filler');
       writeFileSync(filler, Buffer.alloc(180_000));
@@ -102,7 +102,7 @@ describe(
       assert.deepEqual(readFileSync(journal), sound);
     });
 
-    it('at the file size limit, the server refuses only changes, with 507, until there is space (EFBIG)', async (t) => {
+    it('while the journal is at the file size limit (EFBIG), the server refuses changes with HTTP 507 but still answers reads', async (t) => {
       const data = scratch(t);
       await fillAndRecover(t, {
         data,

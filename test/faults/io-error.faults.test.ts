@@ -20,7 +20,7 @@ interface Failure {
 const COMPACT = ['--compact-bytes', '1000'];
 const FAILURES: readonly Failure[] = [
   {
-    what: 'the write of an allocation, with the sync in it',
+    what: 'the synchronous write of an allocation',
     call: 'pwrite64',
     when: 6,
     trace: /pwrite64\(\d+<\S+journal-0\.jsonl>.*INJECTED/,
@@ -34,7 +34,7 @@ const FAILURES: readonly Failure[] = [
     args: COMPACT,
   },
   {
-    what: 'the fsync of the folder after an old journal became history',
+    what: 'the fsync of the data folder after an old journal is archived',
     call: 'fsync',
     when: 12,
     trace: /rename\("\S+journal-0\.jsonl", "\S+history-0\.jsonl"\).*\n.*fsync\(.*INJECTED/,
@@ -48,7 +48,7 @@ const MAX_REQUESTS = 5000;
 
 describe('a disk that fails', { skip: missingTools({ strace: 'strace' }) }, () => {
   for (const { what, call, when, trace, args } of FAILURES) {
-    it(`a disk error stops the server at once with exit code 74: ${what}`, async (t) => {
+    it(`the server exits immediately with code 74 on a disk error during ${what}`, async (t) => {
       const root = scratch(t);
       const data = join(root, 'data');
       const log = join(root, 'strace.log');
@@ -93,10 +93,10 @@ describe('a disk that fails', { skip: missingTools({ strace: 'strace' }) }, () =
 
   // A failed sync says nothing about space, whatever its errno: with 75, a retry would follow and its sync succeed.
   for (const [what, call, name, spoil] of [
-    ['the fdatasync of a journal that it continues', 'fdatasync', /journal-0\.jsonl>/, 'serve'],
-    ['the fsync of the copy of a torn tail', 'fsync', /\.torn-[^>]+>/, 'tear'],
+    ['the fdatasync of the existing journal', 'fdatasync', /journal-0\.jsonl>/, 'serve'],
+    ['the fsync of its copy of a partly written journal record', 'fsync', /\.torn-[^>]+>/, 'tear'],
   ] as const) {
-    it(`the server exits with 74 at startup if a disk sync fails with ENOSPC: ${what}`, async (t) => {
+    it(`a starting server exits with code 74 if ${what} fails with ENOSPC`, async (t) => {
       const root = scratch(t);
       const data = join(root, 'data');
       const log = join(root, 'strace.log');

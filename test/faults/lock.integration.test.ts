@@ -4,7 +4,7 @@ import { Caller } from './caller.ts';
 import { refusal, scratch, serve } from './serving.ts';
 
 describe('two servers on one data folder', () => {
-  it('a second server on the same data folder serves only after the first was killed', async (t) => {
+  it('a server cannot start on a data folder that another server is using, but can once that server is killed', async (t) => {
     const data = scratch(t);
     const first = await serve(t, { data });
     const caller = new Caller(first.url);

@@ -39,14 +39,14 @@ const REFUSED: readonly Refused[] = [
     names: /journal-0\.jsonl.* byte \d+/,
   },
   {
-    what: 'a missing record in the middle',
+    what: 'a record missing from the middle of the journal',
     code: 65,
     of: 'young',
     spoil: (dir) => edit(join(dir, 'journal-0.jsonl'), (text) => text.replace(/.*"vm_id":"vm-1".*\n/, '')),
     names: /journal-0\.jsonl.* byte \d+/,
   },
   {
-    what: 'a last record with a wrong checksum',
+    what: 'a journal whose last record has a wrong checksum',
     code: 65,
     of: 'young',
     spoil: (dir) =>
@@ -61,21 +61,21 @@ const REFUSED: readonly Refused[] = [
     names: /journal-0\.jsonl/,
   },
   {
-    what: 'a missing journal, the only one',
+    what: 'lost its only journal',
     code: 65,
     of: 'young',
     spoil: (dir) => rmSync(join(dir, 'journal-0.jsonl')),
     names: /journal/,
   },
   {
-    what: 'a missing journal that continues the snapshot',
+    what: 'lost the journal that follows its snapshot',
     code: 65,
     of: 'compacted',
     spoil: (dir) => rmSync(fileLike(dir, /^journal-[1-9]/)),
     names: /journal-\d+\.jsonl/,
   },
   {
-    what: 'a missing snapshot that the journal continues',
+    what: 'lost the snapshot that precedes its journal',
     code: 65,
     of: 'compacted',
     spoil: (dir) => {
@@ -106,7 +106,7 @@ const REFUSED: readonly Refused[] = [
     names: new RegExp(`snapshot-\\d+\\.json.*version ${FORMAT_VERSION + 1}`),
   },
   {
-    what: 'another network',
+    what: 'a network that differs from --network',
     code: 78,
     of: 'young',
     spoil: () => undefined,
@@ -114,7 +114,7 @@ const REFUSED: readonly Refused[] = [
     names: /10\.9\.0\.0\/24/,
   },
   {
-    what: 'another gateway',
+    what: 'a gateway that differs from --gateway',
     code: 78,
     of: 'compacted',
     spoil: () => undefined,
@@ -151,7 +151,7 @@ describe('a data folder that cannot be trusted', () => {
   }
 
   for (const { what, code, of, spoil, args = [], names } of REFUSED) {
-    it(`an untrustworthy data folder is refused with exit code ${code}, and not changed: ${what}`, async () => {
+    it(`the server refuses to start, with exit code ${code}, and leaves its data folder unchanged if the folder has ${what}`, async () => {
       const data = join(root, 'case');
       rmSync(data, { recursive: true, force: true });
       cpSync(join(root, of), data, { recursive: true });

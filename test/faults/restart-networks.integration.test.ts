@@ -207,7 +207,7 @@ describe('a lease', () => {
 });
 
 describe('the network default, after its removal', () => {
-  it('a removed default network is not recreated by a start without --network', async (t) => {
+  it('after the default network is deleted, restarting the server without --network does not recreate it', async (t) => {
     const data = scratch(t);
     const ids = async (args: string[], act?: (talk: ReturnType<typeof client>) => Promise<unknown>) => {
       const server = await serve(t, { data, args });

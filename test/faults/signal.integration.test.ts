@@ -53,7 +53,7 @@ describe('a server that receives a signal to stop', () => {
     });
   }
 
-  it('the server continues on SIGHUP, and on SIGUSR1, which opens no inspector', async (t) => {
+  it('the server keeps running after SIGHUP and SIGUSR1, and SIGUSR1 does not start the Node.js debugger', async (t) => {
     const server = await serve(t, { data: scratch(t) });
     const caller = new Caller(server.url);
     for (const signal of ['SIGHUP', 'SIGUSR1', 'SIGHUP'] as const) {

@@ -83,13 +83,22 @@ const WRONG: readonly Case[] = [
     lines: ['x allocate 1-2 A', 'x release(B) 3-4 B'],
     wrong: ['two addresses'],
   },
-  { name: 'a lookup that finds nothing', lines: ['x allocate 1-2 A', 'x lookup 3-4 none'], wrong: ['lost'] },
   {
-    name: 'a release that finds nothing',
+    name: 'a lookup that misses an existing allocation',
+    lines: ['x allocate 1-2 A', 'x lookup 3-4 none'],
+    wrong: ['lost'],
+  },
+  {
+    name: 'a release that misses an existing allocation',
     lines: ['x allocate 1-2 A', 'x release 3-4 none', 'x lookup 5-6 none'],
     wrong: ['lost'],
   },
-  { name: 'an address that is not in the list', lines: ['x allocate 1-2 A'], lists: ['9'], wrong: ['lost'] },
+  {
+    name: 'an allocated address that is missing from the list of allocations',
+    lines: ['x allocate 1-2 A'],
+    lists: ['9'],
+    wrong: ['lost'],
+  },
   {
     name: 'an address that is lost although only a refused release named it',
     lines: ['x allocate 1-2 A', 'x release 3-4 refused'],
@@ -110,12 +119,17 @@ const WRONG: readonly Case[] = [
   },
   { name: 'an owner that never made a request', lines: ['x allocate 1-2 A'], lists: ['9 x=A z=B'], wrong: ['undead'] },
   {
-    name: 'a list with one address twice',
+    name: 'a list of allocations with one address twice',
     lines: ['x allocate 1-', 'y allocate 2-'],
     lists: ['9 x=A y=A'],
     wrong: ['duplicate'],
   },
-  { name: 'a list with one owner twice', lines: ['x allocate 1-'], lists: ['9 x=A x=B'], wrong: ['two addresses'] },
+  {
+    name: 'a list of allocations with one owner twice',
+    lines: ['x allocate 1-'],
+    lists: ['9 x=A x=B'],
+    wrong: ['two addresses'],
+  },
   {
     name: '"exhausted" while one of two addresses is free',
     lines: ['x allocate 1-2 A', 'y allocate 3-4 exhausted'],
@@ -150,7 +164,11 @@ const RIGHT: readonly Omit<Case, 'wrong'>[] = [
     name: 'a release that begins before the allocation ends',
     lines: ['x allocate 1-4 A', 'x release 2-3 A', 'y allocate 5-6 A'],
   },
-  { name: 'the same address twice', lines: ['x allocate 1-2 A', 'x allocate 3-4 A', 'x release 5-6 A'], lists: ['9'] },
+  {
+    name: 'an owner that asks twice and gets the same address',
+    lines: ['x allocate 1-2 A', 'x allocate 3-4 A', 'x release 5-6 A'],
+    lists: ['9'],
+  },
   {
     name: 'an address that is allocated or not, after a release without a response',
     lines: ['x allocate 1-2 A', 'x release 3-'],

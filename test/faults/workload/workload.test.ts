@@ -33,7 +33,7 @@ describe('the workload', () => {
     assert.deepEqual(new Set(drawn), new Set(routes), 'add each missing route to test/faults/workload/operations');
   });
 
-  it('the random API test tolerates a partly applied request only on routes that make several commits, and only if the response says so', () => {
+  it('the API fuzz test allows a failed request to change data only if it is an import, network deletion, or restore that reports is_incomplete', () => {
     const routes = new Set(operationsOn('etcd').map(({ route }) => route));
     const events = [{ type: 'ip_released', ip: '10.0.0.2' }];
     const acceptedWith = (details: object) =>
@@ -48,5 +48,6 @@ describe('the workload', () => {
     ]);
   });
 
-  it('one random sequence of API requests breaks no invariant on the journal store', () => runSeeds('journal', 1));
+  it('a server that stores its data in a journal stays consistent through one random sequence of API requests', () =>
+    runSeeds('journal', 1));
 });

@@ -17,15 +17,15 @@ async function check(t: TestContext, ...definitions: string[]): Promise<string> 
 }
 
 describe('the model of starts', { skip: missingTools({ spin: 'spin', gcc: 'gcc' }) }, () => {
-  it("model checking shows that choosing a VM's host by epoch alone can pick the wrong host after a backup is restored", async (t) => {
+  it('model checking shows that if the host with the highest epoch always got the VM, restoring a backup could assign the VM to the wrong host', async (t) => {
     assert.match(await check(t, '-DONLY_EPOCHS', '-DNO_FORCE'), /assertion violated \(owner==h\)/);
   });
 
-  it("model checking shows that choosing a VM's host by epoch alone can pick the wrong host after a forced VM start", async (t) => {
+  it('model checking shows that if the host with the highest epoch always got the VM, a forced start could assign the VM to the wrong host', async (t) => {
     assert.match(await check(t, '-DONLY_EPOCHS', '-DNO_RESTORE'), /assertion violated \(owner==h\)/);
   });
 
-  it('model checking shows that a VM never goes to the wrong host if a host that runs the guest wins over a higher epoch', async (t) => {
+  it('model checking finds no error in the rule for two hosts that claim one VM: the host that runs the guest wins, and epochs only break ties', async (t) => {
     const output = await check(t);
     assert.match(output, /errors: 0\n/);
     assert.doesNotMatch(output, /depth too small|Search not completed/);
