@@ -20,7 +20,7 @@ const withAddresses = (...addresses: GuestVm['nics'][number]['addresses']): Gues
 });
 
 describe('a guest configuration', () => {
-  it('a cloud-init configuration has every setting, and one default route for each IP family', () => {
+  it("a generated cloud-init configuration has each NIC's addresses, DNS settings, MTU, and routes, and one gateway for each IP family", () => {
     assert.deepEqual(yamlOf(FULL_VM, 'cloud-init'), {
       version: 2,
       ethernets: {
@@ -50,7 +50,7 @@ describe('a guest configuration', () => {
     assert.equal(textOf(FULL_VM, 'networkd', { nic: 'no' }), expected);
   });
 
-  it('the generated kernel ip= parameter is refused if it would omit an address, and comes with a warning if it omits other settings', () => {
+  it('ippool refuses to generate a kernel ip= parameter for several addresses, and warns about settings that the parameter cannot express', () => {
     refuses('family', FULL_VM, 'kernel-ip', { nic: 'eth0' });
     refuses('format', withAddresses(address('10.1.0.2', 24), address('10.2.0.2', 24)), 'kernel-ip');
     assert.deepEqual(renderConfig(FULL_VM, 'kernel-ip', { nic: 'eth0', family: 4 }), {
@@ -85,7 +85,7 @@ describe('a guest configuration', () => {
     });
   });
 
-  it('a generated guest configuration omits floating addresses, ranges, and addresses that are being replaced', () => {
+  it('a generated guest configuration omits floating addresses, allocated ranges, and the old address of a NIC that is being renumbered', () => {
     const moving = [
       address('10.1.0.2', 24, { replaced_by: '10.2.0.2', gateway: '10.1.0.1' }),
       address('10.1.0.9', 24, { floating: true }),
@@ -98,7 +98,7 @@ describe('a guest configuration', () => {
     assert.match(warnings.join(), /10\.2\.0\.2 expires at 2030/);
   });
 
-  it("a generated cloud-init configuration takes its gateway from the network's default route rather than from the network's gateway", () => {
+  it("if a network has both a gateway and a static default route, the generated cloud-init configuration uses the route's next hop as the gateway", () => {
     const vm = withAddresses(
       address('fd00:1::2', 64, { gateway: 'fd00:1::1', routes: [{ to: '::/0', via: 'fe80::1' }] }),
     );
@@ -147,7 +147,7 @@ describe('a guest configuration', () => {
     assert.match(warnings.join(), /"eth1" has the number 0/);
   });
 
-  it("the generated kernel ip= parameter names no device for a VM with a single NIC whose position is unknown, whatever the NIC's name", () => {
+  it('the generated kernel ip= parameter leaves the device field empty if the VM has one NIC and no index is recorded for that NIC', () => {
     for (const name of ['net1', 'eth1']) {
       const { text, warnings } = renderConfig(simpleVm(null, name), 'kernel-ip');
       assert.equal(text.split(':')[5], '');
@@ -220,7 +220,7 @@ describe("a user's text", () => {
     }
   });
 
-  it("a user's NIC name becomes the interface name only if Linux accepts it", () => {
+  it('a generated guest configuration uses a name such as eth0 for a NIC whose own name is not usable as a Linux interface name', () => {
     for (const name of [...HOSTILE, '', '4711', 'lo']) {
       for (const format of ['cloud-init', 'netplan', 'networkd'] as const) {
         assert.equal(textOf(simpleVm(null, name), format), textOf(simpleVm(null, 'eth0'), format), name);

@@ -79,7 +79,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       });
     }
 
-    it('DHCP gives a default route to both NICs of a guest, or only to the NIC that is currently marked as primary', async () => {
+    it("DHCP gives a default route only to a guest's primary NIC, or to every NIC if none is primary", async () => {
       const routers = async () => [(await site.lease(macOf(20))).router, (await site.lease(macOf(20, 1))).router];
       const choose = (first?: boolean, second?: boolean) =>
         declare(20, [
@@ -168,7 +168,7 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       });
     }
 
-    it('a guest gets routes that are too long to write as text in one dnsmasq line', async () => {
+    it("a guest gets all 33 static routes of its network by DHCP, although as text they would exceed dnsmasq's maximum line length", async () => {
       const routes = Array.from({ length: 33 }, (_, index) => ({
         to: `100.${100 + index}.0.0/16`,
         via: '192.168.100.254',
