@@ -65,7 +65,7 @@ describe('when its client leaves', () => {
     '/netbox/api/ipam/ip-addresses/?status=active',
     '/netbox/api/ipam/ip-addresses/2/',
   ]) {
-    it(`a long-running GET ${path} stops working when the client disconnects`, async (t) => {
+    it(`the server cancels a long-running GET ${path} when the client disconnects`, async (t) => {
       const app = await start();
       assert.deepEqual(await leaveDuring(t, app, call('GET', path)), ['stopped']);
       assert.deepEqual(

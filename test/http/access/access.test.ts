@@ -150,7 +150,7 @@ describe('a token', () => {
     }
   });
 
-  it('a token is recorded as the actor of its changes, whatever X-Actor says', async () => {
+  it("the audit log attributes an authenticated change to the token's name, and ignores the X-Actor header", async () => {
     const { api, root, create } = await start();
     const secret = await create('hv-7', 'allocator');
     const allocate = api.post('/api/v1/ip/allocate').set('Authorization', `Bearer ${secret}`).set('X-Actor', 'root');
@@ -238,7 +238,7 @@ describe('a token', () => {
     assert.equal(asked, 2);
   });
 
-  it("a node rejects a hypervisor's join secret that another node has just replaced, because it rereads the store first", async () => {
+  it('a cluster node rejects the secret for enrolling a hypervisor if another node has just rotated that secret', async () => {
     const tokens = new TokenTable();
     const token = { token: 'token-join', name: 'join:hv2', at: 0, actor: 'root', request_id: 'r-0' };
     tokens.apply({

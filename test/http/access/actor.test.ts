@@ -17,7 +17,7 @@ class Recording extends MemoryStore {
 }
 
 describe('X-Actor', () => {
-  it('X-Actor is recorded in the event of every change, with the time and the request ID', async () => {
+  it("the event for each change records the request's X-Actor header, the request ID, and the time", async () => {
     const store = new Recording();
     const { api, pass } = await startSite({ store });
     let count = 0;
@@ -57,7 +57,7 @@ describe('X-Actor', () => {
     );
   });
 
-  it('X-Actor defaults to anonymous, and must be printable text of at most 128 characters', async () => {
+  it('a change without an X-Actor header is attributed to "anonymous", and an empty, non-ASCII, or overlong X-Actor gets 400', async () => {
     const store = new Recording();
     const { api } = await startSite({ store });
     await api.post('/api/v1/ip/allocate').send({ vm_id: 'a' }).expect(201);

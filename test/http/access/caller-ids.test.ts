@@ -36,7 +36,7 @@ async function start(options: AppOptions = {}) {
 }
 
 describe('the ids of events', () => {
-  it("a token with limited access gets opaque event IDs, which hide others' activity but still work as cursors", async () => {
+  it('a limited token sees opaque event IDs instead of sequence numbers, and can use them to page through events', async () => {
     const { list } = await start();
     const all = (await list('root', '/events')).entries;
     for (const name of ['acme', 'guest']) {
@@ -60,7 +60,7 @@ describe('the ids of events', () => {
     }
   });
 
-  it("a token with limited access cannot use another token's event IDs, or plain numbers, as a cursor", async () => {
+  it("GET /events returns 400 if a limited token passes a plain sequence number or another token's opaque event ID as the cursor", async () => {
     const { list, send } = await start();
     const [ofAcme, ofRoot] = [
       (await list('acme', '/events')).entries[0]?.id,
@@ -75,7 +75,7 @@ describe('the ids of events', () => {
       assert.equal((await send(name, `/events?after=${id ?? ''}`)).status, 400, `${name} ${id ?? ''}`);
   });
 
-  it('every node shows a tenant the same encrypted event ID, and can decrypt the stream cursors of other nodes', async () => {
+  it('event IDs that are encrypted for a tenant are the same on every cluster node, and any node can decrypt them', async () => {
     const site = await start();
     const acme = { actor: 'acme', requestId: 'r', tenant: 'acme' };
     const [one, other] = [new CallerIds(site), new CallerIds(site)];
@@ -87,7 +87,7 @@ describe('the ids of events', () => {
 });
 
 describe('a response', () => {
-  it("a token with limited access neither sees the store's revision nor can wait for a revision", async () => {
+  it('for a limited token, the server ignores the X-Ippool-Revision header in requests and omits it from responses', async () => {
     const waited: number[] = [];
     const reached = (revision: number) => Promise.resolve(void waited.push(revision));
     const { api, send } = await start({

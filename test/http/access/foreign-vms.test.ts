@@ -86,7 +86,7 @@ describe('the token of a host, and a VM that is not on that host', () => {
     assert.equal((await allocate('hv2', { vm_id })).status, 201);
   });
 
-  it("a host's token gets no conflict for a VM ID whose only address is in a network that the token cannot see", async () => {
+  it("a host token can allocate an address under the ID of another host's VM if that VM is only in networks that the token cannot see", async () => {
     const { give, lan, limits, allocate } = await start();
     await give({ network: 'san', vm_id, host: 'hv1' });
     limits.networks = new Set([lan.id]);
