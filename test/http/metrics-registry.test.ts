@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { registryOf } from '../../src/http/metrics/registry.ts';
 
-it('an unused metrics registry does not keep its service in memory', async () => {
+it('the metrics registry does not keep a discarded service object from being garbage collected', async () => {
   const scrapeOnce = async () => {
     const service = { value: 7 };
     const registry = await registryOf([

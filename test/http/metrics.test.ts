@@ -23,7 +23,7 @@ describe('GET /metrics', () => {
     ]);
   });
 
-  it('/metrics counts requested addresses by outcome, whichever call requested them', async () => {
+  it('/metrics counts both single and bulk address requests by outcome: created, existing, exhausted, or refused', async () => {
     const { api, post } = await startSite({ cidr: '10.1.0.0/29' });
     await post('/ip/allocate', { vm_id: 'a' });
     await post('/ip/allocate', { vm_id: 'a' });

@@ -18,7 +18,7 @@ async function start() {
 }
 
 describe('warnings about names', () => {
-  it("an allocation's response warns if its host name will get no DNS record, or will resolve under an unexpected name", async () => {
+  it("allocating an address warns if the host name is invalid in DNS, or looks fully qualified but will get the network's domain appended", async () => {
     const { warningFor, patch } = await start();
     for (const hostname of ['web', 'Web.VM.test.', 'a.b.vm.test', 'vm.test'])
       assert.equal(await warningFor({ hostname }), '');
@@ -32,7 +32,7 @@ describe('warnings about names', () => {
     assert.match(await warningFor({ network: 'wan', hostname: 'mx.example.org' }), /give that network a DNS domain/);
   });
 
-  it('every route that sets a host name warns if the name is unfit for DNS, and other changes give no such warning', async () => {
+  it('every API route that sets a host name warns if the name is not valid in DNS', async () => {
     const { api, post, patch, put, give } = await start();
     const hostname = 'my_vm';
     const { id } = await give({ network: 'lan' });
@@ -87,7 +87,7 @@ describe('warnings about names', () => {
     assert.deepEqual(warningIn(added).match(/'.*?'/g), ["'db.dev'", "'dev'"]);
   });
 
-  it("the API warns about a PTR name without a DNS zone, and about aliases that a host's old agent cannot serve", async () => {
+  it('allocating an address warns if no DNS zone is configured for its PTR record, or if an agent is too old to serve its DNS aliases', async () => {
     const { api, patch, warningFor, limit } = await start();
     assert.match(await warningFor({ ptr: 'mx.example.org' }), /--dns-zones/);
     await patch('/networks/lan', { unique_mac: true });
@@ -110,7 +110,7 @@ describe('warnings about names', () => {
     assert.equal((await get('/allocations?q=www')).body.length, 2);
   });
 
-  it('the API does not warn that a DNS alias is unusable if the alias does resolve', async () => {
+  it("declaring a VM with a DNS alias causes no warning if at least one of the VM's networks has a DNS domain", async () => {
     const { put, declare, warningFor } = await start();
     assert.match(await warningFor({ aliases: ['api.n4'] }), /resolves as .* their network"$/);
     const nics = [nic('san', { networks: ['wan'] }), nic('eth0')];
@@ -120,7 +120,7 @@ describe('warnings about names', () => {
     assert.equal(warningIn(await put('b', { nics })), '');
   });
 
-  it('the check whether a host name overrides a DNS alias does not scan all other names', async (t) => {
+  it("the server detects that a new DNS alias equals another VM's host name without examining every host name", async (t) => {
     const { post, give, warningFor } = await start();
     const requests = Array.from({ length: 100 }, (_, index) => ({ network: 'lan', hostname: `vm${index}` }));
     await post('/allocations/bulk', { requests });

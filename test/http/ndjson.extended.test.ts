@@ -159,7 +159,7 @@ describe('a list as application/x-ndjson', () => {
     assert.equal(answer.get('Content-Type'), `${LINES}; charset=utf-8`);
   });
 
-  it('HTTP/1.0 gets an array instead of NDJSON, because it cannot detect an interrupted stream', async (t) => {
+  it('an HTTP/1.0 client that asks for NDJSON gets a JSON array, because HTTP/1.0 cannot signal a truncated stream', async (t) => {
     const { url } = await serve(t, (await shared()).handler);
     const ask = call('GET', `${V1}/networks`, `Accept: ${LINES}\r\n`);
     const { headers, body } = await sendRaw(url, ask.replace('HTTP/1.1', 'HTTP/1.0'));

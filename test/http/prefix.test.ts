@@ -26,12 +26,12 @@ describe('the links in responses', () => {
     openapi: '/api/v1/openapi.json',
   };
 
-  it('links in responses have no path prefix if X-Forwarded-Prefix is absent or "/"', async () => {
+  it('URLs in API responses have no path prefix if X-Forwarded-Prefix is absent or "/"', async () => {
     assert.deepEqual(await linksFor({}), plain);
     assert.deepEqual(await linksFor({ 'X-Forwarded-For': '192.0.2.1', 'X-Forwarded-Prefix': '/' }), plain);
   });
 
-  it('links in responses stay below the path prefix that a proxy names', async () => {
+  it('URLs in API responses include the path prefix that a reverse proxy sends in X-Forwarded-Prefix', async () => {
     const { location, link, openapi } = await linksFor(PREFIX);
     assert.equal(location, '/tools/ippool/api/v1/networks/ID');
     assert.equal(openapi, '/tools/ippool/api/v1/openapi.json');
@@ -40,7 +40,7 @@ describe('the links in responses', () => {
     assert.equal(nextOf(link)?.pathname, '/api/v1/networks', 'our client appends it to the URL of the server');
   });
 
-  it("links in responses ignore a proxy's prefix that is not a plain path", async () => {
+  it('the server ignores an X-Forwarded-Prefix header that is not a simple absolute path, such as "//example.com" or "/a/.."', async () => {
     const api = request((await createTestApp()).handler);
     const invalid = [
       'ippool',

@@ -152,7 +152,7 @@ describe('pushed observations', () => {
     return { provider: 'hv', listings: [{ kind: 'address', complete: true, resources, ...more }] };
   };
 
-  it('a resource that a discovery provider has reported becomes stale when a complete listing omits it, but not a partial one', async () => {
+  it("a discovered resource is marked stale if it is missing from a provider's complete inventory, but not if the inventory is partial", async () => {
     const { post, ids, observed } = await startLab();
     const push = async (body: object) => (await post<Sync>(PUSH, body)).body.counts;
     assert.equal((await push(pushOf([address]))).created, 1);
@@ -165,7 +165,7 @@ describe('pushed observations', () => {
     assert.equal(ids(), '(a)');
   });
 
-  it("a provider's push of discovered resources is refused as a whole if one is invalid, and the error names the field", async () => {
+  it("an upload of a provider's discovered resources is refused entirely if any resource is invalid, and the error names the field", async () => {
     const { post, store } = await startLab();
     const second = (more: object) => pushOf([address, { ...address, id: 'b', ...more }]);
     const at = 'listings[0].resources[1]';
@@ -188,7 +188,7 @@ describe('pushed observations', () => {
     assert.equal(store.commits.length, 1);
   });
 
-  it("a provider's push of discovered resources is recorded as a cancelled sync if the store fails midway", async () => {
+  it("if storage fails while the server saves an upload of a provider's discovered resources, the sync is recorded as cancelled", async () => {
     const { post, store, pass, syncs, observed } = await startLab();
     store.capacity = store.commits.length + 2;
     assertError(await post(PUSH, pushOf([address])), 503, 'store_unavailable');

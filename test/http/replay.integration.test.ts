@@ -13,7 +13,7 @@ describe('clients get the responses that an earlier build gave them', () => {
   const seen = new Set<string>();
 
   for (const session of readRecording()) {
-    it(`replaying the recorded requests of ${session.client} gives an earlier build's responses, except for listed intentional changes`, async (t) => {
+    it(`the server answers the recorded requests of ${session.client} as an earlier version did, apart from a list of intentional changes`, async (t) => {
       const data = mkdtempSync(join(tmpdir(), 'ippool-replay-'));
       t.after(() => rmSync(data, { recursive: true }));
       const server = await startServer({ args: ['--data', data, ...session.args] });
@@ -33,7 +33,7 @@ describe('clients get the responses that an earlier build gave them', () => {
     });
   }
 
-  it("every listed intentional difference from an earlier build's responses occurs when the recorded requests are replayed", () => {
+  it("the replay test's list of intentional API changes has no stale entry: each change appears in a replayed response", () => {
     assert.deepEqual([...seen].sort(), CHANGES.map(({ summary }) => summary).sort());
   });
 });

@@ -27,7 +27,7 @@ async function route(middleware: (ctx: never, next: () => Promise<void>) => unkn
 }
 
 describe('http.RouteGroups', () => {
-  it('the router that groups routes by path finds the same routes as a plain router, in the same order', async () => {
+  it('the optimized HTTP router, which indexes routes by path, matches the same routes as a router that tries every route', async () => {
     const { grouped, single } = routers();
     for (const { method, path } of ENDPOINTS) {
       const filled = ['10.0.0.0%2F24', 'release', '', 'a/b'].map((value) => path.replaceAll(/\{\w+\}/g, value));
@@ -37,7 +37,7 @@ describe('http.RouteGroups', () => {
     }
   });
 
-  it("the router tries at most ten routes to match an allocation request or a VM's start request", async () => {
+  it('the HTTP router compares at most ten route patterns to dispatch POST /allocations or PUT /hosts/{host}/vms/{vm_id}', async () => {
     const { grouped } = routers();
     for (const [method, path] of [
       ['POST', '/api/v1/allocations'],
@@ -49,7 +49,7 @@ describe('http.RouteGroups', () => {
     }
   });
 
-  it('the router refuses a route whose first segment after /api/v1 is a parameter, which no request would reach', () => {
+  it('the HTTP router refuses to register a route that has a parameter directly after /api/v1', () => {
     assert.throws(() => new RouteGroups().add('get', '/api/v1/{kind}', () => undefined), /must not be a parameter/);
   });
 });
