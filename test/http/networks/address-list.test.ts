@@ -29,7 +29,7 @@ async function startLan() {
 }
 
 describe('GET /api/v1/networks/{network}/addresses', () => {
-  it("a network's address list has every address once, in the same state as a single lookup", async () => {
+  it("a network's address list covers each address exactly once, and shows the same state as looking up that address", async () => {
     const { list, briefly, get } = await startLan();
     assert.equal(await briefly(''), '0 1 2-3 4 5 6 7 8 9-11 12-13 14 15-19 20-22 23-27 28-30 31');
     const entries = await list();
@@ -48,7 +48,7 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
     assert.equal(await briefly('?state=free'), '5 8 12-19 23-27');
   });
 
-  it('the address list can be searched by address, address prefix, MAC, and text', async () => {
+  it("a network's address list can be searched by IP, CIDR, MAC, or text", async () => {
     const { briefly } = await startLan();
     for (const [q, found] of [
       ['10.1.0.17', '17'],
@@ -77,7 +77,7 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
       assert.equal(await briefly(`?state=allocated&sort=${sort}`), found, sort);
   });
 
-  it('the address list has the same entries when it is read in pages', async () => {
+  it("reading a network's address list in pages gives the same entries as reading it in one request", async () => {
     const site = await startLan();
     for (const query of ['sort=ip', 'sort=-ip', 'sort=hostname', 'sort=-age', 'q=web']) {
       const all = (await site.list(`?${query}`)).map(({ ip }) => ip);

@@ -8,7 +8,7 @@ type Reshaped = { after: Network[] };
 const via = (hop: string, to = '192.168.0.0/16') => ({ to, via: hop });
 
 describe('the next hops and DNS servers of a network', () => {
-  it("a network's next hops and DNS servers stay reachable from each part after a split, and after a merge", async () => {
+  it('splitting a network adapts its static routes to each new network, and merging those networks combines the routes', async () => {
     const { add, post } = await startSite();
     const [router, gateway, remote] = [
       via('10.0.0.2'),
@@ -35,7 +35,7 @@ describe('the next hops and DNS servers of a network', () => {
     assert.deepEqual(merged.body.after[0]?.routes, [{ ...gateway, via: '10.0.0.129' }, remote, router]);
   });
 
-  it('reshaping a network is refused if a next hop or DNS server would become a network or broadcast address', async () => {
+  it('splitting or resizing a network is refused if the IP of a next hop or DNS server would become a network or broadcast address', async () => {
     const { add, post } = await startSite();
     await add('10.0.0.0/24', { name: 'dns', dns_servers: ['10.0.0.127'] });
     await add('10.1.0.0/24', { name: 'hop', routes: [via('10.1.0.128')] });
@@ -50,7 +50,7 @@ describe('the next hops and DNS servers of a network', () => {
     await refused('', { cidr: '10.3.0.0/24', routes: [via('10.3.0.255')] }, 'routes');
   });
 
-  it('shrinking a network is refused if a next hop would end up outside', async () => {
+  it('shrinking a network is refused if the next hop of one of its static routes would be outside the new CIDR', async () => {
     const { add, post, patch } = await startSite();
     await add('10.0.0.0/24', { name: 'vms', routes: [via('10.0.0.200')] });
     assertError(await post('/networks/vms/resize', { cidr: '10.0.0.0/25' }), 400, 'invalid_request', 'routes');

@@ -19,7 +19,7 @@ async function start(t: TestContext) {
 }
 
 describe('a stream of blocks', () => {
-  it("the streamed list of a huge container's blocks is complete if the filters leave only a few blocks", async (t) => {
+  it("the server streams the prefixes of a huge container without truncation if the request's filters match only a few", async (t) => {
     const stream = await start(t);
     for (const [query, count] of [
       ['status=free', 16],
@@ -33,7 +33,7 @@ describe('a stream of blocks', () => {
     }
   });
 
-  it("the server cuts off a practically endless stream of a container's prefixes, and its Warning header advises a limit", async (t) => {
+  it("the server truncates the streamed list of a huge container's prefixes, and advises in a Warning header to set a limit", async (t) => {
     const response = await (await start(t))('status=used');
     assert.equal(response.status, 200);
     assert.match(response.headers.get('warning') ?? '', /set a limit/);

@@ -24,7 +24,7 @@ async function startContainer(cidr: string) {
 }
 
 describe('carving', () => {
-  it('a network allocated from a container is placed according to the requested strategy', async () => {
+  it('a container chooses the prefix of a new network by the requested strategy, such as "first", "sparse", or "random"', async () => {
     const { carved, get } = await startContainer('10.0.0.0/16');
     assert.equal(await carved({ prefix_length: 24 }), '10.0.0.0/24');
     assert.equal(await carved({ hosts: 50 }), '10.0.1.0/26');
@@ -62,7 +62,7 @@ describe('carving', () => {
     assert.equal(inner?.status, 'planned');
   });
 
-  it("allocating networks from a container treats null as a setting's default, and adds none if a setting does not fit", async () => {
+  it('a request for several networks from a container adds none if a setting, such as an exclusion, is invalid for any of them', async () => {
     const { carve, get } = await startContainer('10.0.0.0/16');
     const outside = { prefix_length: 24, count: 2, excluded: ['10.0.0.9'] };
     assertError(await carve(outside), 400, 'invalid_request', 'excluded');
@@ -73,7 +73,7 @@ describe('carving', () => {
     assert.deepEqual([plain?.status, plain?.sticky_seconds], ['active', 0]);
   });
 
-  it('allocating a network from a container is refused if the container itself or a network outside it has the requested name', async () => {
+  it('a request for a network from a container is refused if the name is taken by that container or by a network elsewhere', async () => {
     const { carve } = await startContainer('10.0.0.0/16');
     assertError(await carve({ kind: 'container', prefix_length: 16, name: 'all' }), 409, 'network_exists', 'name');
     await carve({ kind: 'container', cidr: '10.0.1.0/24', name: 'inner' });
@@ -82,7 +82,7 @@ describe('carving', () => {
     assertError(await carve(outside, 'inner'), 409, 'network_exists', 'name');
   });
 
-  it('a repeated request for networks from a container returns the same networks, found by name or idempotency key', async () => {
+  it('repeating a request for networks from a container with the same name or idempotency key returns the same networks', async () => {
     const { carve, site, get, remove, post } = await startContainer('10.0.0.0/16');
     const first = await carve({ prefix_length: 24, name: 'web' });
     const again = await carve({ prefix_length: 24, name: 'web', strategy: 'random' });
@@ -197,7 +197,7 @@ describe('carving', () => {
     assert.deepEqual([body[0]?.labels, body[0]?.family], [{ team: 'web' }, 4]);
   });
 
-  it("a caller with limited access sees that a container's prefix is used, but not which hidden network uses it", async () => {
+  it('a limited token sees which prefixes of a container are in use, but not the names of networks that it may not access', async () => {
     let limit: Partial<Scope> = {};
     const site = await startSite({ identify: (request, id) => ({ ...anonymous(request, id), ...limit }) });
     const { id } = await site.add('10.0.0.0/15', { kind: 'container' });

@@ -73,7 +73,7 @@ for (const { whole, length, children, outside } of FAMILIES) {
   });
 }
 
-it('allocating a network from a container keeps large free blocks whole, and lists them if the request does not fit', async () => {
+it('a container keeps its large free blocks intact by placing a new network in the smallest block that fits', async () => {
   const { acquire, acquired, free } = await startParent('192.168.0.0/20');
   await acquired({ cidr: '192.168.0.0/21' });
   await acquired({ cidr: '192.168.10.0/23' });

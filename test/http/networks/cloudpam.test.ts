@@ -31,7 +31,7 @@ describe('the migration from CloudPAM', () => {
     }
   });
 
-  it('accounts and reservations accept the fields of the CloudPAM IPAM, and keep them through an export and an import', async () => {
+  it('accounts and reservations accept the fields of CloudPAM (another IPAM), and keep the values through an export and an import', async () => {
     const [site, other] = [await startSite(), await startSite()];
     const account = {
       ...{ key: 'aws:123456789012', name: 'shop', provider: 'aws', description: 'Shop', platform: 'eks' },
@@ -47,7 +47,7 @@ describe('the migration from CloudPAM', () => {
     assert.deepEqual([(await other.get('/accounts')).body, (await other.get(path)).body], [[set.body], [body]]);
   });
 
-  it('adding a network accepts a pool as the CloudPAM IPAM exports it, and makes a container unless its type is "subnet"', async () => {
+  it('adding a network accepts a record exported from CloudPAM (another IPAM), and creates a container unless the record\'s type is "subnet"', async () => {
     const { add } = await startSite();
     const kinds = { supernet: 'container', region: 'container', environment: 'container', vpc: 'container' };
     for (const [index, [type, kind]] of Object.entries({ ...kinds, subnet: 'network' }).entries()) {

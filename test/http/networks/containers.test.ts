@@ -53,7 +53,7 @@ describe('containers', () => {
     );
   });
 
-  it('a caller limited to an explicit list of all networks gets the same network tree as an unrestricted caller, at any page size', async () => {
+  it('a token whose allowed networks include every network sees the same network tree as an unrestricted token', async () => {
     const limit: { networks?: ReadonlySet<string> } = {};
     const identify = (request: IncomingMessage, id: string) => ({ ...anonymous(request, id), ...limit });
     const { post, api } = await startSite({ cidr: '10.1.0.0/24', identify });
@@ -77,7 +77,7 @@ describe('containers', () => {
     for (const limit of [1, 3, 100]) assert.deepEqual(await pages(limit), all);
   });
 
-  it("in a tenant's tree, a container holds nothing from another VRF", async () => {
+  it('in the network tree that a tenant sees, a container never holds a network from a different VRF', async () => {
     const limit: { tenant?: string } = {};
     const { add, post, get } = await startSite({
       identify: (request, id) => ({ ...anonymous(request, id), ...limit }),
@@ -125,7 +125,7 @@ describe('containers', () => {
     ]);
   });
 
-  it('a container refuses to allocate addresses, and names the networks that can', async () => {
+  it('a request for an address from a container is refused with an error that says that the prefix is a container', async () => {
     const { post } = await startTree();
     const refused = await post('/allocations', { network: 'all', vm_id: 'vm-1' });
     assertError(refused, 404, 'network_not_found');

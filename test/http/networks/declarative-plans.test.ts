@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import type { SavedPlan } from '../../../src/api/schemas/plans.ts';
 import { startSite } from '../../support/site.ts';
 
-it('reapplying a declarative subnet plan reuses the unnamed networks that it added, but not those of another plan', async () => {
+it('applying a subnet plan with declarative=true again adds no duplicates, because unnamed networks are matched by site, tags, and labels', async () => {
   const { add, patch, post } = await startSite();
   await add('10.0.0.0/16', { kind: 'container', name: 'c' });
   const apply = async (settings: object) => {

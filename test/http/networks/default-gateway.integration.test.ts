@@ -15,7 +15,7 @@ describe('--default-gateway', () => {
     [['--default-gateway', 'first'], { cidr: '10.1.0.0/31' }, null],
   ];
   for (const [args, request, expected] of rows) {
-    it(`--default-gateway ${args[1] ?? 'absent'} gives ${JSON.stringify(request)} the gateway ${expected}`, async (t) => {
+    it(`with the server's --default-gateway ${args[1] ?? 'absent'}, a network that is added as ${JSON.stringify(request)} gets the gateway ${expected}`, async (t) => {
       const server = await startServer({ args: ['--memory', ...args] });
       t.after(() => server.kill('SIGKILL'));
       const headers = { 'Content-Type': 'application/json' };
@@ -29,7 +29,7 @@ describe('--default-gateway', () => {
     });
   }
 
-  it('--default-gateway refuses a fixed address, which only one network could have', async () => {
+  it('the server refuses to start if --default-gateway is an IP address instead of "first", "last", or "none"', async () => {
     const { code, stderr } = await runCli(['--memory', '--port', '0', '--default-gateway', '10.1.0.1']);
     assert.notEqual(code, 0);
     assert.match(stderr, /^ippool: --default-gateway [^\n]+ first, last, or none[^\n]*\n$/);

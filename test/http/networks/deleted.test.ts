@@ -19,7 +19,7 @@ async function start() {
 }
 
 describe('a deleted network', () => {
-  it('splitting a network never gives a new part the ID that a deleted network still holds', async () => {
+  it('a network that is created by a split never gets the ID that a deleted network keeps for a later restore', async () => {
     const { add, get, post, drop, deleted, restore } = await start();
     const { id } = await add('10.1.0.0/24', {});
     const exported = (await get<object>(`/export?network=${id}`)).body;
@@ -63,7 +63,7 @@ describe('a deleted network', () => {
     ]);
   });
 
-  it('restoring a deleted network fails with history_incomplete on a server that knows the network only from an import', async () => {
+  it('a deleted network that was imported from another server cannot be restored, because the history of its allocations is missing', async () => {
     const source = await start();
     const { id } = await source.add('10.1.0.0/24', { name: 'lab' });
     await source.give({ network: 'lab', vm_id: 'a' });
@@ -128,7 +128,7 @@ describe('a deleted network', () => {
     assertError(await remove('/networks/lab?purge=true'), 404, 'network_not_found');
   });
 
-  it('a deleted network is not purged by a name or CIDR that another network also has', async () => {
+  it('purging a deleted network by name or CIDR is refused as ambiguous if another network has the same name or CIDR', async () => {
     const { add, drop, deleted, remove, get } = await start();
     const first = await add('fd00::/64', { name: 'lab' });
     await drop('lab');
@@ -163,7 +163,7 @@ describe('a deleted network', () => {
     assert.deepEqual((await get('/allocations?network=lab')).body, held);
   });
 
-  it('a deleted network cannot be restored while another network has its name or addresses', async () => {
+  it('a deleted network cannot be restored while another network has the same name or overlapping addresses', async () => {
     const { add, restore, deleted, drop, get } = await start();
     const lab = await add('10.1.0.0/24', { name: 'lab' });
     await drop('lab');
@@ -193,7 +193,7 @@ describe('a deleted network', () => {
     assert.ok([[200, 200, 409].join(), [409, 409, 201].join()].includes(statuses.join()), statuses.join());
   });
 
-  it('a container can be deleted and restored, and its contents stay', async () => {
+  it('a container with a network inside it can be deleted, and then restored with its ID and settings', async () => {
     const { add, restore, drop, deleted } = await start();
     const site = await add('10.0.0.0/8', { kind: 'container', name: 'site', status: 'reserved', owner: 'net' });
     await add('10.1.0.0/24');

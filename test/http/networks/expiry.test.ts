@@ -34,7 +34,7 @@ describe('a reserved network with expires_at', () => {
     assert.equal((await carve({ count: 2 })).status, 201);
   });
 
-  it('a temporarily reserved network is not deleted if it was activated, or if its expiry was removed or postponed', async () => {
+  it("a network's scheduled deletion is cancelled by activating the network or clearing expires_at, and delayed by a later expires_at", async () => {
     const { add, patch, get, reservedAfter } = await start();
     const later = new Date(NOW + 2 * MINUTE).toISOString();
     const changes = [{ status: 'active' }, { expires_at: null }, { expires_at: later }, { description: 'other' }];
@@ -46,7 +46,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual([body.status, body.expires_at], ['active', undefined]);
   });
 
-  it('a reserved network is not deleted at its expiry until its last allocation is released', async () => {
+  it('an expired network is deleted only after its last allocation is released', async () => {
     const { add, give, patch, remove, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24');
     await give({ network: id, vm_id: 'web' });
@@ -57,7 +57,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(1), []);
   });
 
-  it('a temporarily reserved network is not deleted at its expiry while a guest may still use one of its addresses', async () => {
+  it('an expired network is not deleted while a guest may still use one of its released addresses', async () => {
     const { add, api, give, remove, patch, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', { unique_mac: true, gateway: 'first' });
     assert.ok((await api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: [id] }] })).ok);
@@ -76,7 +76,7 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(1), ['10.1.0.0/24']);
   });
 
-  it('a reserved network keeps its expiry through a split, an export, and an import', async () => {
+  it('a network that is set to expire keeps its expiry time through a split, an export, and an import', async () => {
     const [one, other] = [await start(), await start()];
     await one.post(`/networks/${(await one.add('10.1.0.0/23', RESERVED)).id}/split`, { prefix_length: 24 });
     await other.post('/import', (await one.get<object>('/export')).body);
@@ -86,7 +86,7 @@ describe('a reserved network with expires_at', () => {
     }
   });
 
-  it('a reserved network is not deleted at its expiry until the cool-down of its released addresses has ended', async () => {
+  it('an expired network is deleted only after the cool-down of its released addresses has ended', async () => {
     const { add, give, patch, remove, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', { cooldown_seconds: 300 });
     await give({ network: id, vm_id: 'web' });

@@ -22,7 +22,7 @@ describe('GET /api/v1/networks/{network}/map', () => {
     assert.equal(marks, 'xx.99.c.....x..x');
   });
 
-  it("a network's address map shows how much of each block is in use, also for a part of the network", async () => {
+  it('GET /networks/{id}/map divides a network or a requested prefix into equal address blocks, and shows how full each block is', async () => {
     const { add, give, get } = await startSite();
     await add('10.0.0.0/14', { name: 'large', excluded: ['10.1.0.0/16'] });
     await give({ network: 'large', vm_id: 'some', ip: '10.2.0.0', end_ip: '10.2.63.255' });
@@ -45,7 +45,7 @@ describe('GET /api/v1/networks/{network}/map', () => {
     assert.equal(await prefixOf(), 'fd00::a0:0/108');
   });
 
-  it("a network's usage map can show each address as a letter that stands for its label value or its age", async () => {
+  it('GET /networks/{id}/map?by= classifies the allocated addresses by the value of a label or by age', async () => {
     const { add, give, get, pass } = await startSite();
     await add('10.1.0.0/29', { name: 'vms', gateway: 'none' });
     for (const [n, team] of ['db', 'web', 'web', undefined].entries()) {

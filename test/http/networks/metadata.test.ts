@@ -39,7 +39,7 @@ describe('the metadata of a network', () => {
     });
   }
 
-  it("network metadata also accepts the field names of DotMac and CloudPAM, but ippool's own names take precedence", async () => {
+  it("adding a network accepts field names from other IPAMs, such as vlan_id, and prefers ippool's own field if both are given", async () => {
     const { post } = await startSite();
     const { body } = await post<Network>('/networks', {
       ...{ cidr: '10.1.0.0/16', site_id: 'ams1', vlan_id: 7, location: 'Amsterdam', region: 'eu' },
@@ -60,7 +60,7 @@ describe('the metadata of a network', () => {
     assert.deepEqual(await listed('label=team%3Dweb&site=ams2'), []);
   });
 
-  it('the network settings that a VM needs are returned with its address', async () => {
+  it("the response with a VM's address includes the network's settings for guests, such as DNS servers, routes, and MTU", async () => {
     const { post, get, patch } = await startSite();
     const guest = {
       ...{ dns_servers: ['10.0.0.53', 'fd00::53'], domain: 'example.net', mtu: 9000 },

@@ -44,7 +44,7 @@ describe('the filters of networks', () => {
     assert.equal(await names(`collapsed=${body.id}`), 'outer spare');
   });
 
-  it('a sorted list of networks continues on the next page', async () => {
+  it('the next page of a network list that is sorted by name continues in the same order', async () => {
     const first = await tree('sort=name&limit=2');
     const [cursor = ''] = /cursor=\w+/.exec(first.get('Link') ?? '') ?? [];
     assert.equal(await names(`sort=name&limit=2&${cursor}`), 'rack-9 rack-10');
@@ -61,7 +61,7 @@ describe('the filters of networks', () => {
     }
   });
 
-  it('the network list refuses a filter that it cannot apply', async () => {
+  it('GET /networks refuses an unsupported combination of parameters, such as ?sort= without ?tree=true', async () => {
     for (const path of [
       '/networks?sort=name',
       '/networks?has_room=true',

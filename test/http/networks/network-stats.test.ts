@@ -85,7 +85,7 @@ describe('GET /api/v1/networks/{id}/stats', () => {
     }
   });
 
-  it('network stats give counts beyond 2^53 both as digits and as a float', async () => {
+  it('network stats give each address count above 2^53 both as an exact decimal string and as a rounded number', async () => {
     const { add, give, stats } = await startSite();
     const { id } = await add('fd00:1::/64');
     await give({ network: id, vm_id: 'a' });
@@ -101,7 +101,7 @@ describe('GET /api/v1/networks/{id}/stats', () => {
     assert.equal('total_ips_float' in (await stats('default')), false);
   });
 
-  it('stats in the network list match the stats route, and omit leases that just expired', async () => {
+  it('GET /networks?stats=true reports the same counts as GET /networks/{id}/stats, and does not count a lease that has just expired', async () => {
     const { add, give, get, stats, pass } = await startSite();
     const { id } = await add('10.1.0.0/24');
     await give({ network: id, vm_id: 'a', ttl: 60 });

@@ -26,7 +26,7 @@ describe('the status of a network', () => {
     await give({ network: id, vm_id: 'new' });
   });
 
-  it('changing a network\'s status updates the older "drain" field, and the reverse', async () => {
+  it('a network\'s "status" and its legacy "drain" field stay consistent when a PATCH changes either one', async () => {
     const { add, patch } = await startSite();
     const { id } = await add('10.1.0.0/24', { drain: true });
     const change = async (body: object) => {
@@ -61,7 +61,7 @@ describe('the status of a network', () => {
 });
 
 describe('the status of a container', () => {
-  it('a container keeps its address space in any status, but provides networks only while it is active', async () => {
+  it('an inactive container refuses requests for new networks, but still occupies its prefix in the parent container', async () => {
     const { add, patch, post } = await startSite({ cidr: '172.16.0.0/24' });
     const outer = await add('10.0.0.0/22', { kind: 'container' });
     const inner = await add('10.0.0.0/23', { kind: 'container', status: 'reserved' });

@@ -42,7 +42,7 @@ describe('GET /api/v1/networks/{network}/summary', () => {
 });
 
 describe('GET /api/v1/networks?free_ranges=true', () => {
-  it('free_ranges=true adds the free space of each container to the tree', async () => {
+  it('GET /networks?tree=true&free_ranges=true includes the free ranges of each container', async () => {
     const { add, get } = await startSite();
     await add('10.0.0.0/16', { kind: 'container' });
     await add('10.0.1.0/24', { kind: 'container' });
@@ -55,7 +55,7 @@ describe('GET /api/v1/networks?free_ranges=true', () => {
     assertError(await get('/networks?free_ranges=true'), 400, 'invalid_request', 'free_ranges');
   });
 
-  it('in the network tree, free_ranges=true shows a caller with limited access the space of hidden networks as free', async () => {
+  it('GET /networks?tree=true&free_ranges=true reports the space of networks that the caller may not see as free', async () => {
     const networks = new Set<string>();
     const { add, api } = await startSite({
       identify: (request, id) => ({ ...anonymous(request, id), ...('x-actor' in request.headers && { networks }) }),

@@ -155,7 +155,7 @@ describe('PATCH /api/v1/networks/{id}', () => {
     assert.equal((await patch(`/allocations/${held}`, { hostname: 'web' })).status, 200);
   });
 
-  it('shrinking a network gets 409 if allocations would be outside, and the error lists them', async () => {
+  it('shrinking a network gets 409 if allocations would be outside the new CIDR, and the error lists them', async () => {
     const { patch, add, give, get } = await startSite();
     const { id } = await add('10.1.0.0/24');
     for (const ip of ['10.1.0.5', '10.1.0.200']) await give({ network: id, vm_id: `vm-${ip}`, ip });
@@ -172,7 +172,7 @@ describe('PATCH /api/v1/networks/{id}', () => {
 });
 
 describe('a draining network', () => {
-  it('a draining network allocates nothing, but still lists and releases its allocations', async () => {
+  it('a network with drain=true refuses new allocations, but its existing allocations can be requested again and released', async () => {
     const { patch, post, give, api } = await startSite();
     await give({ network: 'default', vm_id: 'a' });
     assert.equal((await patch<Network>('/networks/default', { drain: true })).body.drain, true);

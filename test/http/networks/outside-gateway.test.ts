@@ -14,7 +14,7 @@ describe('a gateway outside its network', () => {
     ['10.5.0.0', 28, '169.254.0.1'],
     ['fd05::', 64, 'fe80::1'],
   ] as const) {
-    it(`the gateway ${gateway}, which is outside its network, survives a split, merge, resize, deletion, and import`, async () => {
+    it(`a network keeps the gateway ${gateway}, which is outside its CIDR, when the network is split, merged, resized, restored, or imported`, async () => {
       const { add, give, post, patch, get, remove } = await startSite({ defaultGateway: 'first' });
       const { id } = await add(`${base}/${length}`, routed(gateway));
       assert.equal((await give({ network: id, vm_id: 'a' })).gateway, gateway);
@@ -86,7 +86,7 @@ describe('a gateway outside its network', () => {
     await refused(post('/networks/routed/restore'));
   });
 
-  it('the NetBox API does not list a gateway that is outside its network as an address, but can replace that gateway', async () => {
+  it("the NetBox-compatible API omits a gateway from its IP addresses if the gateway is outside the network's CIDR", async () => {
     const { add, get, netbox } = await startNetbox();
     await add('10.5.0.0/24', routed('10.4.0.1'));
     assert.deepEqual(await netbox.addresses(), ['172.16.0.1/24']);

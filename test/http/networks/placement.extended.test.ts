@@ -59,7 +59,7 @@ function rangeOf(entry: { readonly end_ip?: string | null }, member: string): Ra
 }
 
 describe('?within= and ?containing=', () => {
-  it('?within= and ?containing= filter every list by address', async () => {
+  it('in API lists, ?within= selects the entries inside an address range, and ?containing= selects the entries that cover the range', async () => {
     const { get } = await startLists();
     for (const [path, member] of Object.entries(LISTS)) {
       const { body: all } = await get<object[]>(path);
@@ -98,7 +98,7 @@ describe('?within= and ?containing=', () => {
     );
   });
 
-  it('?within= and ?containing= filter both past and new events of a stream', async (t) => {
+  it('an event stream with ?within=CIDR delivers only the past and new events for IPs in that CIDR', async (t) => {
     const { give, handler } = await startSite();
     const client = new Client({ server: (await serve(t, handler)).url });
     const take = (ip: string) => give({ network: 'default', vm_id: ip, ip });
@@ -111,7 +111,7 @@ describe('?within= and ?containing=', () => {
     assert.deepEqual(found, ['172.16.0.9', '172.16.0.10']);
   });
 
-  it('?within= and ?containing= refuse a value that is not an address', async () => {
+  it('the list filters ?within= and ?containing= refuse a malformed address or prefix', async () => {
     const { get } = await startLists();
     assertError(await get('/networks?within=10.1'), 400, 'invalid_request', 'within');
     assertError(await get('/allocations?containing=web'), 400, 'invalid_request', 'containing');

@@ -42,7 +42,7 @@ describe('a plan', () => {
     assert.deepEqual((await get('/networks')).body, before.body);
   });
 
-  it('every example of a subnet plan gives a complete result as JSON, a drawing, CSV, and Terraform variables', async () => {
+  it('each example subnet plan in the repository fits all its networks, and can be output as JSON, text, CSV, or Terraform variables', async () => {
     const { plan, api } = await start();
     for (const name of readdirSync(EXAMPLES)) {
       const example = exampleOf(name);
@@ -72,7 +72,7 @@ describe('a plan', () => {
     assert.ok((await textOf('tfvars')).includes('purpose = "=1+1 \\"$${file(\\"a\\")}\\" %%{if}"'));
   });
 
-  it('a subnet plan repeats the requested networks for each region, environment, and account, in order', async () => {
+  it('a subnet plan for several accounts and regions lays out a copy of the requested networks for each combination', async () => {
     const { plan } = await start();
     const blueprint = [{ account: ['aws:1', 'aws:2'] }, { region: ['eu'] }];
     const { blocks } = await plan({
@@ -96,7 +96,7 @@ describe('a plan', () => {
     );
   });
 
-  it("a subnet plan accepts CloudPAM's pools, and uses each pool's type to decide whether it is a container", async () => {
+  it('a subnet plan accepts a hierarchy of prefixes in the format of CloudPAM (another IPAM)', async () => {
     const { placesOf } = await start();
     const pools = [
       { ref: 'root', name: 'corp', cidr: '10.0.0.0/12', type: 'supernet' },

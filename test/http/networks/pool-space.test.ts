@@ -56,7 +56,7 @@ describe('shares of a network', () => {
 });
 
 describe('the space outside the pools', () => {
-  it('stats report the addresses outside all pools as exhausted when a request without a pool gets no address', async () => {
+  it('network stats count the addresses outside all pools separately, so their exhaustion is visible even while a pool has free addresses', async () => {
     const { patch, post, stats, api, get } = await startSite({ cidr: '10.0.0.0/29' });
     await patch('/networks/default', { pools: [{ name: 'vip', range: '10.0.0.3-10.0.0.6' }] });
     assert.equal((await post('/ip/allocate', { vm_id: 'a' })).status, 201);

@@ -23,7 +23,7 @@ async function start(pools: readonly object[] = [DHCP, VIP]) {
 }
 
 describe('the pools of a network', () => {
-  it("a network's response lists its pools as configured; a PATCH with the same pools changes nothing, and null removes them", async () => {
+  it('a network\'s pools are unchanged by a PATCH that repeats them, and are removed by "pools": null', async () => {
     const { network, get, patch } = await start();
     assert.deepEqual(network.pools, [DHCP, VIP]);
     const { body } = await patch<Network>('/networks/vms', network);
@@ -94,7 +94,7 @@ describe('the pools of a network', () => {
     ]);
   });
 
-  it('a pool given as a percentage takes the first free range that fits, and keeps that range in later updates', async () => {
+  it('a pool that is sized as a percentage of its network takes the first free range that fits, and keeps that range in later updates', async () => {
     const { network, patch } = await start([
       { name: 'a', share: 10 },
       { name: 'b', range: '10.1.0.20-10.1.0.29' },

@@ -26,7 +26,7 @@ async function start() {
 }
 
 describe('a renumbering of a NIC whose UUID is stored in two spellings', () => {
-  it("a renumbering skips a NIC that has two addresses under different spellings of its VM's UUID, until one is released", async () => {
+  it('a renumbering skips a VM that has addresses under both its uppercase and its lowercase UUID, until one of the addresses is released', async () => {
     const { importRows, begin, release, work, ips } = await start();
     await importRows('default', { [LOWER]: '10.1.0.10', [UPPER]: '10.1.0.11' });
     const { both, manual, waiting } = await begin();
@@ -36,7 +36,7 @@ describe('a renumbering of a NIC whose UUID is stored in two spellings', () => {
     assert.deepEqual(await ips(`?network=new&vm_id=${UPPER}`), ['10.2.0.4']);
   });
 
-  it("a renumbering does not release two old addresses for one new address if a VM's UUID is stored in two spellings", async () => {
+  it('if a VM has one old address under its uppercase UUID and another under its lowercase UUID, a renumbering releases neither', async () => {
     const { importRows, begin, confirm, work, ips } = await start();
     await begin({ release_at: '2026-01-03' });
     await importRows('default', { [LOWER]: '10.1.0.10', [UPPER]: '10.1.0.11' });
@@ -46,7 +46,7 @@ describe('a renumbering of a NIC whose UUID is stored in two spellings', () => {
     assert.deepEqual(await ips('?network=default'), ['10.1.0.2', '10.1.0.3', '10.1.0.10', '10.1.0.11']);
   });
 
-  it("a renumbering can be aborted even if the old or the new network has a VM's UUID in two spellings", async () => {
+  it("a renumbering can be aborted even if a network has allocations under both the uppercase and the lowercase form of a VM's UUID", async () => {
     for (const [two, one] of [
       [1, 2],
       [2, 1],

@@ -14,7 +14,7 @@ const countsOf = ({ status, waiting, both, moved }: Renumbering) =>
   `${status}: ${waiting} waiting, ${both} both, ${moved} moved`;
 
 describe('a renumbering', () => {
-  it('a renumbering gives each VM an address in the new network, and releases the old address once the move is confirmed', async () => {
+  it('a renumbering gives each VM an address in the new network, and releases the old address once an operator confirms that the VM has switched', async () => {
     const { post, get, work, confirm, ipsOf } = await start();
     assert.equal(countsOf((await post<Renumbering>(PATH, { to: 'new' })).body), 'running: 2 waiting, 0 both, 0 moved');
     assertError(await confirm('vm-1'), 409, 'renumbering_conflict', 'vm_ids');
@@ -101,7 +101,7 @@ describe('a renumbering', () => {
     assert.equal((await work()).status, 'completed');
   });
 
-  it('aborting a renumbering releases the new addresses only of VMs whose move is not confirmed', async () => {
+  it('aborting a renumbering releases the new addresses, except for VMs that are confirmed to have switched to the new network', async () => {
     const { begin, confirm, post, get, work, ips, hook } = await start();
     await begin();
     await confirm('vm-1');
@@ -113,7 +113,7 @@ describe('a renumbering', () => {
     assert.deepEqual([await hook('vm-1'), await hook('vm-3')], ['10.2.0.2', '10.1.0.4']);
   });
 
-  it("a renumbering refuses an unsuitable target network, and changes to its networks that would mix up a VM's addresses", async () => {
+  it('a renumbering is refused if the target network is unsuitable, such as one of a different address family or one in another renumbering', async () => {
     const { add, give, begin, post, remove } = await start();
     await add('fd00::/64', { name: 'six' });
     await add('10.3.0.0/24', { name: 'other' });
@@ -148,7 +148,7 @@ describe('a renumbering', () => {
     assert.ok(!reducers.snapshot().families.includes('plan'));
   });
 
-  it("a renumbering into another tenant's network gets 400, and only callers that see both networks can see a renumbering", async () => {
+  it('a renumbering is visible only to callers that may access both its source and its target network', async () => {
     let scope: Partial<Scope> = {};
     const { post, get, begin, target } = await start(
       {},
@@ -166,7 +166,7 @@ describe('a renumbering', () => {
     assertError(await post('/ip/allocate', { vm_id: 'vm-3' }), 409, 'network_draining');
   });
 
-  it('a renumbering keeps an address permanent even if the target pool gives leases by default', async () => {
+  it('renumbering a VM whose address never expires gives it a permanent new address, even if the target pool has a default lease time', async () => {
     const { begin, confirm, pass, get } = await start({
       pools: [{ name: 'all', range: '10.2.0.2-10.2.0.254', ttl: 60 }],
     });
@@ -176,7 +176,7 @@ describe('a renumbering', () => {
     assert.equal((await get('/ip/vm-1')).body.ip, '10.2.0.2');
   });
 
-  it("during a renumbering, a host's token cannot allocate the new address for another host's VM", async () => {
+  it('during a renumbering, a host token cannot allocate an address in the target network for a VM on a different host', async () => {
     let scope: Partial<Scope> = {};
     const { post } = await start({}, { identify: (request, id) => ({ ...anonymous(request, id), ...scope }) });
     await post(PATH, { to: 'new' });
@@ -186,7 +186,7 @@ describe('a renumbering', () => {
     assert.equal((await post('/allocations', { network: 'new', vm_id: 'vm-1' })).status, 201);
   });
 
-  it("in a renumbering, a token that sees only the new network can extend a VM's lease in the old one, but not shorten it", async () => {
+  it("during a renumbering, a token limited to the target network can extend a VM's lease in the source network, but cannot shorten the lease", async () => {
     let scope: Partial<Scope> = {};
     const { give, post, begin, pass, ips, target } = await start(
       {},

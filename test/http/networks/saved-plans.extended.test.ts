@@ -137,7 +137,7 @@ describe('a plan that is kept', () => {
     assert.equal((await post(`/plans/${own.id}/apply`)).status, 200);
   });
 
-  it("a saved plan is hidden from a tenant that later gets the VRF, and does not count against that tenant's limit of plans", async () => {
+  it("a subnet plan that was saved before its VRF was assigned to a tenant is hidden from the tenant, and does not use the tenant's quota", async () => {
     let scope: Partial<Scope> = {};
     const { keep, post, get, pass } = await start({
       identify: (request, id) => ({ ...anonymous(request, id), ...scope }),
@@ -182,7 +182,7 @@ describe('a plan that is kept', () => {
 });
 
 describe('the list of plans', () => {
-  it('the list of saved plans can be filtered by the networks that the plans would add', async () => {
+  it('GET /plans can be filtered by the region, tier, or prefix of the planned networks', async () => {
     const { keep, get } = await start();
     const [eu, us] = [
       { purpose: 'vms', cidr: '10.0.1.0/24', region: 'eu', tier: 'prd' },

@@ -57,7 +57,7 @@ describe('scattered addresses', () => {
       assert.deepEqual((await other.get(path)).body, (await get(path)).body, imported.text);
   });
 
-  it('a 0.0.0.0/0 network that consists of a few scattered IPs does not match lookups of any other address', async () => {
+  it('a network that groups a few unrelated IPs under the CIDR 0.0.0.0/0 is not found by a lookup of any other address', async () => {
     const { pool } = await start();
     assert.deepEqual(
       ['10.1.0.2', A].map((ip) => pool.networksAt(ip).map(({ vrf }) => vrf)),
@@ -65,7 +65,7 @@ describe('scattered addresses', () => {
     );
   });
 
-  it('removing all address ranges of a network causes a warning only if the network is point-to-point', async () => {
+  it('clearing the list of address ranges from which a network allocates causes a warning only if the network is point-to-point', async () => {
     const { patch } = await startVmSite();
     const warningOf = async (change: object) => (await patch('/networks/wan', change)).get('Warning') ?? '';
     for (const change of [{ ranges: ['10.2.0.7'] }, { ranges: [] }, { point_to_point: true }, { ranges: ['10.2.0.7'] }])
@@ -73,7 +73,7 @@ describe('scattered addresses', () => {
     assert.match(await warningOf({ ranges: [] }), /10\.2\.0\.0\/24: It no longer has ranges/);
   });
 
-  it('a 0.0.0.0/0 network of scattered addresses refuses the keyword "first", a loopback IP, or a multicast IP as its gateway', async () => {
+  it('a network that groups unrelated addresses under the CIDR 0.0.0.0/0 refuses gateway="first", and a loopback or multicast gateway', async () => {
     const { patch } = await start();
     for (const gateway of ['first', '127.0.0.1', '224.0.0.1'])
       assertError(await patch('/networks/public', { gateway }), 400, 'invalid_request', 'gateway');
@@ -87,14 +87,14 @@ describe('scattered addresses', () => {
 });
 
 describe('a fixed MAC', () => {
-  it('a NIC without a MAC gets the MAC that the network ties to the allocated address', async () => {
+  it("a NIC that has no MAC gets the MAC that the network's fixed_macs setting lists for the allocated address", async () => {
     const { pairOf } = await start();
     assert.deepEqual(await pairOf('a'), [A, MAC_A]);
     assert.deepEqual(await pairOf('b', 'auto'), [B, MAC_B]);
     assert.deepEqual(await pairOf('c'), [PLAIN, null]);
   });
 
-  it('an address that is tied to a MAC is not given to a NIC with another MAC, even if that NIC had it before', async () => {
+  it('an address that fixed_macs ties to a MAC is not given to a VM with a different MAC, even if the VM was its previous owner', async () => {
     const { pairOf, allocate, remove } = await start();
     await allocate('a');
     await remove('/vms/a');
@@ -102,7 +102,7 @@ describe('a fixed MAC', () => {
     assert.match((await allocate('b', { mac: OTHER_MAC })).text, /the free addresses have fixed MACs/);
   });
 
-  it("a NIC gets the address that the network ties to the NIC's MAC", async () => {
+  it("a NIC whose MAC is listed in the network's fixed_macs setting gets the address that is listed for that MAC", async () => {
     const { pairOf, patch } = await start();
     await patch('/networks/public', { fixed_macs: { [B]: MAC_B } });
     assert.deepEqual(await pairOf('b', MAC_B), [B, MAC_B]);
@@ -125,7 +125,7 @@ describe('a fixed MAC', () => {
     assert.equal((await allocate('a', { nic: 'eth0' })).body.ip, A);
   });
 
-  it("a MAC that is tied to one address of a NIC is also used for the NIC's other addresses", async () => {
+  it("if fixed_macs ties a MAC to a NIC's IPv4 address, the NIC's IPv6 allocation gets the same MAC", async () => {
     const { add, declare, post, vm } = await start();
     await add('fd07::/64', { name: 'six', vrf: 'public' });
     const networks = ['six', 'public'];
@@ -137,7 +137,7 @@ describe('a fixed MAC', () => {
     );
   });
 
-  it("no request can change or remove an allocation's MAC if the network ties that MAC to the IP", async () => {
+  it("no request can change or remove an allocation's MAC if the network's fixed_macs setting assigns that MAC to the IP", async () => {
     const { allocate, patch, put, get, post, remove } = await start();
     const path = `/allocations/${(await allocate('a', { nic: 'eth0' })).body.id}`;
     for (const response of [
@@ -155,7 +155,7 @@ describe('a fixed MAC', () => {
     assert.match((await post('/import', body)).text, /has the fixed MAC/);
   });
 
-  it("tying a MAC to an address outside the network's ranges causes a warning", async () => {
+  it("the API warns if a network's fixed_macs setting lists an address outside the ranges from which the network allocates", async () => {
     const { patch, post } = await start();
     const added = await post('/networks', { ...PUBLIC, name: 'other', vrf: 'other', ranges: [PLAIN] });
     assert.match(added.get('Warning') ?? '', /10\.7\.0\.7 and 1 more outside the ranges/);
@@ -165,7 +165,7 @@ describe('a fixed MAC', () => {
     assert.equal((await patch('/networks/public', { ranges: ['10.7.0.70', B] })).get('Warning'), undefined);
   });
 
-  it('fixed_macs is refused if an entry is invalid, or contradicts the MAC of an existing allocation', async () => {
+  it("a network's fixed_macs setting (a map from IP to MAC) is refused if an entry is invalid or contradicts an existing allocation", async () => {
     const { patch, allocate } = await start();
     for (const fixed_macs of [{ x: MAC }, { [A]: 'x' }, { 'fd00::1': MAC }, { [A]: MAC, [B]: MAC }])
       assertError(await patch('/networks/public', { fixed_macs }), 400, 'invalid_request', 'fixed_macs');
@@ -173,7 +173,7 @@ describe('a fixed MAC', () => {
     assertError(await patch('/networks/public', { fixed_macs: { [A]: MAC } }), 409, 'network_in_use');
   });
 
-  it('an address that is tied to a MAC is never allocated as part of a range, and keeps the MAC through a split and a merge', async () => {
+  it("a request for a range of addresses never gets an IP that the network's fixed_macs setting ties to a MAC", async () => {
     const { patch, post, give } = await startVmSite();
     const parts = [{ '10.2.0.3': MAC_A }, { '10.2.0.200': MAC_B }];
     const fixed_macs = { ...parts[0], ...parts[1] };

@@ -37,7 +37,7 @@ describe('a number of hosts', () => {
     }
   });
 
-  it('a network requested by its number of hosts has room for the default gateway, unless it is a two-host link', () => {
+  it('a network that is sized from a host count gets room for a gateway, except that a request for two hosts gets a /31', () => {
     const container = { cidr: parseCidr('10.0.0.0/16') ?? assert.fail(), cidrText: '' };
     const lengths = [2, 3, 29, 30].map((hosts) => prefixLengthFor(hosts, container, { defaultGateway: 'first' }));
     assert.deepEqual(lengths, [31, 29, 27, 26]);
@@ -53,7 +53,7 @@ describe('a number of hosts', () => {
     }
   });
 
-  it('a request for a network from a container gets 400 if its prefix length is too small for the requested number of hosts', async () => {
+  it('a request for a network from a container gets 400 if it asks for more hosts than fit its prefix length, such as 100 in a /27', async () => {
     const { carve } = await start();
     assertError(await carve({ hosts: 100, prefix_length: 27 }), 400, 'invalid_request', 'hosts');
     assert.equal((await carve({ hosts: 100, cidr: '10.0.0.0/24' })).status, 201);

@@ -22,7 +22,7 @@ describe('a network with a special use', () => {
     '::/8',
     '::1/128',
   ]) {
-    it(`the special-use network ${cidr} is accepted only with the special flag`, async () => {
+    it(`adding the network ${cidr}, which is in a special-use range, requires "special": true`, async () => {
       const api = await start();
       assertError(await api.post(NETWORKS).send({ cidr }), 400, 'invalid_request', 'cidr');
       const { id } = (await api.post(NETWORKS).send({ cidr, special: true }).expect(201)).body as { id: string };
@@ -42,7 +42,7 @@ describe('a network with a special use', () => {
     });
   }
 
-  it('changing an ordinary network to a special-use CIDR also needs the special flag', async () => {
+  it('changing a network\'s CIDR to a special-use range such as 127.0.0.0/24 requires "special": true', async () => {
     const api = await start();
     await api.post(NETWORKS).send({ cidr: '126.0.0.0/24', name: 'a' }).expect(201);
     const change = { cidr: '127.0.0.0/24' };
@@ -63,7 +63,7 @@ describe('a network with a special use', () => {
     await other.get(`${NETWORKS}/odd`).expect(200);
   });
 
-  it('an ordinary network such as fc00::/8 does not count as special-use', async () => {
+  it('adding the network fc00::/8 causes no warning about special-use ranges', async () => {
     const response = await (await start()).post(NETWORKS).send({ cidr: 'fc00::/8' }).expect(201);
     assert.equal(response.get('Warning'), undefined);
   });

@@ -83,7 +83,7 @@ describe('a network with a subnet for each VM', () => {
     assert.deepEqual([again.status, again.body], [200, body]);
   });
 
-  it('allocation skips a per-VM subnet that is partly excluded, reserved, used by a DNS server, or outside the ranges', async () => {
+  it("a per-VM subnet is not allocated if any of its IPs is excluded, reserved, a DNS server, or outside the network's allocatable ranges", async () => {
     const settings = { ranges: ['10.200.0.1-10.200.0.30'], excluded: ['10.200.0.7'], dns_servers: ['10.200.0.9'] };
     const { post, fill, stats } = await start(settings);
     assert.equal((await post('/networks/micro/reservations', { range: '10.200.0.12', reason: 'x' })).status, 201);
@@ -91,7 +91,7 @@ describe('a network with a subnet for each VM', () => {
     assert.equal((await stats('micro')).reserved_ips, 5);
   });
 
-  it('a network with per-VM subnets refuses a single gateway, point_to_point, and gateway_on_link', async () => {
+  it('a network with per-VM subnets refuses the settings gateway, point_to_point, and gateway_on_link', async () => {
     const { post, patch } = await start();
     for (const [field, settings] of [
       ['gateway', { gateway: 'first' }],
@@ -124,7 +124,7 @@ describe('a network with a subnet for each VM', () => {
 });
 
 describe('the features of a network with a subnet for each VM', () => {
-  it('a released per-VM subnet is unavailable during the cool-down, and the network then keeps it for its previous VM', async () => {
+  it('a released per-VM subnet is unavailable during the cool-down, and afterwards ippool tries to keep it for the VM that had it', async () => {
     const { allocate, remove, pass, fill, get } = await start(
       { cooldown_seconds: 60, sticky_seconds: 600 },
       '10.200.0.0/28',
@@ -169,12 +169,12 @@ describe('the features of a network with a subnet for each VM', () => {
     ]);
   });
 
-  it('in a network with per-VM subnets, a VM can get an address from "existing-1", the pool for guests that predate ippool', async () => {
+  it('a network with per-VM subnets can allocate an address from a pool that is set aside for pre-existing guests', async () => {
     const { allocate } = await start({ pools: [{ name: 'existing-1', range: '10.200.0.8-10.200.0.15' }] });
     assert.equal((await allocate('a', { pool: 'existing-1' })).body.ip, '10.200.0.10');
   });
 
-  it('with per-VM subnets, /ip/allocate grants a requested guest address, but ignores a requested gateway address with a warning', async () => {
+  it('if /ip/allocate is asked for the gateway address of a per-VM subnet, it allocates a different address and warns', async () => {
     const { post } = await start();
     const wish = async (vm_id: string, ip: string) =>
       (await post<Allocation>('/ip/allocate', { vm_id, ip, network: 'micro' })).body;
@@ -203,7 +203,7 @@ describe('the features of a network with a subnet for each VM', () => {
     );
   });
 
-  it('in a network with per-VM subnets, a search for any address of a subnet finds its VM, and the address list counts subnets', async () => {
+  it('a search for any address in a per-VM subnet, including the gateway, finds the VM that has the subnet', async () => {
     const { allocate, get, post } = await start({ excluded: ['10.200.0.21'], cooldown_seconds: 60 });
     await allocate('a', { ip: '10.200.0.6' });
     await post(`/allocations/${(await allocate('b', { ip: '10.200.0.10' })).body.id}/release`);
@@ -330,7 +330,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.equal((await carve({ reserve_first: 1 }))?.cidr, '10.9.2.0/23');
   });
 
-  it('the advice for a full network with per-VM subnets is to add another of the same kind', async () => {
+  it('if a network with per-VM subnets is full and cannot grow, GET /check suggests adding a network with the same subnet length', async () => {
     const { add, fill, get } = await start({}, '10.200.0.0/26');
     await fill();
     await add('10.200.0.64/26');
@@ -343,7 +343,7 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.equal(await command(), `ippool network carve ${id} --length 26 --subnet-length 30`);
   });
 
-  it("a gateway inside another network's per-VM subnets is refused until that network excludes the address", async () => {
+  it('adding a network is refused if its gateway lies in an existing network with per-VM subnets, unless that address is excluded there', async () => {
     const { post, patch } = await start();
     const routed = { cidr: '10.9.0.0/24', gateway: '10.200.0.5', gateway_on_link: true };
     assertError(await post('/networks', routed), 409, 'network_overlap', 'gateway');

@@ -77,7 +77,7 @@ describe('a network in another VRF', () => {
 });
 
 describe('an allocation in another VRF', () => {
-  it('allocations with the same address and time in two VRFs have different IDs', async () => {
+  it('two allocations of the same address, made at the same instant in different VRFs, get different IDs', async () => {
     const { give, get, post, ips, assertAmbiguous } = await start();
     assertAmbiguous(await post('/allocations', { network: 'vms', vm_id: 'vm-1', ip: '10.1.0.5' }));
     const given: NetworkAllocation[] = [];
@@ -96,7 +96,7 @@ describe('an allocation in another VRF', () => {
     assert.deepEqual(all.map(({ id, vrf }) => [id, vrf]), [[one.id, 'default'], [two.id, 'blue']]); // prettier-ignore
   });
 
-  it('an allocation in another VRF is released by its address together with the VRF', async () => {
+  it("releasing an address that is allocated in two VRFs requires ?vrf=, and releases only that VRF's allocation", async () => {
     const { give, remove, ips, assertAmbiguous } = await start();
     for (const vrf of ['default', 'blue']) await give({ network: 'vms', vrf, vm_id: 'vm-1', ip: '10.1.0.5' });
     assertAmbiguous(await remove('/ip/release-by-ip/10.1.0.5'));
@@ -107,7 +107,7 @@ describe('an allocation in another VRF', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('allocations of other VRFs are listed after those of the default VRF, on every page', async () => {
+  it('paging through GET /allocations skips and repeats nothing if two VRFs have the same IPs allocated', async () => {
     const site = await start();
     for (const vrf of ['blue', 'default']) {
       for (const ip of ['10.1.0.5', '10.1.0.6', '10.1.0.9']) await site.give({ network: 'vms', vrf, ip });
@@ -161,14 +161,14 @@ describe('reservations, reconcile and import', () => {
     assert.equal((await remove(`/networks/vms/reservations/${made.id}?vrf=blue`)).status, 204);
   });
 
-  it('reconcile can compare the allocations of a single VRF', async () => {
+  it('POST /reconcile with "vrf" checks only that VRF\'s allocations against the submitted list of live VMs', async () => {
     const { give, post } = await start();
     for (const vrf of ['default', 'blue']) await give({ network: 'vms', vrf, vm_id: `in-${vrf}` });
     const { body } = await post<ReconcileResponse>('/reconcile', { vrf: 'blue', live: ['in-default'], force: true });
     assert.deepEqual([body.checked, body.missing.map(({ vm_id, vrf }) => [vm_id, vrf])], [1, [['in-blue', 'blue']]]);
   });
 
-  it('equal addresses in different VRFs get different derived MAC addresses', async () => {
+  it('mac=auto generates different MACs for the same IP address in two VRFs', async () => {
     const { give } = await start();
     const [one, blue] = [
       await give({ network: 'vms', vrf: 'default', vm_id: 'vm-1', mac: 'auto' }),
@@ -178,7 +178,7 @@ describe('reservations, reconcile and import', () => {
     assert.notEqual(one.mac, blue.mac);
   });
 
-  it('an import puts networks and allocations into the VRF that each row names, and rejects a row whose VRF is ambiguous', async () => {
+  it('an import uses the VRF that each row names, and rejects a row without a VRF if its IP matches networks in several VRFs', async () => {
     const { post, ips } = await start();
     const rows = (vrf?: string) => ({ allocations: [{ ip: '10.1.0.5', vm_id: 'vm-1', vrf }] });
     const { refused } = assertError(await post('/import', rows()), 409, 'import_refused');
