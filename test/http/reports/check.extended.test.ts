@@ -97,7 +97,7 @@ describe('GET /check', () => {
     );
   });
 
-  it('GET /check reports a violation of each of its rules, and suggests a command that exists', async () => {
+  it('GET /check detects every kind of configuration problem that it has a rule for, and suggests a valid CLI command for each', async () => {
     const site = await start();
     for (const rule of RULE_NAMES) await CAUSES[rule](site);
     site.pass(100 * DAY_MS);
@@ -116,7 +116,7 @@ describe('GET /check', () => {
     assert.deepEqual(again.findings, findings);
   });
 
-  it("GET /check reports a leftover reservation for a VM's previous address once the VM has been deleted", async () => {
+  it('GET /check warns if a VM has been deleted but its former address is still reserved', async () => {
     const site = await start();
     const listed = async () => (await check(site, '?severity=warning')).findings.flatMap(({ objects }) => objects);
     await site.add('10.7.0.0/24', { name: 'other' });
@@ -129,7 +129,7 @@ describe('GET /check', () => {
     assert.deepEqual(await listed(), []);
   });
 
-  it('GET /check says how to grow or shrink a network, and how fragmented the free space is', async () => {
+  it("GET /check suggests a resize command for an undersized or oversized network, and reports a container's fragmentation", async () => {
     const site = await start();
     for (const rule of ['undersized', 'oversized', 'fragmentation'] as const) await CAUSES[rule](site);
     site.pass(100 * DAY_MS);
@@ -164,7 +164,7 @@ describe('GET /check', () => {
     assert.throws(() => new RuleSwitches(['nameing=off']), /naming/);
   });
 
-  it('GET /check lists the most severe findings first, and counts those it omits', async () => {
+  it('GET /check lists the most severe findings first, and its totals include findings that ?severity= filters out', async () => {
     const site = await start();
     for (const rule of ['naming', 'special_use', 'duplicate_mac'] as const) await CAUSES[rule](site);
     const { findings, counts } = await check(site);
@@ -177,7 +177,7 @@ describe('GET /check', () => {
     assert.equal((await check(site, '?network=default')).findings.length, 1);
   });
 
-  it('GET /check lets other requests run between its steps', async () => {
+  it('GET /check yields to the event loop while it examines 40,000 allocations', async () => {
     const site = await start({ cidr: '10.0.0.0/16' });
     const origin = { at: site.clock.now, actor: 'setup', request_id: 's-1' };
     for (let n = 0; n < 40_000; n++) {

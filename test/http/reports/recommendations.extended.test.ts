@@ -21,14 +21,14 @@ async function start() {
 }
 
 describe('the plan of a recommendation', () => {
-  it('applying the recommendation for a full network enlarges that network', async () => {
+  it("applying the server's recommendation for a full network enlarges that network", async () => {
     const { add, give, apply, children } = await start();
     await give({ network: (await add('10.0.0.0/28')).id, count: 13 });
     await apply('resize');
     assert.deepEqual(await children(), ['10.0.0.0/27']);
   });
 
-  it('if a full network cannot grow, applying the recommendation adds a network with the same site, VLAN, and labels', async () => {
+  it("if a full network cannot grow, applying the server's recommendation adds a network with the same site, VLAN, and labels", async () => {
     const { add, give, get, apply } = await start();
     const copied = { team: 'web', 'local-to': 'hv1' };
     const labels = { ...copied, 'ippool/netbox': 'created' };
@@ -40,14 +40,14 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual([body.site, body.vlan, body.labels], ['ams1', 7, copied]);
   });
 
-  it('applying the recommendation to consolidate merges two adjacent /24 networks into one /23', async () => {
+  it("applying the server's recommendation to consolidate networks merges two adjacent /24s into one /23", async () => {
     const { add, apply, children } = await start();
     for (const cidr of ['10.0.0.0/24', '10.0.1.0/24']) await add(cidr);
     await apply('consolidate');
     assert.deepEqual(await children(), ['10.0.0.0/23']);
   });
 
-  it('the recommendation to reclaim space deletes only unused networks and reservations', async () => {
+  it("applying the server's recommendation to reclaim space deletes only unused networks, containers, and reservations", async () => {
     const { add, give, patch, post, apply } = await start();
     await add('10.1.0.0/24', { status: 'deprecated' });
     await post('/networks/default/reservations', { range: '172.16.0.8-172.16.0.9', reason: 'later', vm_id: 'gone' });
@@ -61,7 +61,7 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual(await apply('reclaim'), []);
   });
 
-  it("the recommendation to defragment doubles a container's largest free block by renumbering the fewest VMs", async () => {
+  it('the server recommends defragmenting a container by renumbering the network that has the fewest VMs', async () => {
     const { add, give, apply, remove, pool, container } = await start();
     for (let third = 16; third < 256; third += 32) {
       const { id } = await add(`10.0.${third}.0/24`);
@@ -78,7 +78,7 @@ describe('the plan of a recommendation', () => {
     assert.equal(largest(), 19);
   });
 
-  it('no merge is recommended that would remove the target network of a renumbering', async () => {
+  it('the server does not recommend merging two networks if the merge would remove the target network of a renumbering', async () => {
     const { add, post, apply, renumberingJob } = await start();
     for (const cidr of ['10.0.0.0/24', '10.0.1.0/24']) await add(cidr);
     await post('/networks/default/renumbering', { to: '10.0.1.0/24' });
@@ -86,7 +86,7 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual(await apply('consolidate'), []);
   });
 
-  it('the recommendation to defragment moves no network that has pools, is delegated to a tenant, or is in a renumbering', async () => {
+  it("the server's recommendation to defragment a container never moves a network that has pools, belongs to a tenant, or is in a renumbering", async () => {
     const { add, give, patch, post, apply } = await start();
     for (let third = 16; third < 256; third += 32) {
       const { id } = await add(`10.0.${third}.0/24`, { name: `n${third}` });

@@ -49,7 +49,7 @@ describe('GET /api/v1/search', () => {
     }
   });
 
-  it('a search finds an address, a network, a MAC, and metadata', async () => {
+  it('GET /search finds networks and allocations by IP address, CIDR, MAC, name, site, or label', async () => {
     const { give, get, add, patch } = await startSite();
     const { id } = await add('10.1.0.0/24', { name: 'racks', site: 'ams1', labels: { team: 'web' } });
     const { ip, mac } = await give({ network: 'racks', vm_id: 'vm-1', mac: 'auto' });
@@ -75,7 +75,7 @@ describe('GET /api/v1/search', () => {
 });
 
 describe('GET /api/v1/networks/{network}/addresses/{ip}', () => {
-  it('an address lookup shows its state, why it is unavailable, and free alternatives', async () => {
+  it('looking up an unavailable address returns its state, the reason, and free addresses to use instead', async () => {
     const { give, get, add, post, patch } = await startSite();
     const settings = { gateway: 'first', excluded: ['10.1.0.2'], cooldown_seconds: 60, strategy: 'lowest' };
     await add('10.1.0.0/28', { name: 'lab', ...settings });
@@ -131,7 +131,7 @@ describe('GET /api/v1/networks/{network}/addresses/{ip}', () => {
     assert.deepEqual(await alternatives(), []);
   });
 
-  it('looking up an address outside the given network gets 400', async () => {
+  it('GET /networks/{id}/addresses/{ip} gets 400 if the address is outside that network', async () => {
     const { get } = await startSite();
     assertError(await get('/networks/default/addresses/10.9.0.1'), 400, 'invalid_address', 'ip');
   });

@@ -6,7 +6,7 @@ import { startSite } from '../../support/site.ts';
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 describe('GET /api/v1/summary/forecast', () => {
-  it('the forecast ranks networks by when they fill up, and shows a limited caller only its own', async () => {
+  it('the usage forecast ranks networks by how soon they will be full, and includes only networks that the caller may see', async () => {
     const { post, get, pass, forecasts } = await startSite({ cidr: '10.0.0.0/24' });
     await post('/networks', { cidr: '10.1.0.0/26', account: 'aws:1' });
     await post('/networks', { cidr: '10.2.0.0/29' });

@@ -4,7 +4,7 @@ import type { Summary } from '../../../src/api/schemas/summary.ts';
 import { startSite } from '../../support/site.ts';
 
 describe('GET /api/v1/summary', () => {
-  it('GET /summary counts addresses, full networks, leases that end today, and VMs that reconcile found missing', async () => {
+  it('GET /summary counts addresses, full networks, leases that expire within a day, and VMs that are missing from their hypervisor', async () => {
     const { post, get } = await startSite({ cidr: '10.0.0.0/29' });
     await post('/networks', { cidr: '10.0.0.0/8', kind: 'container', name: 'site' });
     await post('/networks', { cidr: '10.1.0.0/24', name: 'web', account: 'aws:1', labels: { team: 'web' } });
@@ -36,7 +36,7 @@ describe('GET /api/v1/summary', () => {
     assert.deepEqual(groups.label, [{ name: 'team=web', networks: 1, allocated: 2 }]);
   });
 
-  it('GET /summary can be filtered by VRF, tenant, account, or label, but always lists every VRF as a filter choice', async () => {
+  it('GET /summary can be filtered by VRF, tenant, account, or label, but its breakdown by VRF always lists every VRF', async () => {
     const { post, get } = await startSite();
     await post('/networks', { cidr: '10.1.0.0/24', account: 'aws:1', vrf: 'blue', labels: { team: 'web' } });
     await post('/tenants', { name: 'acme', vrfs: ['blue'] });

@@ -28,7 +28,7 @@ const stepsOf = (group: UseOfGroup | undefined) =>
   );
 
 describe('GET /usage', () => {
-  it('the usage report sums networks by tenant, account, or label, with their creation times', async () => {
+  it('the usage report groups networks by tenant, account, or label, and counts the allocations and new networks of each period', async () => {
     const { by } = await start();
     for (const [grouping, name] of Object.entries({ tenant: 'acme', account: 'aws:1', 'label:team': 'web' })) {
       const [group, rest] = await by(grouping);
