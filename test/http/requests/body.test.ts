@@ -56,7 +56,7 @@ describe('http.bodyReader', () => {
     await assert.rejects(read(contextOf(new PassThrough().destroy(), 2)), { code: 'invalid_request' });
   });
 
-  it('a plain body and a chunked body are parsed to the same result', async (t) => {
+  it('the server gives the same response whether a request body is sent with Content-Length or with chunked encoding', async (t) => {
     const { handler } = await createTestApp({ isHot: false });
     const server = await listen(handler, '127.0.0.1', 0);
     t.after(() => server.close());

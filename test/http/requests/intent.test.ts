@@ -9,7 +9,7 @@ const assertRefused = (response: Parameters<typeof assertError>[0], field: strin
   assertError(response, 400, 'invalid_request', field);
 
 describe('a request for a dry run that a call does not offer', () => {
-  it('a route without dry runs refuses dry_run in every spelling, instead of making the change', async () => {
+  it('a route that has no dry-run mode refuses dry_run and variants such as dryRun, instead of making the change', async () => {
     const { post, ips } = await startSite();
     const body = { network: 'default', vm_id: 'a' };
     for (const name of ['dry_run', 'dryRun', 'dry-run', 'DRYRUN', 'validate_only']) {
@@ -23,7 +23,7 @@ describe('a request for a dry run that a call does not offer', () => {
     assert.equal((await post('/allocations?dry_run=false', { ...body, dry_run: false })).status, 201);
   });
 
-  it('an unsupported dry run is refused in the body of a release, whatever the content type', async () => {
+  it('DELETE /ip/release, which has no dry-run mode, refuses dry_run in a JSON or form body and releases nothing', async () => {
     const { api, give, ips } = await startSite();
     const { ip } = await give({ network: 'default', vm_id: 'a' });
     for (const body of ['{"dry_run":true}', 'dry_run=true'])
@@ -31,7 +31,7 @@ describe('a request for a dry run that a call does not offer', () => {
     assert.deepEqual(await ips(''), [ip]);
   });
 
-  it('the API for OVN-Kubernetes refuses a dry run', async () => {
+  it('the API routes for OVN-Kubernetes refuse a request for a dry run with 400, instead of making the change', async () => {
     const { api, pool } = await startSite();
     const path = '/ovn/v1/networks/blue/clusters/one';
     const body = { subnets: ['10.9.0.0/24'] };
@@ -81,7 +81,7 @@ describe('a field of a response that the call cannot set', () => {
     assert.equal((await patch(`/allocations/${allocation.id}`, allocation)).status, 200);
   });
 
-  it('an update or renewal succeeds if its body repeats the current value of a field that it cannot change', async () => {
+  it('updating or renewing an allocation succeeds if the request includes a read-only field with its current value', async () => {
     const { add, give, patch, post } = await startSite();
     await add('10.0.0.0/16', { kind: 'container', name: 'c' });
     const request = { network: 'default', vm_id: 'a', hostname: 'a', ttl: 60 };
@@ -126,7 +126,7 @@ describe('the list of networks', () => {
 });
 
 describe('an unknown name on a route of the first release', () => {
-  it('the routes of ippool\'s first version accept a harmless unknown field, such as "comment", with a warning', async () => {
+  it('for backward compatibility, routes such as PATCH /networks/{id} ignore a harmless unknown field like "comment" with a warning', async () => {
     const { api, give } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
     for (const path of ['/allocations', '/ip/allocations', '/networks', '/audit', '/networks/default/reservations'])
@@ -147,7 +147,7 @@ describe('an unknown name on a route of the first release', () => {
       .expect('Warning', /reason/);
   });
 
-  it('the routes of ippool\'s first version ignore an unsupported "force" parameter with a warning', async () => {
+  it('for backward compatibility, routes such as /ip/release ignore an unsupported "force" parameter with a warning', async () => {
     const { api, add, give, post, ips } = await startSite();
     const allocate = (vm_id: string) => give({ network: 'default', vm_id });
     const [, b, c, d] = [await allocate('a'), await allocate('b'), await allocate('c'), await allocate('d')];
@@ -170,14 +170,14 @@ describe('an unknown name on a route of the first release', () => {
     assert.deepEqual(await ips(''), [d.ip]);
   });
 
-  it("force=true on a route that does not support it does not let a caller release or reassign another's allocation", async () => {
+  it("?force=true does not let a host release another host's allocation, or let a PATCH give an allocation to a different VM", async () => {
     const { give, patch, remove } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a', host: 'hv1' });
     assert.equal((await remove('/ip/release/a?host=hv2&force=true')).status, 409);
     assert.equal((await patch(`/allocations/${id}?force=true`, { vm_id: 'b' })).status, 409);
   });
 
-  it('an unknown parameter that looks like a filter, such as ?nic= in a release, is refused even on routes that ignore other unknown ones', async () => {
+  it('the API refuses an unsupported parameter that seems meant to narrow a request, such as ?nic= on /ip/release', async () => {
     const { get, give, patch, post, remove } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
     for (const name of ['page', 'offset', 'hostname', 'tenant_id', 'filter', 'createdAfter'])

@@ -22,7 +22,7 @@ describe('the error for an invalid ID', () => {
     [['a'], 'a list is not a string'],
   ];
 
-  it('the error for an invalid ID shows the value and its fault, in a body, a list, and a path', async () => {
+  it('the error for an invalid VM ID in a request body or URL quotes the ID and says what is wrong with it', async () => {
     const { post, get } = await startSite();
     for (const [vm_id, fault] of faults) {
       assertFault(await post('/ip/allocate', { vm_id }), `vm_id is invalid: ${fault}`);
@@ -32,7 +32,7 @@ describe('the error for an invalid ID', () => {
     assertFault(await get('/ip/qemu%2F100'), 'vm_id is invalid: "qemu/100" contains "/"');
   });
 
-  it('the error for an invalid NIC, host, pool, network, or VRF name shows the value and its fault', async () => {
+  it('the error for an invalid NIC, host, pool, network, or VRF name quotes the name and says which character is not allowed', async () => {
     const { post, get } = await startSite();
     for (const field of ['nic', 'host', 'hostname', 'pool']) {
       const response = await post('/allocations', { network: 'default', vm_id: 'a', [field]: 'b\r' });

@@ -66,7 +66,7 @@ describe('parseStepwise', () => {
     assert.ok(parsed.mock.calls.every(({ arguments: [text] }) => text.length < 20_000));
   });
 
-  it('the incremental JSON parser refuses an object with over 10,000 keys, unless the caller supplies a filter for the excess keys', () => {
+  it('by default, the incremental JSON parser refuses an object with more than 10,000 keys', () => {
     const objectOf = (length: number) => `{${Array.from({ length }, (_, n) => `"x${n}":0`).join()}}`;
     assert.equal(parse(objectOf(MAX_NAMES)).isAmbiguous, false);
     assert.throws(() => parse(objectOf(MAX_NAMES + 1)), { code: 'invalid_json', message: /10000 names/ });
@@ -74,7 +74,7 @@ describe('parseStepwise', () => {
     assert.deepEqual(Object.keys(value as object).slice(MAX_NAMES - 1), ['x9999', 'x15000']);
   });
 
-  it('a large body is parsed without its byte order mark, and only if it is UTF-8', async () => {
+  it('the parser for large JSON request bodies skips a byte order mark, and rejects invalid UTF-8', async () => {
     assert.deepEqual((await parsedBody(Buffer.from(`\ufeff[1${GAP}]`))).value, [1]);
     await assert.rejects(async () => parsedBody(Buffer.from(`["\xff"${GAP}]`, 'latin1')), { code: 'invalid_json' });
   });

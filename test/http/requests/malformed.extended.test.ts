@@ -58,7 +58,7 @@ for (const [noun, rows] of Object.entries(TABLES)) {
 
 describe('a request that is never finished', () => {
   // If the client keeps its side open, it is 408: see server/timeouts.integration.test.ts.
-  it('an unfinished request gets 400 if the client closes its side, and changes nothing', async () => {
+  it('a client that half-closes its connection in the middle of a request gets 400, and the request changes nothing', async () => {
     for (const [name, bytes] of UNFINISHED) {
       const answer = await sendRaw(server.url, bytes, { end: true });
       assertRefused(answer, [name, bytes, 400, 'invalid_request']);

@@ -49,7 +49,7 @@ describe('an unknown name', () => {
     });
   }
 
-  it('an unknown query parameter is refused in a list or a deletion, where ignoring it would match too much', async () => {
+  it('a list or delete request with an unknown filter, such as a misspelled ?network_id=, is refused instead of running unfiltered', async () => {
     const { api, pool } = await start();
     await api.post(ALLOCATE).send({ vm_id: 'a' }).expect(201);
     const [allocation] = (await api.get(ALLOCATIONS)).body as [{ id: string }];
@@ -88,7 +88,7 @@ describe('an unknown name', () => {
       .expect('Warning', /dns_server/);
   });
 
-  it('/ip/allocate ignores a field such as hostName with a warning, although it resembles the field "host"', async () => {
+  it('/ip/allocate ignores the unknown field hostName with a warning, instead of rejecting it as a misspelling', async () => {
     const { api } = await start();
     for (const name of ['hostName', 'host_name']) {
       const response = await api.post(ALLOCATE).send({ vm_id: name, host: 'kvm1', [name]: 'web' });
@@ -109,7 +109,7 @@ describe('an unknown name', () => {
     );
   });
 
-  it('the routes kept compatible with other products ignore an unknown field, but warn, log, and count it', async () => {
+  it('the allocation routes ignore an unknown field, but report it in a Warning header, the log, and a counter in /health', async () => {
     const { api, log } = await start();
     assert.equal('ignored_names' in ((await api.get('/api/v1/health')).body as object), false);
     const bodies: [path: string, body: object][] = [
@@ -160,7 +160,7 @@ describe('an unknown name', () => {
 });
 
 describe("DotMac's names", () => {
-  it("an allocation accepts DotMac's field names", async () => {
+  it('an allocation request accepts the field names of DotMac (another IPAM), such as assigned_to for vm_id', async () => {
     const { api } = await start();
     const body = {
       network_id: 'default',
@@ -196,14 +196,14 @@ describe("DotMac's names", () => {
     );
   });
 
-  it("a network accepts DotMac's field names", async () => {
+  it('adding a network accepts the field names of DotMac (another IPAM), such as network_name', async () => {
     const { api } = await start();
     const body = { cidr: '10.0.0.0/24', network_name: 'vms', network_type: 'customer', tenant_id: 'acme', tags: ['a'] };
     const { name, tags } = (await api.post(NETWORKS).send(body).expect(201)).body as Record<string, unknown>;
     assert.deepEqual({ name, tags }, { name: 'vms', tags: ['a', 'type:customer', 'tenant:acme'] });
   });
 
-  it("a reservation accepts DotMac's field names, and never loses its expiry", async () => {
+  it('adding a reservation accepts the field names of DotMac (another IPAM), such as reservation_time for the duration', async () => {
     const { api } = await start();
     const path = `${NETWORKS}/default/reservations`;
     const reserve = (body: object) => api.post(path).send(body);
@@ -230,7 +230,7 @@ describe("DotMac's names", () => {
 });
 
 describe("CloudPAM's names", () => {
-  it("a network or container accepts CloudPAM's field names", async () => {
+  it('adding a network or container accepts the field names of CloudPAM (another IPAM), such as account_id', async () => {
     const { api } = await start();
     const body = { name: 'shop', account_id: 'aws:123456789012', tags: { team: 'web' }, source: 'imported' };
     const add = async (more: object) =>

@@ -36,7 +36,7 @@ describe('a newer field of a lenient call', () => {
     ['post', 'import', { allocations: [{ ip: '172.16.0.9', ptr: true }] }, /ptr is invalid/],
   ];
   for (const [method, path, body, warning] of cases) {
-    it(`for backward compatibility, ${method} ${path} warns about the newer field in ${JSON.stringify(body)} instead of refusing the request`, async () => {
+    it(`for backward compatibility, ${method} ${path} with the body ${JSON.stringify(body)} succeeds with a warning instead of being refused`, async () => {
       const response = await (await start())[method](`/api/v1/${path}`).send(body);
       assert.ok(response.ok, response.text);
       assert.match(response.get('Warning') ?? '', warning);
@@ -46,7 +46,7 @@ describe('a newer field of a lenient call', () => {
     });
   }
 
-  it('an optional field that a later release added to a route takes effect even if its number or boolean is sent as a string', async () => {
+  it('the API converts strings such as "30" and "true" in optional numeric and boolean fields, such as subnet_length', async () => {
     const api = await start();
     const post = (path: string, body: object) => api.post(`/api/v1/${path}`).send(body);
     const { body } = await post('networks', { cidr, subnet_length: '30' });
@@ -73,13 +73,13 @@ describe('a newer field of a lenient call', () => {
     assert.equal(again.body.warnings, undefined);
   });
 
-  it('the OpenAPI document gets no warnings field, which its format does not allow', async () => {
+  it('GET /openapi.json reports an ignored parameter only in the Warning header, and adds no "warnings" field to the document', async () => {
     const response = await (await start()).get('/api/v1/openapi.json?v=2').expect(200);
     assert.match(response.get('Warning') ?? '', /ignored: v/);
     assert.equal(response.body.warnings, undefined);
   });
 
-  it('with Prefer: handling=strict, an invalid value in a field that a later release added gets 400 instead of a warning', async () => {
+  it('with the header Prefer: handling=strict, an allocation request with an invalid "ptr" field gets 400 instead of a warning', async () => {
     const strict = (await start()).post('/api/v1/allocations').set('Prefer', 'wait=5, handling=strict');
     assertError(await strict.send({ network, ptr: true }), 400, 'invalid_request', 'ptr');
   });
@@ -95,7 +95,7 @@ describe('a newer field of a lenient call', () => {
     await api.get('/api/v1/ip/allocations?instance=old').expect(200, /172\.16\.0\.2/);
   });
 
-  it('adding a field to a route that tolerates unknown fields makes no previously accepted request fail', () => {
+  it('if a future version adds a field to a route that ignores unknown fields, an invalid value for that field is ignored instead of rejected', () => {
     for (const [id, operation] of LENIENT) {
       const grown = {
         ...operation,
@@ -113,7 +113,7 @@ describe('a newer field of a lenient call', () => {
     }
   });
 
-  it("on routes that ignore unknown fields, every strictly validated field already existed in ippool's first version", () => {
+  it('the fields that backward-compatible API routes validate strictly were all part of the v0.1.0 API', () => {
     const released = readFixture('fixture-v0.1.0-568267cc', 'api') as Api;
     for (const [id] of LENIENT) {
       const declared = JSON.stringify([released[id]?.body, released[id]?.parameters]).replaceAll('"query ', '"');
@@ -129,7 +129,7 @@ describe('a newer field of a lenient call', () => {
 // A query takes a request off the fast path.
 for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default']) {
   describe(`the response of POST ${path}`, () => {
-    it('the warning for an ignored field names the call that accepts the field', async () => {
+    it('when /ip/allocate ignores a field such as ttl, the warning says to use POST /allocations instead', async () => {
       const fields = { nic: 'eth1', ttl: 60, tags: ['a'] };
       const response = await (
         await start()
@@ -145,7 +145,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       ]);
     });
 
-    it('repeating an allocation request returns "warnings" only if a field was ignored, such as a different ip', async () => {
+    it('a repeated allocation request causes no warning, unless the server must ignore a field such as a changed "ip"', async () => {
       const api = await start();
       const allocation = (await api.post(path).send({ vm_id: 'a' })).body as object;
       assert.equal('warnings' in allocation, false);

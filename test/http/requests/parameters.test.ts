@@ -21,7 +21,7 @@ const parser = queryParser(
 const parse = (text: string, ignored: string[] = []) => parser(text, ignored);
 
 describe('http.queryParser', () => {
-  it('the query parser returns typed values, and lists the unknown names that may be ignored', () => {
+  it('the query string parser converts each parameter to its declared type, and reports the unknown parameters that it ignored', () => {
     assert.deepEqual(parse(''), {});
     const ignored: string[] = [];
     const text = 'name=a%20b&force&limit=7&at=1970-01-01T00:00:01Z&status=off&id=x&constructor=1&id=y';
@@ -47,7 +47,7 @@ describe('http.queryParser', () => {
     }
   });
 
-  it('the query parser refuses a plain + in an ID, which would be a space, and names the remedy', () => {
+  it('the query string parser refuses an unescaped + in a VM ID, and the error says to write %2B', () => {
     const ids = queryParser([query('vm_id', '', ID_TEXT), query('name', '', TEXT)], () => undefined);
     assert.throws(
       () => ids('name=x&vm_id=a+b', []),
@@ -57,13 +57,13 @@ describe('http.queryParser', () => {
     assert.deepEqual(ids('name=a+b&vm_id=a%20b', []), { name: 'a b', vm_id: 'a b' });
   });
 
-  it('the query parser sees a parameter after a thousand others', () => {
+  it('the query string parser does not drop a parameter that follows more than 1,000 other parameters', () => {
     assert.deepEqual(parse(`${'y=1&'.repeat(1001)}name=a`), { name: 'a' });
   });
 });
 
 describe('http.pathParser', () => {
-  it('the parser for URL path parameters returns only those that the route declares as part of its path', () => {
+  it('the parser for URL path parameters ignores a value that the route declares as a query parameter', () => {
     const texts = { id: 'a', other: 'b' };
     assert.deepEqual(pathParser([path('id', '', TEXT), query('other', '', TEXT)])(texts), { id: 'a' });
   });

@@ -18,11 +18,19 @@ describe('POST /api/v1/allocations', () => {
       { ip: 'fd00:1:0:5::', count: '18446744073709551616', prefix_length: 64 },
     ],
     ['a prefix with a matching length', { prefix: 'fd00:1:0:5::/120', prefix_length: 120 }, { count: 256 }],
-    ['a range by its ends', { ip: 'fd00:1::8', end_ip: 'fd00:1::b' }, { end_ip: 'fd00:1::b', count: 4 }],
-    ['a range by its ends and its count', { ip: 'fd00:1::8', end_ip: 'fd00:1::b', count: 4 }, { count: 4 }],
-    ['an address with the length of the network', { count: 1, prefix_length: 48 }, { count: 1, prefix_length: 48 }],
+    ['a range given as ip and end_ip', { ip: 'fd00:1::8', end_ip: 'fd00:1::b' }, { end_ip: 'fd00:1::b', count: 4 }],
     [
-      'a lease by its expiry time',
+      'a range given as ip, end_ip, and a matching count',
+      { ip: 'fd00:1::8', end_ip: 'fd00:1::b', count: 4 },
+      { count: 4 },
+    ],
+    [
+      'count=1 and the prefix length of the network itself',
+      { count: 1, prefix_length: 48 },
+      { count: 1, prefix_length: 48 },
+    ],
+    [
+      'a lease that ends at a given expires_at',
       { expires_at: '2026-01-03T00:00:00+01:00' },
       { expires_at: '2026-01-02T23:00:00.000Z' },
     ],
@@ -46,10 +54,10 @@ describe('POST /api/v1/allocations', () => {
     ['a range that is too long', { ip: 'fd00:1::8', end_ip: 'fd00:1:0:1::' }, 'end_ip'],
     ['a range that contradicts its count', { ip: 'fd00:1::8', end_ip: 'fd00:1::b', count: 3 }, 'count'],
     ['a count that is too large', { count: 65_537 }, 'count'],
-    ['a too large count in a string', { count: '18446744073709551616' }, 'count'],
-    ['a count with the length of a prefix', { count: 1, prefix_length: 64 }, 'count'],
+    ['a count of 2^64, sent as a string', { count: '18446744073709551616' }, 'count'],
+    ['both count=1 and prefix_length=64', { count: 1, prefix_length: 64 }, 'count'],
     ['a lease that has expired', { expires_at: new Date(NOW).toISOString() }, 'expires_at'],
-    ['a lease with two expiries', { expires_at: '2030-01-01', ttl: 60 }, 'ttl'],
+    ['both ttl and expires_at for its lease', { expires_at: '2030-01-01', ttl: 60 }, 'ttl'],
   ];
   for (const [what, body, field] of refused) {
     it(`a request to allocate from an IPv6 network is refused with 400 if it has ${what}`, async () => {
@@ -60,7 +68,7 @@ describe('POST /api/v1/allocations', () => {
     });
   }
 
-  it("repeating an allocation with expires_at keeps the lease's original duration for later renewals", async () => {
+  it('renewing a lease uses its original ttl, even after a repeated allocation request has specified expires_at', async () => {
     const { give, post, pass } = await start();
     const { id } = await give({ network: 'six', vm_id: 'a', ttl: 60 });
     assert.equal((await post('/allocations', { network: 'six', vm_id: 'a', expires_at: '2030-01-01' })).status, 200);

@@ -41,7 +41,7 @@ describe('a template of networks', () => {
     assert.deepEqual([own.gateway, own.excluded, own.pools], [null, ['10.1.0.250-10.1.0.254'], undefined]);
   });
 
-  it('a network template is refused if it does not exist or does not fit', async () => {
+  it('adding a network from a template is refused if the template does not exist, or reserves too many addresses for the size of the network', async () => {
     const { post } = await start();
     const add = (more: object) => post('/networks', { cidr: '10.1.0.0/28', ...more });
     assertError(await add({ template: 'other' }), 400, 'invalid_request', 'template');
