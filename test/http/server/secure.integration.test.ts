@@ -117,7 +117,7 @@ describe('http.secure', () => {
     }
   });
 
-  it('the TLS port answers plain HTTP only with an error that names https', async (t) => {
+  it('a plain HTTP request to the TLS port gets 400 with the advice to use https://', async (t) => {
     const { url, pool } = await start(t);
     for (const bytes of [allocate('{"vm_id":"vm-1"}'), Buffer.from(call('GET', '/livez'))]) {
       const { status, headers, body } = await sendRaw(url, bytes);
@@ -156,7 +156,7 @@ describe('http.secure: new certificate files', () => {
     assert.notEqual(await certificateOf(port), before);
   });
 
-  it('unusable new certificate files leave the old ones in use, and are logged once', async (t) => {
+  it('if the TLS certificate file becomes invalid or is deleted, the server keeps the loaded certificate and logs each problem once', async (t) => {
     const { port, files, logged, until, next } = await start(t);
     const before = await certificateOf(port);
     writeFileSync(files.cert, 'nonsense');

@@ -23,13 +23,13 @@ const STALLED = `${LIST}?vm_id_prefix=vm`;
 const MANY = 50_000;
 
 describe('an idle connection', () => {
-  it('an idle connection is closed after the five seconds that the response announces', async (t) => {
+  it('the server closes an idle connection, and announces the five-second timeout in its Keep-Alive header', async (t) => {
     const { url } = await serve(t, (await createTestApp()).handler);
     const { status, headers } = await sendRaw(url, 'GET /livez HTTP/1.1\r\nHost: a\r\n\r\n'); // reads until it is closed
     assert.deepEqual([status, headers.get('keep-alive')], [200, 'timeout=5']);
   });
 
-  it('an idle connection stays open for a request that arrived while the server was paused', async (t) => {
+  it('the server answers a request that arrived while its event loop was blocked, instead of closing the connection as idle', async (t) => {
     const stalledMs = 1000;
     const server = await listen((_, response) => response.end('done'), '127.0.0.1', 0, { stalledMs });
     t.after(() => server.close());
