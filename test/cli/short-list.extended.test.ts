@@ -31,7 +31,7 @@ async function setUp(t: TestContext) {
 }
 
 describe('list and vm list in a terminal', () => {
-  it('in a terminal, list and vm list show name, address, host, state, and age, whatever the width', async (t) => {
+  it('"ippool list" and "vm list" show the columns Name, Address, Host, State, and Age in both normal and wide terminals', async (t) => {
     const { table, allocate } = await setUp(t);
     await allocate({ vm_id: UUID, hostname: 'web1', host: 'hv1', mac: 'auto', description: 'The shop' });
     await allocate({ vm_id: 'vm-2' });
@@ -54,7 +54,7 @@ describe('list and vm list in a terminal', () => {
     assert.deepEqual((await table('list --sort expires_at'))[0], ['Name', 'Address', 'State', 'Age', 'Expires']);
   });
 
-  it('in a terminal, list and vm list shorten long names to keep all five columns and whole addresses', async (t) => {
+  it('in a terminal, "ippool list" and "vm list" truncate long names instead of dropping a column or truncating an address', async (t) => {
     const { client, table, allocate } = await setUp(t);
     const long = { hostname: 'n'.repeat(63), host: 'h'.repeat(63) };
     await client.networks.update('default', { unique_mac: true });
@@ -73,7 +73,7 @@ describe('list and vm list in a terminal', () => {
     assert.deepEqual(second, ['', `${SIX}:def0`]);
   });
 
-  it('in a terminal, list and vm list truncate the host rather than a UUID, which people copy', async (t) => {
+  it('if a row is too wide for the terminal, "ippool list" and "vm list" truncate the hypervisor\'s name and show the VM\'s UUID in full', async (t) => {
     const { table, allocate } = await setUp(t);
     await allocate({ vm_id: UUID, host: 'hypervisor-12.example.com' });
     for (const command of COMMANDS) {
@@ -89,7 +89,7 @@ describe('list and vm list in a terminal', () => {
     assert.deepEqual((await table('list'))[1], ['Load balancer', '10.50.0.2', 'allocated', 'AGE']);
   });
 
-  it('in a terminal, list and vm list show a VM that reconcile did not find as "missing"', async (t) => {
+  it('in a terminal, "ippool list" and "vm list" show the state "missing" for a VM that was absent from a report of the running VMs', async (t) => {
     const { client, table, allocate } = await setUp(t);
     await allocate({ vm_id: 'gone' });
     await client.reconcile({ live: [], dry_run: true, force: true });
@@ -97,7 +97,7 @@ describe('list and vm list in a terminal', () => {
       assert.deepEqual((await table(command))[1], ['gone', '10.50.0.2', 'missing', 'AGE']);
   });
 
-  it('list and vm list never truncate an address, even in a late row or a narrow terminal', async (t) => {
+  it('"ippool list" and "vm list" show a long IPv6 address in full, even in a narrow terminal or after 1,000 rows of short addresses', async (t) => {
     const { client, output, table, allocate } = await setUp(t);
     const requests = Array.from({ length: 1001 }, (_, at) => ({ network: 'default', vm_id: `${UUID}-${at}` }));
     await client.allocations.bulk({ requests });
@@ -111,7 +111,7 @@ describe('list and vm list in a terminal', () => {
     }
   });
 
-  it('in a terminal, list and vm list show the VRF of an ambiguous address, and states such as released and migrating', async (t) => {
+  it('in a terminal, "ippool list" and "vm list" add a VRF column if an address exists in two VRFs, and show each allocation\'s state', async (t) => {
     const { client, table, allocate } = await setUp(t);
     const { id: network } = await client.networks.add({ cidr: '10.50.0.0/24', vrf: 'lab' });
     await allocate({ vm_id: 'a', ip: '10.50.0.7' });

@@ -13,7 +13,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 const start = (path: string) => startServer({ args: ['--memory', '--network', '10.20.0.0/24', '--socket', path] });
 
 describe('ippool --server unix:PATH', () => {
-  it("every kind of command and the client's streams work over a Unix socket", async (t) => {
+  it("CLI commands and the API client's streaming requests work over a Unix socket", async (t) => {
     const server = await start(join(folder, 'a'));
     t.after(() => server.kill('SIGKILL'));
     const rows: readonly (readonly [args: string, prints: RegExp])[] = [
@@ -49,7 +49,7 @@ describe('ippool --server unix:PATH', () => {
 });
 
 describe('two processes on the socket of one that was killed', () => {
-  it('of two servers started on a stale socket, one serves and the other explains and exits with 69', async (t) => {
+  it('if two servers start at once on a stale Unix socket, only one listens, and the loser prints an error and exits with 69', async (t) => {
     const path = join(folder, 'race');
     await (await start(path)).kill('SIGKILL');
     const starts = await Promise.allSettled([start(path), start(path)]);

@@ -29,7 +29,7 @@ describe('the ippool binary', () => {
     assert.deepEqual(await once(child, 'exit'), [0, null]);
   });
 
-  it('the ippool binary loads no other command to print its version', async () => {
+  it('"ippool --version" loads the source module of only the version command', async () => {
     for (const flag of ['--version', '-v']) {
       const { sources } = await loadedBy(async (env) => {
         assert.match((await runCli([flag], { env })).stdout, /^ippool, \d/);

@@ -13,7 +13,7 @@ function watch(t: TestContext, resources: string[] = []) {
 }
 
 describe('stopProcess', () => {
-  it('a hanging shutdown kills the process, but only after the longest regular shutdown time', (t) => {
+  it("if the server's shutdown hangs, the process kills itself with SIGKILL after 10 to 15 seconds", (t) => {
     const { endings, printError } = watch(t);
     void stopProcess(() => new Promise(() => undefined), printError);
     t.mock.timers.tick(10_000);
@@ -29,7 +29,7 @@ describe('stopProcess', () => {
     assert.deepEqual([endings, printError.mock.callCount()], [['exit'], 0]);
   });
 
-  it('shutdown does not call exit while a file operation hangs, because exit would wait for it', async (t) => {
+  it('if a file operation hangs at shutdown, the server kills itself instead of calling process.exit(), which would block', async (t) => {
     const { endings, printError } = watch(t, ['FSReqPromise']);
     await stopProcess(() => Promise.resolve(), printError);
     t.mock.timers.tick(15_000);

@@ -47,12 +47,12 @@ describe('--subnet-length', () => {
     assert.match(stderr, /--subnet-length.* from 24 to 31/);
   });
 
-  it("with --subnet-length, vm config gives the guest its own subnet's gateway", async (t) => {
+  it('in a network with a subnet for each VM, "vm config" prints the gateway of the VM\'s own subnet', async (t) => {
     const { run } = await startWithVms(t);
     assert.match(await run('vm config a --format kernel-ip'), /10\.200\.0\.1::10\.200\.0\.0:255\.255\.255\.254:/);
   });
 
-  it('--subnet-length survives a backup and a restore', async (t) => {
+  it('a network with a subnet for each VM (--subnet-length) still allocates subnets after a backup and a restore', async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-subnets-'));
     const [file, data] = [join(dir, 'backup.gz'), join(dir, 'restored')];
     await (await startWithVms(t)).run(`backup ${file}`);
@@ -67,7 +67,7 @@ describe('--subnet-length', () => {
     ['JSON', ['--format json --out all.json']],
     ['CSV', ['--networks --out networks.csv', '--out addresses.csv']],
   ] as const) {
-    it(`--subnet-length survives an export as ${name} and an import`, async (t) => {
+    it(`each VM's own subnet (--subnet-length) is preserved when the data is exported as ${name} and imported into another server`, async (t) => {
       const dir = folder(t);
       const [from, to] = [await startWithVms(t, dir), await start(t, dir)];
       for (const flags of files) {

@@ -31,7 +31,7 @@ describe('fit', () => {
     assert.deepEqual(widths(13), [[0, 8]]);
   });
 
-  it('a narrow table keeps a second column, even if little of its text is left', () => {
+  it('in a narrow terminal, a CLI table truncates its second column to as few as 12 characters in order to keep two columns', () => {
     const owners = [{ rank: 1 }, { rank: 2, shrinksTo: 36 }, { rank: 3 }];
     const cells = [['', '', ''], ['2001:db8::1', '7d3f9b1e-8f5c-4a58-9b6e-0d1c2b3a4f51', 'x']]; // prettier-ignore
     const found = (available: number) => fit(owners, cells, available).map(({ width }) => width);
@@ -45,7 +45,7 @@ describe('fit', () => {
     assert.deepEqual(found, [7, 6, 1]);
   });
 
-  it('a narrow table shares the remaining width among its shortened columns', () => {
+  it('a CLI table that must truncate two long columns divides the available width equally between them', () => {
     const shrinking = [{ rank: 1, shrinksTo: 3 }, { rank: 2, shrinksTo: 3 }]; // prettier-ignore
     const cells = [['', ''], ['x'.repeat(40), 'y'.repeat(30)]]; // prettier-ignore
     assert.deepEqual(fit(shrinking, cells, 22).map(({ width }) => width), [10, 10]); // prettier-ignore
@@ -55,7 +55,7 @@ describe('fit', () => {
     assert.deepEqual(widths(Infinity).at(-1), [2, 18]);
   });
 
-  it('a narrow table drops the last of several equally important columns, but never all of them', () => {
+  it('a CLI table that is too wide drops equally important columns one at a time, and always leaves at least one column', () => {
     const equal = [{ rank: 1 }, { rank: 1 }, { rank: 1 }];
     const found = fit(equal, [['', '', ''], ['123456', '123456', '123456']], 14); // prettier-ignore
     assert.deepEqual([found.length, fit(equal, rows, 5).length], [2, 1]);

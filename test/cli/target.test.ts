@@ -51,7 +51,7 @@ describe('targetOf', () => {
 });
 
 describe('loadConfig', () => {
-  it("go-ipam's environment variables apply where ippool's are not set", () => {
+  it("the server falls back to go-ipam's environment variables, such as IPAM_PORT, if the matching IPPOOL_ variables are not set", () => {
     const env = { IPAM_DB_PATH: 'd', IPAM_HOST: '127.0.0.2', IPAM_PORT: '1' };
     const { data, host, port, withoutEffect } = loadConfig({}, undefined, env);
     assert.deepEqual([data, host, port, withoutEffect], ['d', '127.0.0.2', 1, []]);

@@ -22,7 +22,7 @@ describe('ippool address', () => {
 });
 
 describe('ippool backup and restore', () => {
-  it('backup and restore print short checksums and mention sticky addresses in a terminal, but not in a pipe', async () => {
+  it('"ippool backup" and "restore" abbreviate checksums and mention sticky addresses only if their output goes to a terminal', async () => {
     await output('allocate', '-n', 'default', '--vm', 'gone');
     await output('vm', 'delete', 'gone');
     const file = join(dir, 'words.gz');
@@ -43,7 +43,7 @@ describe('ippool backup and restore', () => {
     }
   });
 
-  it('backup and restore take the data folder as --data, like serve', async () => {
+  it('"ippool backup" and "restore" accept --data as the flag for the data folder, as "ippool serve" does', async () => {
     await output('allocate', '-n', 'default', '--vm', 'kept');
     const [file, folder] = [join(dir, 'data.gz'), join(dir, 'restored')];
     await output('backup', file);

@@ -48,7 +48,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     assert.match(await stats(80, { NO_COLOR: '1' }), /^Network [^\u001B]* 0\.0%[^\u001B]*$/);
   });
 
-  it('in a terminal, import offers to add a missing network', async (t) => {
+  it('in a terminal, "ippool import" offers to create a network for an imported address that belongs to no existing network', async (t) => {
     const folder = mkdtempSync(`${tmpdir()}/ippool-terminal-`);
     t.after(() => rmSync(folder, { recursive: true }));
     writeFileSync(`${folder}/vms.csv`, 'VM,IP\nweb,10.72.0.5');
@@ -81,14 +81,14 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
         assert.equal(await piped(`list --vm id-${at} -o name`), '');
       });
 
-    it("releasing a floating address by its host name leaves the VM's other address allocated", async () => {
+    it('"ippool release" with the host name of a floating address releases only that address, and not the VM\'s fixed address', async () => {
       await piped('allocate --vm lb1 -n acme --ip 10.73.0.70');
       await piped('allocate --vm lb1 -n acme --ip 10.73.0.71 --nic vip --floating --hostname www');
       assert.match(await typed('release www', 'y'), /VM: +lb1\s.*Addresses: +10\.73\.0\.71\s.*exit 0/s);
       assert.match(await piped('release --vm lb1'), /^IP 10\.73\.0\.70 released successfully\.\n$/);
     });
 
-    it('"vm delete" and "release" do not prompt if given a current or deleted VM\'s ID, an ambiguous host name, or --ignore-not-found', async () => {
+    it('"vm delete" and "release" ask for no confirmation if given a VM ID, a host name that two VMs share, or --ignore-not-found', async () => {
       for (const [id, name] of Object.entries({ a: 'mail', b: 'twin', c: 'twin', d: 'old', old: 'other' }))
         await piped(`vm set ${id} -n acme --hostname ${name}`);
       const exits = {
@@ -119,7 +119,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     assert.match(await serve({ NO_COLOR: '1' }), /^[^\u001B]*INFO: ready on http[^\u001B]*$/);
   });
 
-  it("a server started in a terminal prints the console's URL and a first command", async () => {
+  it("a server started in a terminal prints the web console's URL and an example command to try", async () => {
     const line = `${ippool} serve --memory --port 0 & read -r enter; kill $!; wait $!`;
     const text = await terminal(line, {}, /Try: /);
     assert.match(text, /^Console: (http:\S+)\r\nTry: +ippool allocate --vm vm-1 --server \1\r$/m);
@@ -135,7 +135,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     }
   });
 
-  it('in a narrow terminal, history drops the column of the queried VM or address to keep the From and Until columns', async () => {
+  it('"ippool history" keeps its From and Until columns in an 80-column terminal, even for a VM whose ID is a long UUID', async () => {
     const vm = '7d3f9b1e-8f5c-4a58-9b6e-0d1c2b3a4f51';
     const line = `stty cols 80 && ${ippool} allocate --vm ${vm} && ${ippool} release --vm ${vm} && ${ippool} history`;
     const env = { NO_COLOR: '1', IPPOOL_SERVER: server.url };

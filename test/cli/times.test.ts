@@ -7,7 +7,7 @@ const { json, output, run } = served();
 const HOUR = 3_600_000;
 
 describe('ippool audit', () => {
-  it('ippool audit filters by --user, and warns that --actor is not a filter', async () => {
+  it('"ippool audit --user" lists one user\'s entries, whereas --actor filters nothing and prints a hint to use --user', async () => {
     for (const name of ['bert', 'carl']) await output('allocate', '--vm', name, '--actor', name);
     const usersOf = (entries: AuditEntry[]) => entries.map(({ user }) => user);
     assert.deepEqual(usersOf(await json('audit', '--user', 'bert')), ['bert']);
@@ -16,7 +16,7 @@ describe('ippool audit', () => {
     assert.match(stderr, /--user bert/);
   });
 
-  it('ippool audit reads a duration in a time filter as that long ago', async () => {
+  it('"ippool audit" interprets a duration such as 12h in --since or --until as 12 hours ago', async () => {
     await output('allocate', '--vm', 'recent', '--actor', 'dora');
     const count = async (...flags: string[]) => (await json<AuditEntry[]>('audit', '--user', 'dora', ...flags)).length;
     assert.equal(await count('--since', '12h'), 1);
@@ -26,7 +26,7 @@ describe('ippool audit', () => {
 });
 
 describe('ippool history --at', () => {
-  it('history --at reads a date as that whole day, and a duration as a single moment', async () => {
+  it('"ippool history --at" searches the whole day if given a date, but only the instant 12 hours ago if given 12h', async () => {
     const ip = '10.50.0.77';
     await output('allocate', '--vm', 'owner', '--ip', ip);
     const [tenure] = await json<Tenure[]>('history', ip);
@@ -52,7 +52,7 @@ describe('the flag --until', () => {
     assert.doesNotMatch(await output('network', 'list'), /10\.61\./);
   });
 
-  it('reservation add --until reads a duration as that long from now', async () => {
+  it('"reservation add --until 1d12h" creates a reservation that expires 36 hours from now', async () => {
     const before = Date.now();
     const { expires_at } = await json<Reservation>('reservation', 'add', '10.50.0.200', '--until', '1d12h');
     const start = Date.parse(String(expires_at)) - 36 * HOUR;

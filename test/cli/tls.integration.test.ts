@@ -40,7 +40,7 @@ describe('ippool --server https://…', () => {
     assertPrints(await runCli(['list'], { env: { IPPOOL_SERVER: server.url, IPPOOL_CACERT: files.ca } }), /vm-1/);
   });
 
-  it('the CLI refuses an untrusted certificate, and names the flag for the CA', async () => {
+  it('the CLI refuses an untrusted server certificate, and suggests --cacert', async () => {
     for (const more of [[], ['--cacert', others.ca]]) {
       const { code, stderr } = await runCli(['stats', '--server', server.url, ...more]);
       assert.equal(code, 3);

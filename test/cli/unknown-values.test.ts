@@ -34,10 +34,14 @@ describe('a misspelled value is no empty result', () => {
     });
   }
 
-  it('watch only warns of an unknown --tenant, which may be added later', { timeout: 60_000 }, async () => {
-    const { stderr } = await run('watch --tenant amce --network missing'); // the service ends the command
-    assert.match(stderr, /Tenant amce does not exist.*network_not_found/s);
-  });
+  it(
+    '"ippool watch" treats a --tenant that does not exist yet as a warning, not as an error',
+    { timeout: 60_000 },
+    async () => {
+      const { stderr } = await run('watch --tenant amce --network missing'); // the service ends the command
+      assert.match(stderr, /Tenant amce does not exist.*network_not_found/s);
+    },
+  );
 
   for (const line of ['rule set r --severity info', 'policy set p --approvals two']) {
     it(`"ippool ${line}" stores an unknown --provider with a warning, because the provider may be added later`, async () => {

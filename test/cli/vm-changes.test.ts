@@ -24,7 +24,7 @@ describe('ippool vm set --replace', () => {
     assert.match(await output('vm set vm-1 --nic eth0 --ip 10.50.0.52 --replace'), /Replaced: +10\.50\.0\.51,/);
   });
 
-  it('vm set --replace creates no VM, and refuses flags that would have no effect', async () => {
+  it('"vm set --replace", which changes a VM\'s address, refuses an unknown VM and an incomplete set of flags', async () => {
     await output('vm set vm-2 -n default --hostname blog');
     for (const nics of ['', ' -n default'])
       assert.match(await refusal(`vm set blgo --ip 10.50.0.60 --replace${nics}`), /blgo not found/);
@@ -56,7 +56,7 @@ describe('ippool vm move', () => {
 });
 
 describe('ippool vm restore', () => {
-  it('"vm restore" accepts a deleted VM\'s host name only if the name is unambiguous, and prefers a VM with that ID', async () => {
+  it('"vm restore NAME" finds a deleted VM by its ID or else by its host name, and fails if several VMs have that host name', async () => {
     await output('vm set vm-5 -n default --hostname wiki');
     await output('vm delete vm-5');
     assert.match(await output('vm restore wiki'), /^VM vm-5 restored:/);

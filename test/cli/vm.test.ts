@@ -38,7 +38,7 @@ describe('ippool vm', () => {
     await output('vm', 'delete', 'web', '--ignore-not-found');
   });
 
-  it('vm set takes several NICs, and a dry run only shows the result', async () => {
+  it('"vm set --dry-run" with two --nic flags shows the addresses of both NICs without creating the VM', async () => {
     const nics = [
       '--nic',
       'a,network=default,network=six,ip=10.50.0.9,ip=fd00:5::9',
@@ -61,7 +61,7 @@ describe('ippool vm', () => {
     assert.match((await run('vm', 'config', 'odd', '--format', 'kernel-ip')).stderr, /no IPv6/);
   });
 
-  it("ippool vm writes a cloud-init seed, and keeps the user's user-data", async () => {
+  it('"vm config --seed" writes cloud-init\'s seed files, and keeps an existing user-data file unchanged', async () => {
     const read = (name: string) => readFileSync(join(dir, 'seed', name), 'utf8');
     await output('vm', 'set', 'new', '-n', 'default', '--mac', 'auto', '--hostname', 'no');
     await output('vm', 'config', 'new', '--seed', 'seed');

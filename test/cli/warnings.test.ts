@@ -32,7 +32,7 @@ describe('a warning of the service', () => {
     assert.equal(stderr, 'Warning: Response is Stale\nWarning: A "quoted" name, ignored\n');
   });
 
-  it('with --json, a warning is JSON and leaves stdout unchanged', async (t) => {
+  it('with --json, the CLI prints a warning as JSON on stderr, and only the result on stdout', async (t) => {
     const cli = await start(t, STALE);
     const { code, stdout, stderr } = await cli('reservation', 'list', '--json');
     assert.deepEqual([code, stdout, stderr], [0, '[]\n', '{"warning":"Response is Stale"}\n']);
@@ -52,7 +52,7 @@ describe('a warning of the service', () => {
     assert.deepEqual([code, stderr.match(/^Warning.*/gm)], [75, ['Warning: Other']]);
   });
 
-  it("the service's warnings are also printed with --db", async (t) => {
+  it('the CLI prints warnings even when it works directly on a data folder (--db) instead of calling a server', async (t) => {
     const db = await mkdtemp(join(tmpdir(), 'ippool-warnings-'));
     t.after(() => rm(db, { recursive: true }));
     const { code, stderr } = await ippool(['network', 'add', '169.254.0.0/16', '--db', db]);

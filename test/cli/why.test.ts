@@ -48,7 +48,7 @@ describe('the names of a VM', () => {
     assert.match(await run('why', 'shop.vm.test'), /several VMs \(vm1, vm2\)/);
   });
 
-  it("vm set changes a VM's names and keeps every address", async (t) => {
+  it('"vm set --hostname" changes or clears a VM\'s host name, and keeps all of the VM\'s addresses', async (t) => {
     const { admin, piped } = await start(t);
     const nics = [1, 2].map((n) => ({ name: `eth${n}`, ...nicOf(n) }));
     await admin.vms.set(UUID, { hostname: 'web2', aliases: ['www'], nics });
@@ -71,7 +71,7 @@ describe('the names of a VM', () => {
     assert.equal((await admin.vms.get(UUID)).hostname, null);
   });
 
-  it('vm set cannot change the names that a hypervisor has given a VM, except for aliases', async (t) => {
+  it('"vm set" does not change a host name that comes from libvirt, and suggests renaming the libvirt domain or adding a DNS alias', async (t) => {
     const { admin, hv1, piped, follow } = await start(t);
     await hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web2', nics: [nicOf(1)] });
     await admin.vms.update(UUID, { hostname: 'web2', aliases: ['www'] });
@@ -100,7 +100,7 @@ describe('the names of a VM', () => {
     assert.equal((await boot()).vm.hostname, 'shop2');
   });
 
-  it('vm set, vm move, and vm delete leave a VM and its addresses unchanged if given its host name instead of its ID', async (t) => {
+  it('a VM keeps its addresses if a user mistakes its host name for its ID in "vm set --network", "vm move", or "vm delete"', async (t) => {
     const { admin, hv1, piped, follow } = await start(t);
     await hv1.declare(1, { hostname: 'web2', nics: [nicOf(1), nicOf(2)] });
     const before = await admin.vms.get('vm1');
@@ -113,7 +113,7 @@ describe('the names of a VM', () => {
     assert.match(stderr, /^Warning: This is VM vm1, .* ID web2 was deleted\n$/);
   });
 
-  it('ippool why advises vm restore for an unknown name only if such a VM once existed', async (t) => {
+  it('"ippool why NAME" suggests "vm restore" for a deleted VM, but not for a name that no VM ever had', async (t) => {
     const { admin, hv1, piped } = await start(t);
     await hv1.declare(1, { hostname: 'shop' });
     for (const name of ['nobody', 'shop.other.test', 'No body']) {
@@ -153,7 +153,7 @@ describe('a second address', () => {
 });
 
 describe("a guest at its neighbor's address", () => {
-  it("why and status name the VM that uses another VM's address, and its host, except to a token with limited access", async (t) => {
+  it('if a guest uses another VM\'s address, "ippool why" and "ippool status" name both VMs, but a limited token cannot see who else is involved', async (t) => {
     const { app, admin, hv1, register, clientWith, run, piped } = await start(t);
     await hv1.declare(1);
     await (await register(2)).declare(2);
@@ -220,7 +220,7 @@ describe('the words for people', () => {
     assert.equal(await names.apply(`ippool vm move ${UUID}`), `ippool vm move ${UUID}`);
   });
 
-  it('ippool why shows a refused start as a past event once the VM has started successfully', async (t) => {
+  it('"ippool why" stops reporting a VM\'s refused start as a current problem once the VM has started successfully', async (t) => {
     const { app, hv1, piped } = await start(t);
     await hv1.declare(1);
     app.pass(1000);
@@ -241,7 +241,7 @@ describe('the words for people', () => {
 });
 
 describe('a terminal of 80 columns', () => {
-  it("in 80 columns, ippool why shows a problem's effect and whole text, and a command that can be copied", async (t) => {
+  it('in an 80-column terminal, "ippool why" explains how a problem affects the guest, and prints the suggested command on one line', async (t) => {
     const { admin, narrow, piped } = await start(t);
     await admin.vms.set('reports', { host: 'hvv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     const text = await narrow('why', 'reports');
@@ -255,7 +255,7 @@ describe('a terminal of 80 columns', () => {
     assert.match((await piped('host', 'list')).stdout, /Held/);
   });
 
-  it('list --sort seen puts an address that was never seen before the others', async (t) => {
+  it('"ippool list --sort seen" puts addresses that were never seen in use at the top', async (t) => {
     const { hv1, narrow, piped } = await start(t);
     await hv1.declare(1);
     await hv1.declare(2);

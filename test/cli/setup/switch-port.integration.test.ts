@@ -38,13 +38,13 @@ describe('setup with an interface of Open vSwitch', () => {
     rmSync(dir, { recursive: true });
   });
 
-  it('setup accepts Open vSwitch bridges, and on Proxmox a tagged port with any name', async () => {
+  it('"ippool setup" on Proxmox accepts an Open vSwitch bridge or VLAN port, and reads the VLAN from the port\'s tag, not from its name', async () => {
     for (const name of ['vmbr0', 'fake50']) assert.equal(await onProxmox(name), undefined);
     for (const [name, tag] of Object.entries({ vlan20: 20, vmbr0v30: 30, vmbr0v40: 41 }))
       assert.deepEqual(await onProxmox(name), { bridge: 'vmbr0', tag });
   });
 
-  it('setup refuses an Open vSwitch port that it cannot serve guests on, and says what to configure instead', async () => {
+  it('"ippool setup" refuses an unsupported Open vSwitch port, such as an untagged one on Proxmox, and says what to configure instead', async () => {
     await assert.rejects(onProxmox('mgmt'), /Give vmbr0 an address/);
     await assert.rejects(refuseSwitchPort(programs, links, 'vmbr0v30'), /ovs-vsctl add-br NAME vmbr0 30/);
   });
