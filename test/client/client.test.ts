@@ -76,7 +76,7 @@ describe('client.allocations', () => {
     assert.deepEqual(seen, ['vm-0', 'vm-1', 'vm-2', 'vm-3', 'vm-4', 'vm-5', 'vm-6']);
   });
 
-  it('the client allocates, and then updates, renews, and releases by ID', async () => {
+  it('the API client creates an allocation, and then updates, renews, and releases it by its ID', async () => {
     const given = await client.allocations.create({ network: 'default', hostname: 'a', ttl: 60 });
     assert.equal((await client.allocations.update(given.id, { hostname: 'b' })).hostname, 'b');
     const renewed = await client.allocations.renew(given.id, { ttl: 3600 });
@@ -108,7 +108,7 @@ describe('client: records', () => {
     assert.deepEqual([tenure?.ip, tenure?.allocated_by], [ip, 'operator']);
   });
 
-  it('the API client runs reconcile as a dry run by default, and imports allocations with or without a dry run', async () => {
+  it("the API client's reconcile() is a dry run by default, whereas import() is a dry run only on request", async () => {
     const report = await client.reconcile({ live: ['vm-audited'], scope: { vm_id_prefix: 'vm-aud' } });
     assert.deepEqual([report.dry_run, report.checked, report.released], [true, 1, 0]);
     const rows = { allocations: [{ ip: '10.20.0.99', vm_id: 'vm-imported' }] };
@@ -118,7 +118,7 @@ describe('client: records', () => {
     assert.equal((await client.ip.get('vm-imported')).ip, '10.20.0.99');
   });
 
-  it('the API client sends only fields that the service knows, so the health check lists no ignored field names', async () => {
+  it('the API client sends no field that the server ignores as unknown', async () => {
     const { status, ignored_names } = await client.health();
     assert.deepEqual([status, ignored_names], ['healthy', undefined], 'every name that was sent is known');
   });
@@ -185,7 +185,7 @@ describe('client: streams', () => {
     return { state, stream: new Client({ server: 'http://localhost', fetch, timeout: 50 }).allocations.stream() };
   };
 
-  it('a client stream yields the same entries as the paged list', async () => {
+  it('the API client returns the same allocations and audit entries whether it streams them or fetches them page by page', async () => {
     const { id } = await client.networks.add({ cidr: '10.23.0.0/22' });
     const requests = Array.from({ length: sized(300, 1000) }, (_, i) => ({
       network: id,
@@ -203,7 +203,7 @@ describe('client: streams', () => {
     assert.deepEqual(await rowsOf(client.streamAudit({ limit: 3 })), audit.slice(0, 3));
   });
 
-  it('a client stream joins lines that are split between chunks', async () => {
+  it('the API client reassembles JSON lines that are split between the chunks of a streamed response', async () => {
     const text = Buffer.from('{"vm_id":"tüte"}\n{"vm_id":"b"}\n{"vm_id":"c"}\n').toString('latin1');
     for (let size = 1; size <= text.length; size++) {
       const pieces = text.match(new RegExp(`[^]{1,${size}}`, 'g')) ?? [];
@@ -217,7 +217,7 @@ describe('client: streams', () => {
     assert.deepEqual(await rowsOf(answering([]).stream), []);
   });
 
-  it('a client stream throws Unreachable if the response is interrupted, is not a stream, or stalls', async () => {
+  it('the API client throws Unreachable if a streamed response is interrupted, is malformed, or stalls', async () => {
     const wrong: [name: string, pieces: (string | Error)[], type?: string][] = [
       ['an error', ['{"vm_id":"a"}\n', new TypeError('terminated')]],
       ['half a line', ['{"vm_id":"a"}\n{"vm_', 'id":"b"}']],
@@ -242,7 +242,7 @@ describe('client: streams', () => {
     assert.deepEqual([error.status, error.code], [404, 'network_not_found']);
   });
 
-  it('a client stream waits for a slow reader, and disconnects if the reader stops', async (t) => {
+  it('the API client does not time out while its caller reads a stream slowly, and cancels the stream when the caller stops reading', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { state, stream } = answering(['{"vm_id":"a"}\n', '{"vm_id":"b"}\n', '{"vm_id":"c"}\n']);
     const seen: (string | null)[] = [];

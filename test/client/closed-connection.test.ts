@@ -24,7 +24,7 @@ async function start(t: TestContext) {
 }
 
 describe('client: a connection that the server closes at the moment of a request', () => {
-  it('the client retries a read if the server closes the connection at that moment', async (t) => {
+  it('the API client retries a GET request if the server closes a reused connection just as the request arrives', async (t) => {
     const { client, refused } = await start(t);
     for (let i = 0; i < 3; i++) assert.deepEqual(await client.networks.list(), []);
     assert.deepEqual([...new Set(refused)], ['GET']);
@@ -36,7 +36,7 @@ describe('client: a connection that the server closes at the moment of a request
     assert.deepEqual(await client.networks.list(), []);
   });
 
-  it('the client does not retry a change on a closed connection, and throws Unreachable', async (t) => {
+  it('the API client throws Unreachable instead of retrying a POST request if the server closes the connection without a response', async (t) => {
     const { client, refused } = await start(t);
     await assert.rejects(client.ip.allocate({ vm_id: 'vm-1' }), Unreachable);
     assert.deepEqual(refused, ['POST']);

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 
 describe('an ID that a URL takes for a folder', () => {
-  it('the client refuses "." and ".." as IDs, because the request would reach another object', async () => {
+  it('the API client refuses "." and ".." as IDs, because they would change the path of the request\'s URL', async () => {
     const sent: string[] = [];
     const client = new Client({
       server: 'http://ippool.test',

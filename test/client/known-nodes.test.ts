@@ -27,11 +27,11 @@ describe('the nodes that a client knows', () => {
     assert.deepEqual(after(THREE, B, { b: [B], c: [C] }), [B, C]);
   });
 
-  it('a client keeps a node in its list if the service omits the node but cannot tell whether it was removed', () => {
+  it('a client keeps a known cluster node in its list if the server sends an incomplete member list without that node', () => {
     assert.deepEqual(after(THREE, B, { b: [B] }, false), [A, B, C]);
   });
 
-  it("a client forgets the other nodes if a single server now answers at one node's URL", () => {
+  it("a client forgets the rest of a cluster's nodes if the node that it contacts has become a standalone server", () => {
     assert.deepEqual(after(THREE, B, { '': [B] }), [B]);
   });
 
@@ -40,7 +40,7 @@ describe('the nodes that a client knows', () => {
     assert.deepEqual(after(given(PROXY, A), A, { a: [A], b: [B] }), [PROXY, A, B]);
   });
 
-  it('when a client refreshes its list of cluster nodes, it keeps the URL that it already uses for a node, even a loopback URL', () => {
+  it('when a client refreshes its list of cluster nodes, it keeps using its current URL for a node that has several URLs', () => {
     assert.deepEqual(after(THREE, A, { a: [A], b: [PROXY, B], c: ['https://new:8080'] }), [A, B, 'https://new:8080']);
     assert.deepEqual(after([{ name: 'a', urls: [LOCAL, A] }, THREE[1]], B, { b: [B], a: [A] }), [LOCAL, B]);
   });
@@ -59,7 +59,7 @@ describe('the file with the nodes', () => {
     assert.deepEqual([readNodes(path, [A]), readNodes(path, [PROXY])], [THREE, given(PROXY)]);
   });
 
-  it('version 1 of the saved node list is still read', () => {
+  it('a client can read a saved list of cluster nodes in version 1 of the file format', () => {
     assert.deepEqual(readNodes(fileURLToPath(new URL('fixture-v1/nodes.json', import.meta.url)), [PROXY, A]), [
       { urls: [PROXY] },
       { name: 'a', urls: [LOCAL, A] },
@@ -67,14 +67,14 @@ describe('the file with the nodes', () => {
     ]);
   });
 
-  it('the saved node list is removed when only the configured URL is left', (t) => {
+  it('a client deletes its saved list of cluster nodes once the list contains only the URL that the user configured', (t) => {
     const path = pathFor(t);
     saveNodes(path, [A], THREE);
     saveNodes(path, [A], THREE.slice(0, 1));
     assert.equal(existsSync(path), false);
   });
 
-  it('the saved node list is ignored if it is damaged, or from a newer release', (t) => {
+  it('a client ignores its saved list of cluster nodes if the file is damaged or was written by a newer release', (t) => {
     const path = pathFor(t);
     const changes = [{ version: 2 }, { nodes: [] }, { nodes: [null] }, { nodes: [{ urls: [1] }] }, { nodes: 'a' }];
     const texts = changes.map((change) => JSON.stringify({ version: 1, given: [A], nodes: THREE, ...change }));

@@ -33,7 +33,7 @@ describe('a command with several nodes', () => {
     });
 
   for (const failure of ['not ready', 'down'] as const) {
-    it(`a command retries a read on another node when its node is ${failure}`, async () => {
+    it(`a CLI command retries a read on a second cluster node if the first node is ${failure}`, async () => {
       const { states, sent, send } = clusterOf({ a: 'ready', b: 'ready' });
       await send('GET');
       states.a = failure;
@@ -41,7 +41,7 @@ describe('a command with several nodes', () => {
       assert.deepEqual(sent, ['GET a', 'GET a', 'GET b', 'POST b']);
     });
 
-    it(`once a command has sent a change, it does not switch to another node, even if its node is ${failure}`, async () => {
+    it(`a CLI command does not fail over after it has sent a write to a cluster node, even if that node is ${failure}`, async () => {
       const { states, sent, send } = clusterOf({ a: 'ready', b: 'ready' });
       await send('GET');
       states.a = failure;
@@ -57,7 +57,7 @@ describe('a command with several nodes', () => {
     assert.equal(await send('GET'), 200);
   });
 
-  it('a command waits only briefly for an unresponsive node after another node has reported a lost quorum', async (t) => {
+  it('when choosing a cluster node, the CLI waits only briefly for an unresponsive node if another node reports that quorum is lost', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { sent, probed, send } = clusterOf({ a: 'alone, not ready', b: 'silent' });
     void send('GET');

@@ -60,7 +60,7 @@ describe('the compiler', () => {
       .getSemanticDiagnostics(program.getSourceFile(pathOf(file)))
       .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'));
 
-  it('an unmodified module of the API client compiles without type errors', () =>
+  it('the type-checking test of the API client reports no errors for a module into which it has injected no mistake', () =>
     assert.deepEqual(errorsIn('providers.ts'), []));
 
   for (const [mistake, file] of MISTAKES)
