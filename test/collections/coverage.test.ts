@@ -11,7 +11,7 @@ const span = fc
 const steps = fc.array(fc.record({ span, undo: fc.boolean(), which: fc.nat(50) }), { maxLength: 60, size: 'max' });
 
 describe('collections.Coverage', () => {
-  it('after random changes, the range set Coverage reports which positions are covered, and the highest-ranked range at a position', () => {
+  it('Coverage, a set of overlapping ranges, reports the same covered positions as a plain list after random additions and deletions', () => {
     fc.assert(
       fc.property(steps, fc.nat(SPACE), (all, from) => {
         const coverage = new Coverage(({ offset, last }) => Number(last - offset));

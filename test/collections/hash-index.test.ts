@@ -55,7 +55,7 @@ describe('HashIndex', () => {
 });
 
 describe('HashIndex with many entries for one text', () => {
-  it('HashIndex keeps the values of a heavily repeated key in a separate collection, and still finds and deletes them', () => {
+  it('HashIndex finds and deletes values correctly when it holds 100 values under one key', () => {
     const index = new HashIndex((number, text) => (number === 1) === (text === 'one'), 1);
     const numbers = Array.from({ length: 100 }, (_, n) => n + 2);
     index.add('one', 1);

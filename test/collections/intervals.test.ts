@@ -74,7 +74,7 @@ for (const [name, make] of Object.entries(kinds)) {
         );
       });
 
-      it(`an iterator skips and repeats no interval if the interval table changes during iteration, with positions starting at ${String(low)}`, () => {
+      it(`iterating over an interval table whose positions start at ${String(low)} neither skips nor repeats an interval if the table changes meanwhile`, () => {
         fc.assert(
           fc.property(fill, fc.integer({ min: -9, max: SIZE }), fc.array(step), (order, start, steps) => {
             const [table, model] = filled(make(low), low, order);
@@ -99,7 +99,7 @@ for (const [name, make] of Object.entries(kinds)) {
       });
     }
 
-    it('an interval table holds no entry at positions far outside its bounds, and a search from far below finds the first entry', () => {
+    it('an interval table that holds one entry answers lookups correctly at positions far out of bounds, such as 2^112', () => {
       const table = make(0n);
       assert.equal(table.next(-(2n ** 112n)), undefined);
       table.delete({ offset: 3n, last: 3n });
@@ -116,7 +116,7 @@ for (const [name, make] of Object.entries(kinds)) {
 }
 
 describe('makeIntervals', () => {
-  it('makeIntervals keeps intervals in PagedIntervals for up to 2^24 positions, and in SortedIntervals for more', () => {
+  it('an interval table keeps its entries in pages if it spans up to 2^24 positions, and in a sorted list if it spans more', () => {
     const bounds = { offset: BigInt, last: BigInt };
     assert.ok(makeIntervals(0n, 2n ** 24n, bounds) instanceof PagedIntervals);
     assert.ok(makeIntervals(0n, 2n ** 24n + 1n, bounds) instanceof SortedIntervals);

@@ -38,7 +38,7 @@ describe('KeyedHash', () => {
     }
   });
 
-  it('KeyedHash distinguishes key lengths, and characters wider than one byte', () => {
+  it('KeyedHash gives different hashes to strings that differ only in trailing NUL characters or in non-ASCII characters', () => {
     const hash = new KeyedHash(7);
     const keys = ['', '\0', '\0\0', '\0\0\0', 'a', 'a\0', 'ab', 'ba', 'abc', 'ä', 'Ĥ', 'H', 'x'.repeat(300)];
     assert.equal(new Set(keys.map((key) => hash.of(key))).size, keys.length);

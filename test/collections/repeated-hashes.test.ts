@@ -50,7 +50,7 @@ describe('RepeatedHashes', () => {
     );
   });
 
-  it('the incremental search for duplicate hashes rescans its input only when a new hash has been added', () => {
+  it('a repeated search for duplicate hashes skips the lists that it has already scanned, unless a new hash has been added', () => {
     const hashes = new RepeatedHashes();
     const EACH = 250;
     const valuesOf = (index: number) => Array.from({ length: EACH }, (_, n) => 1000 + EACH * index + n);
@@ -61,7 +61,7 @@ describe('RepeatedHashes', () => {
     assert.deepEqual(passes, [0, 1]);
   });
 
-  it('the search for duplicate hashes includes the cost of handling duplicates in the work it reports, as with two addresses per VM', () => {
+  it('the search for duplicate hashes reports extra units of work when every hash occurs twice', () => {
     const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index >> 1)));
     const { work } = finish(new RepeatedHashes().find(lists));
     assert.ok(work >= 8 * 400, `${work} hashes`);

@@ -48,7 +48,7 @@ describe('Sorted', () => {
     );
   });
 
-  it('sorted intervals remove the part that overlaps a range, and keep the rest', () => {
+  it('SortedIntervals.take() removes and returns every interval that overlaps a given range, and keeps the rest', () => {
     const index = fc.integer({ min: -1, max: 9001 });
     fc.assert(
       fc.property(fc.array(fc.tuple(index, index), { maxLength: 12 }), (ranges) => {

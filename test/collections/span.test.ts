@@ -57,7 +57,7 @@ for (const base of BASES) {
       );
     });
 
-    it('clipSpans returns the offsets within a range, and spanAt finds the span around an offset', () => {
+    it('clipSpans trims a list of integer ranges to given bounds, and spanAt finds the range that contains a given integer', () => {
       const at = fc.nat(LENGTH + 4).map((n) => base + BigInt(n - 2));
       fc.assert(
         fc.property(spans(base), at, at, (list, first, last) => {
