@@ -15,23 +15,25 @@ const withFile = (version: number, ...fields: string[]) => ({ files: { 'login.js
 
 describe('a released format', () => {
   for (const [what, change] of Object.entries({
-    'no change': {},
-    'a field in a new format': { ...withRow(3, 4), ...withField('next') },
-    'a field in a new version of a file': withFile(3, 'server', 'token'),
+    'formats that are unchanged': {},
+    'a new field in a new format version': { ...withRow(3, 4), ...withField('next') },
+    'a new field in a file whose version is raised': withFile(3, 'server', 'token'),
   }))
     it(`the compatibility check of stored formats allows ${what}`, () =>
       assert.deepEqual(formatBreaks(RELEASED, { ...RELEASED, ...change }), []));
 
   for (const [what, change] of Object.entries({
-    'a new field': withField('second'),
-    'a new event': { events: { ...RELEASED.events, removed: { ip: 'first' } } },
-    'a new format with its journal version': { ...withRow(2, 4), ...withField('next') },
-    'a new format with its log version': { ...withRow(3, 3), ...withField('next') },
-    'other numbers': { rows: { ...RELEASED.rows, second: { journal: 2, log: 4 } } },
-    'a field that moves to another format': { events: { added: { ip: 'second', meta: { mtu: 'second' } } } },
-    'a new field in a file': withFile(2, 'server', 'token'),
-    'a file that loses a field': withFile(2),
-    'a lower version of a file': withFile(1, 'server'),
+    'adding a field to a released format': withField('second'),
+    'adding an event type to a released format': { events: { ...RELEASED.events, removed: { ip: 'first' } } },
+    'a new format that reuses a released journal version': { ...withRow(2, 4), ...withField('next') },
+    'a new format that reuses a released cluster log version': { ...withRow(3, 3), ...withField('next') },
+    'changing the version numbers of a released format': { rows: { ...RELEASED.rows, second: { journal: 2, log: 4 } } },
+    'changing the format version that introduced a field': {
+      events: { added: { ip: 'second', meta: { mtu: 'second' } } },
+    },
+    'adding a field to a file without raising its version': withFile(2, 'server', 'token'),
+    'removing a field from a file without raising its version': withFile(2),
+    'lowering the version of a file': withFile(1, 'server'),
   }))
     it(`the compatibility check of stored formats forbids ${what}`, () =>
       assert.equal(formatBreaks(RELEASED, { ...RELEASED, ...change }).length, 1));

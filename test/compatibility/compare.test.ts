@@ -49,7 +49,7 @@ describe('newTypes', () => {
     assert.deepEqual(between([{ a: 1, b: null }, { a: '2' }], [{ a: 1, b: 1, c: '' }, { a: null }]), []);
   });
 
-  it('the compatibility check of JSON types reports a request that no longer succeeds', () => {
+  it('the compatibility check of JSON types reports a response that was recorded for an earlier release and is now missing', () => {
     assert.deepEqual(newTypes({ report: {} }, {}), ['types > report is gone']);
   });
 });

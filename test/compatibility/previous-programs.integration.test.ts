@@ -71,7 +71,7 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
       await withServer(CURRENT, ['--memory'], ({ url }) => provision(new exported.Client({ server: url }), exported));
     });
 
-    it("a CSV import with the current CLI keeps an allocation's internal labels, even on a server of an earlier release", async () => {
+    it("importing a CSV file into a server of an earlier release keeps an existing allocation's system labels, such as ippool/nic", async () => {
       await withServer(previous(), ['--memory'], async ({ url }) => {
         const { allocations } = new Client({ server: url });
         const labels = { 'ippool/nic': '0' };
@@ -83,7 +83,7 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
       });
     });
 
-    it("the current setup command can record an address outside a network's allocation range on a server of an earlier release", async () => {
+    it('even with a server of an earlier release, "ippool setup" can register a guest\'s existing address outside the network\'s allocation range', async () => {
       await withServer(previous(), ['--memory'], async ({ url }) => {
         const client = new Client({ server: url });
         for (const [prefix, hasRanges] of [

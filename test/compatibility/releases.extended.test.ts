@@ -13,7 +13,7 @@ describe('programs written against an earlier release keep working', () => {
 
   it('at least one release is recorded for the compatibility tests', () => assert.notDeepEqual(releases(), []));
 
-  it('every CLI command that the compatibility tests record still runs', () =>
+  it('every CLI command whose output is compared between releases runs successfully in the current release', () =>
     assert.deepEqual(current.warnings.match(/^ippool .*/gm), null));
 
   for (const release of releases()) {

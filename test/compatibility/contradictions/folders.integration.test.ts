@@ -95,7 +95,7 @@ const DISTINCT = ALL.filter((fixture) => ALL.find(({ records }) => records === f
 
 for (const fixture of sized(DISTINCT, ALL)) {
   describe(`the folder that ${fixture.release} wrote for ${fixture.name}`, () => {
-    it('a server keeps the acknowledged allocations when it opens an old data folder with conflicting records, also after restarts', async (t) => {
+    it('the server keeps every acknowledged allocation when it opens a journal in which an earlier release wrote contradictory records', async (t) => {
       const { data } = copyOf(t, fixture);
       // Without timers, neither start continues a renumbering, which would add records.
       t.mock.timers.enable({ apis: ['setInterval'] });
@@ -109,7 +109,7 @@ for (const fixture of sized(DISTINCT, ALL)) {
       assert.doesNotMatch(await succeeds('journal', 'verify', data), /\[contradiction\]/);
     });
 
-    it('verify, repair, export, and backup all resolve the conflicting records of an old data folder in the same way', async (t) => {
+    it('"journal verify", "journal export", and "backup" agree on the allocations in a journal with contradictory records from an earlier release', async (t) => {
       const { root, data } = copyOf(t, fixture);
       const verified = await succeeds('journal', 'verify', data);
       assert.match(verified, /^note .*\[contradiction\]/m);
@@ -130,7 +130,7 @@ for (const fixture of sized(DISTINCT, ALL)) {
       assertKept(fixture, await serving(join(root, 'restored'), stateOf));
     });
 
-    it('an old data folder with conflicting records keeps its state after journal set-time, or after the repair of a damaged file', async (t) => {
+    it('"journal set-time" and "journal repair" keep all allocations of a journal in which an earlier release wrote contradictory records', async (t) => {
       const set = copyOf(t, fixture).data;
       assert.match(await succeeds('journal', 'set-time', set, '--to', '2026-06-01T00:00:00Z'), /^done/m);
       assertKept(fixture, await serving(set, stateOf));
@@ -147,7 +147,7 @@ for (const fixture of sized(DISTINCT, ALL)) {
 const named = (name: string) => ALL.find((each) => each.name === name)!;
 
 describe('a folder with a contradiction of an earlier release', () => {
-  it("the server logs a warning that lists an earlier release's conflicting records and their corrections", async (t) => {
+  it('at startup, the server logs the contradictory journal records that an earlier release wrote, and how it has corrected them', async (t) => {
     const server = await startServer({ args: ['--data', copyOf(t, named('takeover-beside-delete')).data] });
     await server.stop();
     const lines = server
@@ -161,7 +161,7 @@ describe('a folder with a contradiction of an earlier release', () => {
     assert.match(corrections.join(), /^ip_allocated 10\.1\.0\.5 for lb2 /);
   });
 
-  it('conflicting records of an earlier release are corrected again if the first start crashed before it stored the correction', async (t) => {
+  it("if the server crashes before saving its corrections to an earlier release's contradictory journal records, it corrects them at the next start", async (t) => {
     const fixture = named('takeover-beside-delete');
     const { data } = copyOf(t, fixture);
     const before = readdirSync(data);
@@ -172,13 +172,13 @@ describe('a folder with a contradiction of an earlier release', () => {
     assertKept(fixture, await serving(data, stateOf));
   });
 
-  it("an address's history shows its new owner, even if an earlier release stored a conflicting deletion along with the change of owner", async (t) => {
+  it("a floating address's history shows its new owner, even if an earlier release moved the address while deleting the previous owner", async (t) => {
     const { data } = copyOf(t, named('takeover-beside-delete'));
     const text = await serving(data, (url) => succeeds('history', '10.1.0.5', '--server', url));
     assert.match(text, /lb2/);
   });
 
-  it('deleting an imported VM releases both addresses that an earlier release gave it', async (t) => {
+  it('if an earlier release imported a VM twice, with its UUID in upper and lower case, deleting both spellings releases all its addresses', async (t) => {
     const { allocations } = await serving(copyOf(t, named('import-of-one-uuid')).data, async (url) => {
       for (const vm_id of [UUID, UUID.toUpperCase()]) await call(url, 'DELETE', `/vms/${vm_id}`);
       return stateOf(url);

@@ -59,7 +59,7 @@ describe('a CSV export of an earlier release imports whole', { skip: missingEtcd
   after(() => etcd.stop());
 
   for (const release of releases()) {
-    it(`${release}/export.csv imports completely into the networks of a cluster`, async () => {
+    it(`a cluster imports every allocation from the CSV file that release ${release} exported`, async () => {
       const { at, answers } = recordedOf(release, 'folder');
       await withClockAt(at, async () => {
         const service = await startService({ etcd: etcd.endpoints.join(), 'etcd-prefix': `/${release}/` });

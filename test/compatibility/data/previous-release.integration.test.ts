@@ -134,7 +134,7 @@ async function assertWorksBeside(commit: string, store: readonly string[]): Prom
 
 for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9, '82748a21': 10 })) {
   describe(`release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {
-    it(`an earlier release refuses a folder of format ${format}, and changes none of its files`, (t) => {
+    it(`an earlier release refuses a data folder in the newer storage format ${format}, and changes no file in the folder`, (t) => {
       const [source, dir] = [fixture(`journal/fixture-v${format}`), folder(t)];
       cpSync(source, dir, { recursive: true });
       assertExits(78, commit, 'serve', '--port', '0', '--data', dir);
@@ -145,7 +145,7 @@ for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9, '8
       assert.deepEqual(filesIn(dir), filesIn(source));
     });
 
-    it(`an earlier release refuses a backup of format ${format}`, (t) => {
+    it(`an earlier release refuses to restore a backup in the newer format ${format}`, (t) => {
       assertExits(78, commit, 'restore', fixture(`backup/fixture-v${format}.gz`), '--db', join(folder(t), 'data'));
     });
   });

@@ -47,7 +47,7 @@ describe('the data of an earlier release opens with the same answers', { skip: m
     });
 
     if (has('etcd.json.gz')) {
-      it(`an external etcd of release ${release} gives the same API responses as it did in that release`, async () => {
+      it(`with etcd data written by release ${release}, the current server gives the same API responses as that release did`, async () => {
         const { url, prefix } = await filledEtcd(release);
         await assertSameAnswers(recordedOf(release, 'etcd'), ['--etcd', url, '--etcd-prefix', prefix]);
       });
@@ -95,17 +95,21 @@ describe('the data of an earlier release opens with the same answers', { skip: m
       assert.deepEqual((await site.gateway.range(prefix)).entries, entries);
     }
 
-    it('migrate --from-etcd copies the legacy layout and its history to a folder, leaving etcd intact', async (t) => {
+    it('"migrate --from-etcd" copies data and history from an earlier release\'s etcd key layout to a data folder, and leaves etcd unchanged', async (t) => {
       const dir = join(folder(t), 'data');
       await migrate('--to', dir);
       await assertSameAnswersInProcess(recordedOf(LEGACY, 'etcd'), { data: dir });
     });
 
-    it('migrate --from-etcd copies the legacy layout to PostgreSQL', { skip: missingPostgres() }, async (t) => {
-      const postgres = await Postgres.start();
-      t.after(() => postgres.stop());
-      await migrate('--to-postgres', postgres.url);
-      await assertSameAnswersInProcess(recordedOf(LEGACY, 'etcd'), { postgres: postgres.url });
-    });
+    it(
+      '"migrate --from-etcd" copies data from an earlier release\'s etcd key layout to PostgreSQL',
+      { skip: missingPostgres() },
+      async (t) => {
+        const postgres = await Postgres.start();
+        t.after(() => postgres.stop());
+        await migrate('--to-postgres', postgres.url);
+        await assertSameAnswersInProcess(recordedOf(LEGACY, 'etcd'), { postgres: postgres.url });
+      },
+    );
   });
 });

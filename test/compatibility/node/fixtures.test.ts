@@ -17,7 +17,7 @@ const read = (name: string) => readFileSync(pathOf(name), 'utf8').trim();
 describe('a node of version 0.4.0', () => {
   const ca = new X509Certificate(read('ca.crt'));
 
-  it('the node secret is read and written in the same form as in version 0.4.0', () => {
+  it('the secret with which a new node joins a cluster is parsed and formatted as it was in version 0.4.0', () => {
     const secret = parseNodeSecret(read('secret.txt'))!;
     assert.deepEqual(
       [secret.host, secret.token, secret.nodes, secret.fingerprint],
@@ -33,7 +33,7 @@ describe('a node of version 0.4.0', () => {
     assert.ok(ca.checkPrivateKey(createPrivateKey(key)));
   });
 
-  it('every field of a cluster.json of version 0.4.0 is read', () => {
+  it('the current release reads every field of a cluster.json file written by version 0.4.0', () => {
     assert.deepEqual(readClusterFile(pathOf('cluster.json')), JSON.parse(read('cluster.json')));
   });
 });
