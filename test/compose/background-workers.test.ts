@@ -5,7 +5,7 @@ import { backgroundWorkers } from '../../src/compose/background-workers.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import { createTestApp } from '../support/app.ts';
 
-it('background workers close only after a running job has finished', async (t) => {
+it("shutting down the server's background workers waits for a running job to finish", async (t) => {
   const store = new MemoryStore();
   const cases = await createTestApp({ store });
   const job = new EventEmitter();

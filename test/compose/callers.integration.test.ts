@@ -22,7 +22,7 @@ describe('a service without a token that others can reach', () => {
     assert.match(server.stdout(), DANGER);
   });
 
-  it('with --require-token, a service without a token starts only on loopback, even with earlier data', async (t) => {
+  it('with --require-token, a server that has no token yet starts only on loopback, even if its data comes from an earlier release', async (t) => {
     const data = join(dir, 'restored');
     cpSync(fileURLToPath(new URL('../store/journal/fixture-v5', import.meta.url)), data, { recursive: true });
     const args = ['--data', data, '--require-token', '--insecure-no-auth'];

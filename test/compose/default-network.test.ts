@@ -71,7 +71,7 @@ describe('a change through the API', () => {
 describe('--network at a later start', () => {
   const flag = (text: string, more: Partial<Config> = {}) => ({ network: cidr(text), ...more });
 
-  it('a later --network with a smaller or larger prefix is refused, and the error suggests a resize', () => {
+  it('the server refuses to restart with a --network of a different prefix length, and suggests "ippool network resize"', () => {
     for (const first of [flag('172.16.0.0/24'), {}]) {
       const site = restarts();
       site.start(first);
@@ -83,7 +83,7 @@ describe('--network at a later start', () => {
   });
 
   for (const resized of ['10.1.0.0/23', '10.1.0.0/25']) {
-    it(`--network may name the old or the new CIDR after the API has resized a /24 to ${resized}`, () => {
+    it(`after the default network is resized from a /24 to ${resized}, the server restarts with either the old or the new CIDR in --network`, () => {
       const site = restarts();
       site.start(flag('10.1.0.0/24'));
       site.change({ cidr: cidr(resized) });
@@ -93,7 +93,7 @@ describe('--network at a later start', () => {
     });
   }
 
-  it("the server only warns about a changed --network if its data does not record the flag's previous value", () => {
+  it('a restart with a changed --network logs a warning instead of failing if the stored data does not say which --network was used before', () => {
     const site = restarts();
     site.start(flag('10.1.0.0/24'));
     site.change({ flags: {} });
@@ -101,7 +101,7 @@ describe('--network at a later start', () => {
     assert.throws(() => site.start(flag('10.1.0.0/25')), { code: 'data_mismatch' });
   });
 
-  it('--network may differ between the nodes of a cluster once the network has grown', () => {
+  it('after the default network has been enlarged, a cluster node starts with either the old or the new CIDR in --network', () => {
     const site = restarts();
     const node = (text: string) => site.start(flag(text, { etcd: ['http://127.0.0.1:1'] }));
     node('10.1.0.0/24');
@@ -124,7 +124,7 @@ describe('the network of serve', () => {
     }
   });
 
-  it('a new default network keeps released addresses for their previous owners for a day, and an existing one is left unchanged', () => {
+  it('the server sets a newly created default network to keep released addresses sticky for a day, but does not change an existing network', () => {
     const [added] = start(undefined, undefined).settle(ORIGIN, true);
     assert.equal(added?.type === 'network_added' && added.sticky_seconds, 86_400);
     assert.deepEqual(start('10.0.0.0/24', undefined).settle(ORIGIN, false), []);
@@ -173,7 +173,7 @@ describe('the network of serve', () => {
 });
 
 describe('--subnet-length', () => {
-  it('serve --subnet-length creates a network without a gateway, which later starts keep', () => {
+  it('"serve --subnet-length" creates the default network without a gateway, and keeps it that way after restarts with or without the flag', () => {
     const site = restarts();
     for (const flags of [{ subnetLength: 30 }, { subnetLength: 30 }, {}]) {
       const { gateway, log } = site.start(flags);

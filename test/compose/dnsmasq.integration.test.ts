@@ -90,7 +90,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(dhcp(), []);
   });
 
-  it('serve --dnsmasq provides DHCP only for networks that are in the configured VRF and have unique_mac set', async (t) => {
+  it('"serve --dnsmasq" provides DHCP only for networks that require unique MACs and are in the VRF given by --dnsmasq-vrf', async (t) => {
     const { send, allocate, dhcp } = await serve(t, { 'dnsmasq-vrf': 'blue' });
     await send('patch', 'networks/default', { unique_mac: true }).expect(200);
     await send('post', 'networks', { name: 'twin', vrf: 'blue', cidr: '10.0.0.0/24', gateway: 'first' }).expect(201);
@@ -119,7 +119,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(dhcp(), [`${A} 10.1.0.2`]);
   });
 
-  it('serve --dnsmasq warns that dnsmasq is not running only for requests that allocate in a network that it serves', async (t) => {
+  it('with "serve --dnsmasq", a response warns about a stopped dnsmasq only if the request allocates in a network that dnsmasq serves', async (t) => {
     const { send, allocate } = await serve(t);
     const warns = async (sent: request.Test) => {
       const { ok, text, headers } = await sent;
@@ -203,7 +203,7 @@ describe('serve --dnsmasq', () => {
     assert.deepEqual(modes, [0o755, 0o755, 0o644]);
   });
 
-  it('serve --dnsmasq keeps an allocation whose file cannot be written, and writes it later', async (t) => {
+  it('"serve --dnsmasq" keeps a new allocation even if dnsmasq\'s files cannot be written, and writes the files when the request is repeated', async (t) => {
     const { allocate, dhcp, dir } = await serve(t);
     rmSync(join(dir, 'dhcp'), { recursive: true });
     writeFileSync(join(dir, 'dhcp'), '');

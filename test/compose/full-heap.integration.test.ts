@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { startServer } from '../support/server.ts';
 
-it('a server refuses to create more networks when its heap is nearly full, and still serves hooks and backups after a restart', async (t) => {
+it('a server whose heap is nearly full refuses to create networks, but still allocates single addresses and makes backups', async (t) => {
   const data = mkdtempSync(join(tmpdir(), 'ippool-heap-'));
   const start = () => startServer({ args: ['--data', data], env: { NODE_OPTIONS: '--max-old-space-size=128' } });
   let server = await start();

@@ -34,7 +34,7 @@ describe('the metrics of hosts', () => {
     ]);
   });
 
-  it('metrics show a host as out of sync while a second machine is refused for using its name, and as offline if the real host stops reporting', async () => {
+  it("if a second machine reports under an existing host's name and is refused, the metrics show that host as out of sync", async () => {
     const { hosts, pass } = await createTestApp({ unique_mac: true });
     const report = (mark: string) => hosts.report(SCOPE, { host: 'hv1', machine: [mark] }, REPORT);
     await report('dmi:11111111');

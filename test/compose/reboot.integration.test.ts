@@ -58,7 +58,7 @@ describe('a VM that stops and starts again', () => {
     );
   });
 
-  it('stopped VMs get their former addresses back although as many new VMs have started in the meantime', async (t) => {
+  it('60 VMs that released their addresses get the same addresses back, even though 60 new VMs have started in the meantime', async (t) => {
     const { start, stop, call } = await serve(t, '--memory', '--strategy', 'lowest');
     const [old, next] = [named('old', 60), named('next', 60)];
     const before = await start(old);
@@ -73,7 +73,7 @@ describe('a VM that stops and starts again', () => {
     assert.deepEqual(await start(old), before, 'a rollback');
   });
 
-  it('stopped VMs give up their addresses when the network is full, the longest stopped first', async (t) => {
+  it('when only sticky addresses are left in a network, a new VM gets the address that was released longest ago', async (t) => {
     const { start, stop, call } = await serve(t, '--memory', '--network', '10.0.0.0/28');
     const vms = named('vm', 13);
     const before = await start(vms);
@@ -83,7 +83,7 @@ describe('a VM that stops and starts again', () => {
     assert.equal((await call('POST', 'ip/allocate', { vm_id: 'vm-4' })).status, 503);
   });
 
-  it("with --sticky 0, a restarted VM does not get its former address back, and --cooldown keeps a stopped VM's address from other VMs", async (t) => {
+  it('"serve --sticky 0" turns sticky addresses off, and "serve --cooldown" keeps a released address from going to a different VM', async (t) => {
     const off = await serve(t, '--memory', '--sticky', '0');
     const [first] = await off.start(['a']);
     await off.stop(['a']);

@@ -11,16 +11,20 @@ const RUNS = Number(process.env.IPPOOL_RUNS ?? sized(RUNS_PER_SEED, 10_000));
 const SEEDS_PER_SERVICE = 20;
 /** `restarts` counts per 10,000 steps. Restarting a node of a cluster is expensive, because it is a process. */
 const STORES = [
-  { name: 'a journal', open: onJournal, restarts: 40, skip: false },
-  { name: 'two nodes of an etcd', open: onEtcd, restarts: 2, skip: missingEtcd() },
+  { name: 'the journal store', open: onJournal, restarts: 40, skip: false },
+  { name: 'two nodes that share etcd', open: onEtcd, restarts: 2, skip: missingEtcd() },
 ];
 
 describe('a service with two VRFs that have the same CIDRs', () => {
   for (const { name, open, restarts, skip } of STORES) {
-    it(`VRFs with equal CIDRs behave like a reference model in ${RUNS} random runs on ${name}`, { skip }, async () => {
-      const all = Math.ceil(RUNS / RUNS_PER_SEED);
-      for (let done = 0; done < all; done += SEEDS_PER_SERVICE)
-        await checkVrfs({ open, restarts, seed: SEED + done, seeds: Math.min(SEEDS_PER_SERVICE, all - done) });
-    });
+    it(
+      `a service with the same CIDRs in two VRFs matches a reference model in ${RUNS} random runs on ${name}`,
+      { skip },
+      async () => {
+        const all = Math.ceil(RUNS / RUNS_PER_SEED);
+        for (let done = 0; done < all; done += SEEDS_PER_SERVICE)
+          await checkVrfs({ open, restarts, seed: SEED + done, seeds: Math.min(SEEDS_PER_SERVICE, all - done) });
+      },
+    );
   }
 });

@@ -7,11 +7,15 @@ import { onEtcd, onJournal } from './services.ts';
 // The whole service, with real stores and restarts. vrfs.faults.test.ts is the long form.
 
 describe('a service with two VRFs that have the same CIDRs', () => {
-  it('a service with the same CIDRs in two VRFs behaves like a reference model on a journal, also after restarts', async () => {
+  it('a single server with the same CIDRs in two VRFs matches a reference model during random operations and restarts', async () => {
     await checkVrfs({ open: onJournal, seeds: 2, seed: SEED, restarts: 300 });
   });
 
-  it('two etcd nodes with equal CIDRs in two VRFs behave like a reference model', { skip: missingEtcd() }, async () => {
-    await checkVrfs({ open: onEtcd, seeds: 1, seed: SEED, restarts: 30 });
-  });
+  it(
+    'a two-node cluster on etcd with the same CIDRs in two VRFs matches a reference model during random operations',
+    { skip: missingEtcd() },
+    async () => {
+      await checkVrfs({ open: onEtcd, seeds: 1, seed: SEED, restarts: 30 });
+    },
+  );
 });

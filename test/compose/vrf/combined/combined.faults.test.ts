@@ -7,6 +7,6 @@ import { onJournal } from './sites.ts';
 /** To repeat a sequence that failed, set IPPOOL_SEED to its seed, and IPPOOL_ROUNDS to 1. */
 const ROUNDS = Number(process.env.IPPOOL_ROUNDS ?? sized(32, 10_000));
 
-it(`${ROUNDS} random sequences of all features in two VRFs give the same results on a journal as in a reference model`, async (t) => {
+it(`a service with two VRFs and the journal store matches a reference model in ${ROUNDS} random sequences of operations of every kind`, async (t) => {
   t.diagnostic(`accepted steps: ${JSON.stringify(await checkSequences(onJournal, SEED, ROUNDS, 32))}`);
 });
