@@ -25,7 +25,7 @@ describe('the units of a hypervisor', { skip: missingTools({ 'systemd-analyze': 
     assert.ok(words('ippool-dnsmasq@', 'After').includes('ippool-agent.service'));
   });
 
-  it('each systemd unit of a hypervisor keeps running when the unit before it fails', () => {
+  it('the systemd units of the agent and dnsmasq have no hard dependencies, so they keep running if another unit fails', () => {
     for (const unit of ['ippool-agent', 'ippool-dnsmasq@'])
       for (const key of ['Requires', 'Requisite', 'BindsTo', 'PartOf']) assert.deepEqual(words(unit, key), []);
   });

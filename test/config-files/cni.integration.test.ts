@@ -85,7 +85,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     assert.equal(call('DEL'), undefined);
   });
 
-  it('the CNI plugin passes unusual interface names on unchanged, so that garbage collection recognizes them', async () => {
+  it("the CNI plugin's GC command keeps the addresses of attached interfaces whose names contain non-ASCII characters or shell metacharacters", async () => {
     const valid = ['nätā', '$a`b\\"'].map((ifname) => ({ containerID: 'c1', ifname }));
     for (const { ifname } of valid) assert.ok(call('ADD', configWith(), { CNI_IFNAME: ifname }).ips);
     call('GC', { ...configWith(), 'cni.dev/valid-attachments': valid });
@@ -138,7 +138,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     });
   }
 
-  it('the CNI plugin starts only awk and curl', () => {
+  it('the CNI plugin needs no external programs other than awk and curl', () => {
     const PATH = mkdtempSync(join(folder, 'bin-'));
     for (const program of ['awk', 'curl']) symlinkSync(pathOf(program)!, join(PATH, program));
     assert.ok(call('ADD', JSON.stringify(configWith()), { PATH }).ips);

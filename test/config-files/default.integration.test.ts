@@ -11,7 +11,7 @@ import { startServer } from '../support/server.ts';
 const FILE = fileURLToPath(new URL('../../config/default.json', import.meta.url));
 
 describe('config/default.json', () => {
-  it('default.json names every setting and nothing else, in the order of the reference', async () => {
+  it("the sample configuration default.json lists exactly the server's settings, in the order in which they are defined", async () => {
     const keys = Object.keys(await settings()).filter((key) => !key.startsWith('//'));
     assert.deepEqual(
       keys,

@@ -52,7 +52,7 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
     assert.equal(await found(), undefined);
   });
 
-  it('vm-hook.sh allocates for every interface of a libvirt domain, or for none', async () => {
+  it('vm-hook.sh allocates an address for each interface of a libvirt domain, and leaves none allocated if any allocation fails', async () => {
     const uuid = '2c9f6a0e-6f3c-4a6e-9d0e-6f1f7d1b2c3d';
     const interfaces = (...last: number[]) =>
       last.map((byte) => `<interface type='bridge'><mac address='52:54:00:00:01:0${byte}'/></interface>`).join('');

@@ -108,7 +108,7 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
     assert.deepEqual([nics[0]?.primary, aliases, ptr], [true, ['www'], 'mail.example.org']);
   });
 
-  it('Terraform keeps the address if a replacement is created before the old instance is destroyed', async (t) => {
+  it('a VM keeps its address when Terraform replaces its resource by creating the new one before destroying the old one', async (t) => {
     const { terminal, client, tofu, addressesOf } = await startProject(t);
     terminal.write('main.tf', withGuest(''));
     tofu('init');

@@ -38,7 +38,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await hook('start', 'vm-1'), first);
   });
 
-  it('vm-hook.sh stores the host name', async () => {
+  it('"vm-hook.sh start" records the VM\'s host name in the allocation', async () => {
     await hook('start', 'vm-1', 'web-1');
     const { hostname } = (await (await call('GET', 'vm-1')).json()) as { hostname: string };
     assert.equal(hostname, 'web-1');
@@ -55,7 +55,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await hook('destroy', 'vm-1'), done);
   });
 
-  it('vm-hook.sh releases the address on stop if IPPOOL_RELEASE says so', async () => {
+  it("with IPPOOL_RELEASE=stop, vm-hook.sh releases a VM's address when the VM stops", async () => {
     await hook('start', 'vm-1');
     assert.equal((await hookWith({ IPPOOL_RELEASE: 'stop' }, 'stop', 'vm-1')).code, 0);
     assert.equal((await allocations()).length, 0);
@@ -98,7 +98,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await list(), []);
   });
 
-  it("vm-hook.sh keeps a migrated VM's address, although the source reports the stop later", async () => {
+  it('a migrated VM keeps its address when the source host runs "vm-hook.sh destroy" after the migration', async () => {
     const [a, b] = [{ IPPOOL_HOST: 'a' }, { IPPOOL_HOST: 'b' }];
     const ip = ipIn((await hookWith(a, 'start', 'vm-m')).stdout);
     assert.equal(ipIn((await hookWith(b, 'migrate-begin', 'vm-m')).stdout), ip);
@@ -154,7 +154,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     await hook('destroy', 'vm-auto');
   });
 
-  it('vm-hook.sh prints FIXED_MAC only for an address that the network ties to a MAC', async (t) => {
+  it("vm-hook.sh prints the variable FIXED_MAC only if the network's settings require a specific MAC for the allocated address", async (t) => {
     const own = await startServer({ args: ['--memory'] });
     t.after(() => own.kill('SIGKILL'));
     const client = new Client({ server: own.url });
@@ -172,7 +172,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal(await start('labeled', 'default'), null);
   });
 
-  it("vm-hook.sh sends its host name, so that one host's cleanup spares other hosts' VMs", async (t) => {
+  it("vm-hook.sh records each VM's hypervisor, so that reclaiming one hypervisor's leaked addresses does not affect VMs on other hypervisors", async (t) => {
     const own = await startServer({ args: ['--memory'] });
     t.after(() => own.kill('SIGKILL'));
     for (const [vm, IPPOOL_HOST] of Object.entries({ kept: 'h1', gone: 'h1', other: 'h2' }))
@@ -219,7 +219,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal((await allocations()).length, 0);
   });
 
-  it("vm-hook.sh refuses the start with the service's error when the pool is exhausted", async () => {
+  it("vm-hook.sh refuses to start a VM and prints the server's error if the network has no free address", async () => {
     for (const id of ['a', 'b', 'c', 'd', 'e'])
       assert.equal((await call('POST', 'allocate', { vm_id: id })).status, 201);
     const { code, stdout, stderr } = await hook('start', 'f');
@@ -263,7 +263,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal(code, 1);
   });
 
-  it('vm-hook.sh waits for a service that is starting, and for one that fails at first', async (t) => {
+  it('vm-hook.sh retries after a connection failure or an HTTP 502 response, and succeeds once the server is up', async (t) => {
     const port = await freePort();
     const outcome = runHook({ folder, url: `http://127.0.0.1:${port}/`, seconds: '20' }, ['start', 'vm-late']);
     // The first attempt finds no listener, the next one a proxy without a service, and a later one the service.
@@ -282,7 +282,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal((await hook('destroy', 'vm-late')).code, 0);
   });
 
-  it('vm-hook.sh gives up and refuses the start if there is no response', async () => {
+  it('vm-hook.sh refuses to start a VM if the server remains unreachable', async () => {
     const url = `http://127.0.0.1:${await freePort()}`;
     const { code, stdout, stderr } = await runHook({ folder, url }, ['start', 'vm-1']);
     assert.deepEqual([code, stdout], [1, '']);

@@ -140,7 +140,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it("vm-run.sh keeps a detached QEMU's address, and refuses a second run until QEMU has ended", async () => {
+  it("while a daemonized QEMU is running, vm-run.sh keeps the VM's address allocated and refuses to start the same VM again", async () => {
     await run(`vm-run.sh run a -- ${DETACHED}`);
     await aMinuteLater('vm-run.sh reap');
     await assertRefused('vm-run.sh run a -- true', 125, /a is already running on this host/);
@@ -172,7 +172,7 @@ describe('config/vm-run.sh', { skip }, () => {
     ['vm-run-0.4.0.sh', 'vm-run.sh'],
     ['vm-run.sh', 'vm-run-0.4.0.sh'],
   ])
-    it(`${reaper} honors the lock of a VM that ${starter} has started, and cleans up a minute after that VM has exited`, async () => {
+    it(`${reaper} does not start a VM that ${starter} is already running, and frees the VM's resources a minute after the VM exits`, async () => {
       host.install('vm-run-0.4.0.sh', quoted(join(cached('release-b32a0571'), 'config/vm-run.sh')));
       // Nothing opens the tap, so only the lock protects the VM, and afterward only the line in the lock's file.
       await assertRefused(`${starter} run a -- ${reaper} run a -- true`, 125, /a is already running on this host/);
@@ -182,7 +182,7 @@ describe('config/vm-run.sh', { skip }, () => {
       await assertNothingLeft();
     });
 
-  it('vm-run.sh cleans up a tap device that was never opened after a minute, or at once if the command has failed', async () => {
+  it("vm-run.sh deletes a tap device that the VM's command never opened: at once if the command failed, and otherwise after a minute", async () => {
     await run('vm-run.sh run a -- true');
     await aMinuteLater('vm-run.sh reap');
     await assertNothingLeft();
@@ -191,7 +191,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('vm-run.sh does not delete the tap device of a running QEMU that closes and reopens it during a cleanup', async () => {
+  it('"vm-run.sh reap" does not delete a tap device that a running QEMU briefly closes and reopens', async () => {
     await run(`vm-run.sh run a -- ${DETACHED} -monitor tcp:127.0.0.1:4444,server=on,wait=off`);
     const tap = await run('ls /run/ippool-vm-run');
     const tell = (command: string, flag: string) =>
@@ -223,7 +223,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('after a reboot, "vm-run.sh reap" releases its own VMs, but not those of other hosts or other programs', async () => {
+  it('after a reboot, "vm-run.sh reap" releases the addresses of only the VMs that vm-run.sh started on this host', async () => {
     await api('POST', 'ip/allocate', { vm_id: 'elsewhere', host: 'h2', lifetime: 'run' });
     await api('POST', 'ip/allocate', { vm_id: 'hooked', host: await run('uname -n') });
     await start("'a+{b}' --bridge br0", 'IPPOOL_NETWORK=shared');
@@ -247,7 +247,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('vm-run.sh keeps the address after the VM ends if the VM was entered with vm set, before or during the run', async () => {
+  it('vm-run.sh keeps a VM\'s address allocated after the VM exits if the VM has also been declared with "ippool vm set"', async () => {
     await run('ippool vm set before --network default');
     const declared = await allocated('ip');
     assert.deepEqual([await run(`vm-run.sh run before -- sh -c 'echo $VM_IP; exec "$@"' sh ${BRIEF}`)], declared);
@@ -298,7 +298,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('vm-run.sh refuses to allocate an address that would expire while the VM runs, but accepts an existing lease', async () => {
+  it('vm-run.sh refuses to start a VM in a pool whose addresses expire, unless the VM already has a lease there', async () => {
     await api('POST', 'networks', {
       name: 'leased',
       cidr: '10.2.0.0/24',
@@ -312,7 +312,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await run(line);
   });
 
-  it("vm-run.sh reuses a released subnet that is still configured on another VM's tap device only after that VM has exited", async () => {
+  it('vm-run.sh does not give a new VM a released subnet until the VM that still uses the subnet has exited', async () => {
     await api('POST', 'networks', { name: 'single', cidr: '10.3.0.0/30', subnet_length: 30 });
     await run(`IPPOOL_NETWORK=single vm-run.sh run a --keep -- ${DETACHED}`);
     await api('DELETE', 'vms/a');
@@ -324,7 +324,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertRunning('b');
   });
 
-  it("vm-run.sh --bridge attaches the VM's tap device with the bridge's MTU, and puts the DNS server into the kernel parameter", async () => {
+  it('"vm-run.sh --bridge" attaches the VM\'s tap device with the bridge\'s MTU, and includes the DNS server in the ip= kernel parameter', async () => {
     const show = `sh -c 'echo $VM_KERNEL_IP; ip -brief address show $VM_TAP; ip link show $VM_TAP; exec "$@"' sh ${BRIEF}`;
     const line = `IPPOOL_NETWORK=shared vm-run.sh run a --bridge br0 -- ${show}`;
     const shown = await run(line);
@@ -367,7 +367,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('vm-run.sh runs a command whose path contains "=", and accepts variables before a command', async () => {
+  it('vm-run.sh distinguishes a command whose path contains "=" from a VAR=value assignment before the command', async () => {
     await run(`mkdir v=1; printf '#!/bin/sh\\necho "vmm $*" >&2; exit 3\\n' > v=1/vmm; chmod +x v=1/vmm`);
     for (const path of ['./v=1/vmm', 'v=1/vmm', '"$PWD/v=1/vmm"'])
       await assertRefused(`vm-run.sh run a -- ${path} echo X`, 3, /^vmm echo X\n$/);
@@ -513,7 +513,7 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.equal(await run(`curl -s ${url}/api/v1/allocations`), '[]');
   });
 
-  it('60 VMs started by vm-run.sh, 10 at a time and during cleanups, share no address and leak none', async () => {
+  it('no address is shared or leaked when vm-run.sh runs 60 VMs, 10 at a time, while "vm-run.sh reap" runs in a loop', async () => {
     write(
       'job',
       `mkdir "used/$VM_IP"

@@ -49,7 +49,7 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     assert.deepEqual(faultsOfFields(rendered), []);
   });
 
-  it('the Helm chart gives its pods a cloud identity, and creates no secrets from its values', async () => {
+  it('the Helm chart can give its pods an AWS or Azure workload identity, and creates no Kubernetes Secret', async () => {
     const objects = objectsIn(await render(['--values', FULL]));
     const { metadata } = objects.find(({ kind }) => kind === 'ServiceAccount') ?? assert.fail();
     assert.match(metadata.annotations?.['eks.amazonaws.com/role-arn'] ?? '', /^arn:/);
