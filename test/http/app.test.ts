@@ -109,7 +109,7 @@ describe('a body', () => {
     }
   });
 
-  it('a body may have 64 KiB; one byte more gets 413', async () => {
+  it('the server accepts a request body of exactly 64 KiB, and answers 413 if the body is one byte longer', async () => {
     const { api } = await start();
     const padded = (bytes: number) => `{"vm_id":"vm-1"${' '.repeat(bytes - 16)}}`;
     await api.post(ALLOCATE).type('json').send(padded(65_536)).expect(201);

@@ -27,7 +27,7 @@ describe("the examples in DotMac's README", () => {
     assert.equal((await get<Named>(`${path}?names=dotmac`)).body.network_name, 'c');
   });
 
-  it("a subnet plan request in the DotMac IPAM's format, which names no container, gets a prefix near the existing networks", async () => {
+  it("POST /plans accepts a request in the DotMac IPAM's format, which names no container, and picks a prefix near the existing networks", async () => {
     const { post, get } = await startSite();
     await post('/networks', NETWORK);
     const requirements = [{ purpose: 'customer', min_hosts: 1000, growth_factor: 1.5, priority: 1 }];

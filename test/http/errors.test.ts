@@ -20,7 +20,7 @@ describe('the message of an error has the problem and the remedy, for', () => {
     });
   }
 
-  it('a failed release by address keeps the error message of the Rust ippool, and gives the reason in the details', async () => {
+  it("when DELETE /ip/release-by-ip fails, the error's details say whether the address is malformed or outside the network", async () => {
     const { remove } = await startSite();
     const reason = async (path: string) => ((await remove(path)).body as ErrorBody).details.reason as string;
     assert.match(await reason('/ip/release-by-ip/172.16.0.999'), /"172\.16\.0\.999" is not an IP address/);
@@ -34,7 +34,7 @@ describe('the message of an error has the problem and the remedy, for', () => {
     assert.match((await get<ErrorBody>('/ip/stats')).body.error, /default: .*--network .*\?network=/);
   });
 
-  it('the error for a network in use counts its allocations, and gives the API and CLI remedy', async () => {
+  it('the error for deleting a network that has allocations gives their number, and says how to force the deletion by API and CLI', async () => {
     const { add, give, patch, remove } = await startSite();
     const { id } = await add('10.9.0.0/24');
     await give({ network: id, vm_id: 'a' });
@@ -48,7 +48,7 @@ describe('the message of an error has the problem and the remedy, for', () => {
     assert.equal((await remove(`/networks/${id}?force=true`)).status, 204);
   });
 
-  it('the error for an unsafe reconciliation says how to force it by API and CLI', async () => {
+  it('when POST /reconcile rejects a list of running VMs as implausible, the error says how to override the check by API and CLI', async () => {
     const { post, give } = await startSite();
     const error = async (live: string[]) => (await post<ErrorBody>('/reconcile', { live, dry_run: false })).body.error;
     await give({ network: 'default', vm_id: 'a' });

@@ -79,7 +79,7 @@ describe('a read on a node that lags', () => {
     }
   });
 
-  it("a node that cannot fetch the latest changes serves lists with a warning, and answers a VM's lookup with 503", async (t) => {
+  it('a cluster node that cannot reach the store serves lists with a stale-data warning, but answers GET /ip/{vm_id} with 503', async (t) => {
     const { reader, list, query } = await start(t);
     query.mockImplementation(fail);
     assert.deepEqual(await list(), [0, STALE]);

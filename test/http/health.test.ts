@@ -23,7 +23,7 @@ async function start() {
 const READY = { loaded: 'ok', accepting: 'ok', store: 'ok' };
 
 describe('GET /api/v1/health', () => {
-  it('/health responds like the Rust ippool, with the version and the uptime in whole seconds', async () => {
+  it("GET /health returns the status, the server's version, and the uptime in whole seconds", async () => {
     const { api, clock } = await start();
     clock.now += 61_999;
     const answer = await api.get('/api/v1/health').expect(200);
@@ -36,7 +36,7 @@ describe('GET /api/v1/health', () => {
     });
   });
 
-  it('/health returns 200 with the status "loading" or "unavailable" when that is so, and 503 only during shutdown', async () => {
+  it('GET /health returns 200 even while the server is loading or its store is unwritable, but 503 during shutdown', async () => {
     const { api, health, store } = await start();
     const report = async () => {
       const response = await api.get('/api/v1/health');
@@ -71,7 +71,7 @@ describe('GET /livez', () => {
 
 for (const path of ['/readyz', '/healthz']) {
   describe(`GET ${path}`, () => {
-    it('readiness is 200 with all checks if the service can allocate, even if the pool is exhausted', async () => {
+    it('the readiness probe of a healthy server returns 200 and lists its checks, and a full network does not make it fail', async () => {
       const { api } = await start();
       await api.get(path).expect(200, { status: 'ready', checks: READY });
       const full = await createTestApp({ cidr: '10.0.0.0/30' });

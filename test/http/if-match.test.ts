@@ -113,7 +113,7 @@ describe('If-Match', () => {
     await change().set('If-Match', '*').expect(200);
   });
 
-  it("an If-Match header with a network's current ETag does not keep a client from reading the network or its reservations", async () => {
+  it("a GET of a network or of its reservations is not refused for having an If-Match header with the network's current ETag", async () => {
     const { api, etag } = await start();
     const current = await etag();
     for (const path of [DEFAULT, `${DEFAULT}/reservations`]) await api.get(path).set('If-Match', current).expect(200);

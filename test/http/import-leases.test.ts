@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { startSite } from '../support/site.ts';
 
-it('an imported lease with both an expiry and a duration keeps its expiry, also if imported again', async () => {
+it('a lease that is imported with both expires_at and ttl expires at expires_at, and a repeated import does not extend it', async () => {
   const { clock, get, pass, post } = await startSite();
   const expires_at = new Date(clock.now + 600_000).toISOString();
   const allocations = [{ ip: '172.16.0.9', vm_id: 'a', expires_at, ttl: 3600 }];

@@ -68,11 +68,11 @@ describe('a client of the Rust ippool', () => {
     rmSync(dir, { recursive: true });
   });
 
-  it('a client of the Rust ippool finds the service healthy', async () => {
+  it('a client written for the Rust implementation of ippool reports this server as healthy', async () => {
     assert.equal(await client.health(), true);
   });
 
-  it('a client of the Rust ippool starts a VM, gets its address, and stops it', async () => {
+  it("a client written for the Rust implementation of ippool can allocate, look up, and release a VM's address", async () => {
     const vm = 'srv-5f0a9c12'; // the form of mikrom's names
     assert.equal(await client.get(vm), null);
     const given = await client.allocate(vm);
@@ -85,14 +85,14 @@ describe('a client of the Rust ippool', () => {
     assert.equal(await client.get(vm), null);
   });
 
-  it('a VM keeps its hostname when a client of the Rust ippool repeats the allocation with hostname null', async () => {
+  it('a VM keeps its hostname when a client written for the Rust implementation of ippool repeats the allocation with hostname null', async () => {
     await client.allocate('vm-named', 'web-1');
     const again = (await client.allocate('vm-named', null)) as { hostname?: string };
     assert.equal(again.hostname, 'web-1');
     await client.release('vm-named');
   });
 
-  it('a client of the Rust ippool fills the pool concurrently with unique addresses until exhausted', async () => {
+  it('a client written for the Rust implementation of ippool gets 253 unique addresses from a /24 concurrently, and then a 503', async () => {
     const vms = Array.from({ length: 253 }, (_, i) => `vm-${i}`);
     const given = await Promise.all(vms.map((vm) => client.allocate(vm)));
     assert.equal(new Set(given.map(({ ip }) => ip)).size, 253);
@@ -107,7 +107,7 @@ describe('a client of the Rust ippool', () => {
     assert.equal((await client.allocate('one-more')).ip, given[7]?.ip);
   });
 
-  it('a client of the Rust ippool finds every address again after a crash', async () => {
+  it('a client written for the Rust implementation of ippool lists the same addresses after the server is killed and restarted', async () => {
     const before = await client.list();
     await server.kill('SIGKILL');
     server = await startServer({ args: ['--data', dir] });

@@ -176,7 +176,7 @@ describe('the Koa application, with an API that has an error format of its own',
     },
   };
 
-  it("an additional API that is mounted in ippool's server sends its own responses, and errors in its own format", async () => {
+  it("an extra API that is mounted under a path prefix of the HTTP server returns errors in its own format instead of ippool's", async () => {
     const { api } = await start([], { apis: [other] });
     await api.get('/Driver/plain').expect(200, 'ok').expect('X-Request-Id', /./);
     await api.get('/Driver/fail').expect(400, { Err: 'broken' });
@@ -184,7 +184,7 @@ describe('the Koa application, with an API that has an error format of its own',
     await api.get('/Driver/bare').expect(409, '');
   });
 
-  it("an additional API in ippool's server rejects foreign origins and requests during startup, in its own error format", async () => {
+  it('an extra API that is mounted in the HTTP server uses its own error format to reject a cross-origin request or a request during startup', async () => {
     const { api, health } = await start([], { apis: [other] });
     const refused = await api.post('/Driver/plain').set('Origin', 'http://evil.example').expect(500);
     assert.match((refused.body as { Err: string }).Err, /^Origin /);
@@ -193,7 +193,7 @@ describe('the Koa application, with an API that has an error format of its own',
     assert.deepEqual(Object.keys(early.body as object), ['Err']);
   });
 
-  it('an additional API that is mounted under /Driver does not receive other paths, not even /Drivers', async () => {
+  it('the HTTP server does not route /Drivers or /Driver.fail to an API that is mounted under the path prefix /Driver', async () => {
     const { api } = await start([], { apis: [other] });
     assertError(await api.get('/Driver.fail'), 404, 'route_not_found');
     assertError(await api.get('/Drivers'), 404, 'route_not_found');

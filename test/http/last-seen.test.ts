@@ -4,7 +4,7 @@ import { seen, startObservedSite } from '../service/sightings/site.ts';
 import { macOf } from '../service/hosts/site.ts';
 
 describe('last_seen', () => {
-  it('an allocation shows when its IP was last seen on the network, until its MAC is changed', async (t) => {
+  it("an allocation's last_seen field shows when its IP was last observed in use, and is cleared when the allocation's MAC changes", async (t) => {
     const { app, admin, hv1, allocate } = await startObservedSite(t);
     const { id } = await allocate({ mac: macOf(1) });
     await hv1.see(seen(2, 1));
