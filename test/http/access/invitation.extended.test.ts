@@ -91,7 +91,7 @@ describe("a new node's secret", () => {
     await assert.rejects(claim(), refusedAs('used'));
   });
 
-  it("inviting a node needs an admin token and a signature of the node's name by the CA's key", async (t) => {
+  it("inviting a node to the cluster requires an admin token and a request signed with the key of the cluster's CA", async (t) => {
     const { admin, seal, clientWith, waiting, tokenNames } = await start(t);
     const { request } = seal('hv2');
     const operator = clientWith((await admin.tokens.create({ name: 'op', role: 'operator' })).secret);
@@ -106,7 +106,7 @@ describe("a new node's secret", () => {
     assert.deepEqual([await waiting(), await tokenNames()], [0, ['root', 'op']]);
   });
 
-  it("the invitation of a cluster node cannot be redeemed with an admin token, a hypervisor's join secret, or another name", async (t) => {
+  it("an invitation to join the cluster can be redeemed only with its own secret, and only for the invited node's name", async (t) => {
     const { admin, invite, clientWith } = await start(t);
     const { secret, claim } = await invite();
     const added = await admin.hosts.add('hv2', { networks: ['lan'], urls: ['https://ippool.test'] });
@@ -122,7 +122,7 @@ describe("a new node's secret", () => {
     assert.ok(await claim());
   });
 
-  it('the invitation of a cluster node and its key file are deleted after an hour, or when revoked or replaced', async (t) => {
+  it('an invitation to join the cluster stops working after an hour, or when it is revoked or replaced', async (t) => {
     const { admin, app, invite, waiting } = await start(t);
     const replaced = await invite();
     const expiring = await invite();
@@ -136,7 +136,7 @@ describe("a new node's secret", () => {
     assert.equal(await waiting(), 0);
   });
 
-  it('inviting a cluster node keeps the encrypted CA key in a private file, and out of the store, backups, and the log', async (t) => {
+  it('the server keeps the encrypted CA key for an invited cluster node in a private file, never in the store, backups, or log', async (t) => {
     const { url, admin, app, dir, invite } = await start(t);
     const { request, secret } = await invite();
     const [name] = readdirSync(join(dir, 'invitations'));
@@ -152,7 +152,7 @@ describe("a new node's secret", () => {
       for (const hidden of [request.sealed_key, secret]) assert.ok(!text.includes(hidden));
   });
 
-  it('redeeming a cluster invitation at a node that lacks the encrypted CA key fails without using up the invitation', async (t) => {
+  it('if the server lacks the CA key that it must hand to an invited cluster node, the join fails without using up the invitation', async (t) => {
     const { invite, keyFiles, tokenNames } = await start(t);
     const { claim } = await invite();
     await keyFiles.remove((await keyFiles.ids())[0]);
@@ -169,7 +169,7 @@ describe("a new node's secret", () => {
     await clientWith(current).tokens.list();
   });
 
-  it('inviting a cluster node is refused if the name is in use or a node is down, but allowed after a failed join', async (t) => {
+  it("the server refuses to invite a new cluster node if the node's name is taken or an existing node is down", async (t) => {
     const down = { state: undefined };
     const broken = await start(t, [member('hv1'), member('hv2'), member('hv3', down)]);
     await assert.rejects(broken.invite('hv3'), { code: 'node_exists', message: /remove-node hv3/ });

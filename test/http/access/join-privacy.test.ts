@@ -100,7 +100,7 @@ describe('a join secret in a network that another host serves', () => {
     }
   });
 
-  it('the secret with which a hypervisor joins can widen a network that another host uses, but cannot shrink its range', async (t) => {
+  it('a hypervisor that is joining may widen the allocation range of a network that another host uses, but may not shrink the range', async (t) => {
     const { networks } = (await start(t)).setup;
     for (const change of [
       { excluded: ['10.8.0.120-10.8.0.199'] },

@@ -89,7 +89,7 @@ describe('a join secret', () => {
     await assert.rejects(setup.networks.list(), { code: 'unauthorized' });
   });
 
-  it("a hypervisor's join secret needs an admin token to exist first, and is refused by the console, NetBox, and CNI routes", async (t) => {
+  it("the temporary token with which a joining hypervisor runs its setup is refused by the console's sign-in and the NetBox and CNI APIs", async (t) => {
     const { url, stop } = await startService({ memory: true, netbox: true });
     t.after(stop);
     const clientWith = (token?: string) => new Client({ server: url, token, fetch: nodeFetch() });
@@ -147,7 +147,7 @@ describe('a join secret', () => {
     );
   });
 
-  it("a host that joins again replaces its former token and keeps that token's quota, but cannot replace an admin's token", async (t) => {
+  it('when a hypervisor joins again, its new token replaces its former token and keeps the same quota', async (t) => {
     const { admin, add, claim, clientWith } = await start(t);
     await assert.rejects(add('root'), { code: 'token_exists' });
     const former = clientWith(
@@ -160,7 +160,7 @@ describe('a join secret', () => {
     assert.equal((await admin.tokens.list()).find(({ name }) => name === 'hv2').addresses, 3);
   });
 
-  it('a known host name can join again only from the same machine, or after ippool host replace', async (t) => {
+  it("a different machine can join under a registered hypervisor's name only after an admin has run ippool host replace", async (t) => {
     const { app, admin, add, claim, register } = await start(t);
     await register('hv2', OLD);
     await claim(await add('hv2', { urls: REQUEST.urls }), { machine: OLD });

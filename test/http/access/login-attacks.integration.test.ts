@@ -51,7 +51,7 @@ describe('attacks on people who sign in', () => {
     assert.doesNotMatch(server.stdout(), /eyJ|code=|state=|__Host|ipp_/);
   });
 
-  it('with sign-in but no API token, the startup log advises --admin-token-file', () => {
+  it('a server that starts with single sign-on but without any API token logs advice to use --admin-token-file', () => {
     assert.match(server.stdout(), /no token.*--admin-token-file/);
   });
 

@@ -70,7 +70,7 @@ describe('people who use a service', () => {
     },
   );
 
-  it("behind a TLS proxy, signed-in users can make changes only from the service's own pages", async (t) => {
+  it("behind a TLS proxy, the server rejects a signed-in user's write request if its Origin or Host header names another site", async (t) => {
     const args = ['--memory', '--public-url', `https://${NAME}`, '--oidc-client-id', provider.clientId, ...flags()];
     const server = await startServer({ args, env: { IPPOOL_OIDC_CLIENT_SECRET: provider.clientSecret } });
     t.after(() => server.stop());

@@ -86,7 +86,7 @@ describe('people who sign in with a browser', () => {
     assert.match(await eve.response.text(), /no role/);
   });
 
-  it('sign-in never redirects to another site, whatever a link says', async () => {
+  it("after sign-in, the browser is redirected to the home page if the sign-in link's return URL points to another site", async () => {
     for (const next of ['https://evil.test/', '//evil.test', '/\\evil.test', '/\tx']) {
       const browser = new Browser();
       browser.avoids = '//evil.test'; // a defect must not make the test leave this machine

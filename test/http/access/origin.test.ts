@@ -52,7 +52,7 @@ async function start() {
 
 describe('a change that is requested by', () => {
   for (const [what, headers, field] of FOREIGN) {
-    it(`a change requested by ${what} is refused and has no effect`, async () => {
+    it(`the server's cross-site protection refuses a write request from ${what}, and nothing changes`, async () => {
       const { api, pool } = await start();
       const changes = [
         api.post('/api/v1/ip/allocate').send({ vm_id: 'vm-1' }),
@@ -66,7 +66,7 @@ describe('a change that is requested by', () => {
   }
 
   for (const headers of OWN) {
-    it(`a change from a client with the headers ${JSON.stringify(headers)} is accepted`, async () => {
+    it(`the server's cross-site protection accepts a write request with the headers ${JSON.stringify(headers)}`, async () => {
       const { api } = await start();
       await api.post('/api/v1/ip/allocate').set(headers).send({ vm_id: 'vm-1' }).expect(201);
       await api.delete('/api/v1/ip/release/vm-1').set(headers).expect(200);
@@ -76,7 +76,7 @@ describe('a change that is requested by', () => {
 
 describe('a read', () => {
   for (const [what, headers, field] of FOREIGN) {
-    it(`a read requested by ${what} is refused`, async () => {
+    it(`the server's cross-site protection refuses a GET request from ${what}`, async () => {
       const { api } = await start();
       for (const path of ['/api/v1/ip/stats', '/api/v1/ip/held', '/api/v1/allocations', '/livez']) {
         assertError(await api.get(path).set(headers), 403, 'foreign_origin', field);
@@ -95,7 +95,7 @@ describe('a read', () => {
     assertError(await api.get('/api/v1/ip/held').set(framed), 403, 'foreign_origin', 'Sec-Fetch-Site');
   });
 
-  it('a read with a refused Host header gets an error that names the flag to allow it', async () => {
+  it('when the server refuses a GET because of an unknown Host header, the error suggests --allow-host with that name', async () => {
     const { api } = await start();
     const refused = await api.get('/readyz?verbose').set('Host', 'ipam.example.net:8080');
     assertError(refused, 403, 'foreign_origin', 'Host');

@@ -47,7 +47,7 @@ describe('the own token of a hypervisor', () => {
     assert.deepEqual(await vmsOf('root'), ['vm-b', 'vm-c']);
   });
 
-  it("if a host's token reports another host's VM as running to POST /reconcile, the VM stays flagged as missing", async () => {
+  it('a host\'s token cannot clear the "missing" flag of another host\'s VM by listing that VM as running in POST /reconcile', async () => {
     const { send, vmsOf } = await start();
     await send('b', 'post', '/reconcile', { live: [], allow_empty: true });
     const { body } = await send('a', 'post', '/reconcile', { live: ['vm-a', 'vm-b'] });
@@ -94,7 +94,7 @@ describe('the own token of a hypervisor', () => {
     assert.deepEqual(await vmsOf('b'), ['vm-b']);
   });
 
-  it("a host's token cannot take over a VM, and does not learn who has an address", async () => {
+  it("a host's token gets 409 when it requests an allocation for another host's VM or address, and the error does not name the owner", async () => {
     const { allocate, send, vmsOf } = await start();
     for (const body of [
       { vm_id: 'vm-b' },
@@ -110,7 +110,7 @@ describe('the own token of a hypervisor', () => {
     assert.deepEqual(await vmsOf('b'), ['vm-b']);
   });
 
-  it("a host's token can hand a VM over to another host", async () => {
+  it("a host's token can record the migration of one of its VMs to another host", async () => {
     const { allocate, send, vmsOf } = await start();
     assert.equal((await allocate('a', { vm_id: 'vm-a', host: 'b', migrating: true })).status, 200);
     assert.deepEqual([await vmsOf('a'), await vmsOf('b')], [['vm-a'], ['vm-a', 'vm-b']]);

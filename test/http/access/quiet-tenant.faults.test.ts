@@ -46,7 +46,7 @@ async function parsedBy(work: () => Promise<unknown>): Promise<number> {
 
 for (const [name, place] of Object.entries(STORES)) {
   describe(`a tenant and a token for a network, on ${name}`, () => {
-    it("a tenant's audit, event, and history queries skip most of the stored changes of other tenants", async (t) => {
+    it("the server answers a tenant's audit, event, and history queries without parsing most of the records of other tenants", async (t) => {
       const [pool, tokens] = [new AddressSpace(), new TokenTable()];
       const site = await startSite({
         pool,

@@ -30,8 +30,18 @@ describe('a release in all networks, when several tenants use the same VM ID', (
       [B, LAN],
     ],
     'affects only the VM with the given address': [{ a: 'hv1', b: 'hv1' }, `&host=hv1&ip=${A}`, 200, [B]],
-    'refuses to guess between VMs on one host': [{ a: 'hv1', b: 'hv1' }, '&host=hv1', 'ambiguous_vrf', [A, B]],
-    'refuses to guess without a host': [{ a: undefined, lan: undefined }, '', 'ambiguous_vrf', [A, LAN]],
+    'is refused as ambiguous if two of the VMs are on the given host': [
+      { a: 'hv1', b: 'hv1' },
+      '&host=hv1',
+      'ambiguous_vrf',
+      [A, B],
+    ],
+    'is refused as ambiguous if the request names no host': [
+      { a: undefined, lan: undefined },
+      '',
+      'ambiguous_vrf',
+      [A, LAN],
+    ],
     'gets host_mismatch if none of the VMs is on the given host': [
       { a: 'hv2', b: undefined },
       '&host=hv1',

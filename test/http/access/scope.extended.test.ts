@@ -125,7 +125,7 @@ const ENDPOINTS = [...listEndpoints(NODE_ENDPOINTS), ...listEndpoints(CLUSTER_EN
 describe('a scope that is limited to one network', () => {
   const called = new Set<string>();
 
-  it('the test that limited tokens cannot see other networks has sample requests for every API endpoint', () => {
+  it('every API endpoint has sample requests in the test suite that checks what limited tokens can see', () => {
     assert.deepEqual(ENDPOINTS.map(({ id }) => id).sort(), Object.keys(SCOPED_REQUESTS).sort());
   });
 
@@ -149,7 +149,7 @@ describe('a scope that is limited to one network', () => {
 
   // A sample does not reach every use case.
   if (cases.length === all.length) {
-    it('the tests of tokens that are limited to some networks cover every service method, apart from listed exceptions', async () => {
+    it('the access tests for limited tokens call every method of the service layer, except for an explicit list of methods', async () => {
       const site = await start(true);
       watch(site, called);
       await site.networks.sweep({ actor: 'sweeper', requestId: 'r-2', networks: VISIBLE });
@@ -185,7 +185,7 @@ describe('a scope that is limited to one network', () => {
     });
   }
 
-  it('a token that is limited to some networks cannot take other address space, or learn who has it', async () => {
+  it('a limited token cannot add or enlarge a network, and gets the same error whether the requested address space is free or in use', async () => {
     for (const limit of limits) {
       const { post, patch, api } = await start(true, limit);
       const refused = [
@@ -245,7 +245,7 @@ describe('a scope that is limited to one network', () => {
     assert.doesNotMatch(text, /10\.6\.0\.7/);
   });
 
-  it('a token that is limited to some networks sees only those, and sees their history even after they are deleted', async () => {
+  it('a limited token lists only its permitted networks, and can read their released allocations even after a network is deleted', async () => {
     const { targets, get } = await start(true);
     const { body } = await get<{ id: string }[]>('/networks');
     assert.deepEqual(

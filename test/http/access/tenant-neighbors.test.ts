@@ -48,7 +48,7 @@ async function start() {
 }
 
 describe('a tenant with VRFs of its own', () => {
-  it("a tenant's overviews and plans ignore another tenant with the same names and addresses", async () => {
+  it('a tenant gets the same reports, search results, and plans whether or not another tenant uses the same network names and addresses', async () => {
     const [shared, alone] = [await start(), await start()];
     const { container, network, spare, plan } = await shared.fill('blue', 2);
     for (const site of [shared, alone]) {

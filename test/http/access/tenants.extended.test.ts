@@ -37,7 +37,7 @@ async function start() {
 }
 
 describe('who has created a network', () => {
-  it("a network's created_by cannot be set by the request, and a tenant sees it only on networks that it created", async () => {
+  it("a network's created_by field names the token that created the network, and is hidden from a tenant if that was an admin's token", async () => {
     const { send, pool } = await start();
     const add = async (name: string, cidr: string, more: object) => {
       const { status, body, text } = await send(name, 'post', '/networks', {
@@ -151,7 +151,7 @@ describe('a tenant', () => {
     assert.equal((await send('root', 'patch', '/networks/office', { cidr: '10.5.0.0/23' })).status, 200);
   });
 
-  it('a tenant cannot find out about other cloud accounts by assigning them to its own network', async () => {
+  it('a tenant cannot gain access to a cloud account that is hidden from it by naming that account in one of its networks', async () => {
     const { send } = await start();
     await send('root', 'post', '/accounts', { key: 'aws:1', name: 'secret' });
     await send('root', 'post', '/accounts', { key: 'aws:2', name: 'own' });
@@ -211,7 +211,7 @@ describe('a tenant', () => {
     assert.equal((await send('root', 'post', '/ip/allocate', { vm_id: 'shared' })).status, 201, 'others have no quota');
   });
 
-  it('GET /health shows the unknown field names that a tenant has sent to an admin, but not to other tenants or anonymous callers', async () => {
+  it("after a tenant sends a request with an unknown field, GET /health shows the field's name to admins, but not to other tenants", async () => {
     const { send } = await start();
     await send('red', 'post', '/ip/allocate', { vm_id: 'a', 'project-zeus': true });
     assert.match((await send('root', 'get', '/health')).text, /project-zeus/);
