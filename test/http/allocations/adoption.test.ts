@@ -15,7 +15,7 @@ async function start() {
 }
 
 describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
-  it('PATCH with vm_id assigns an unowned allocation to a VM, which then finds it by its ID', async () => {
+  it("PATCH with vm_id assigns an unowned allocation to a VM, and the VM's next allocation request returns that allocation", async () => {
     const { give, patch, post, pass, tenures, get } = await start();
     const before = await give({ network: 'default', hostname: 'printer', count: 3, ttl: 600 });
     pass(1000);
@@ -32,7 +32,7 @@ describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
     ]);
   });
 
-  it('PATCH with vm_id takes an allocation from another VM only by force, and updates both VMs', async () => {
+  it('PATCH with vm_id reassigns an allocation from one VM to another only if the request has force=true', async () => {
     const { give, patch, pass, has, tenures } = await start();
     const { id, ip } = await give({ network: 'default', vm_id: 'vm-1' });
     pass(1000);
@@ -46,7 +46,7 @@ describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
     assert.deepEqual([body.vm_id, body.nic], ['vm-2', 'eth9'], 'another NIC of the same VM needs no force');
   });
 
-  it('PATCH refuses a vm_id that has another address in the network, and a NIC without a VM', async () => {
+  it('PATCH refuses to assign an allocation to a VM that already has an address in the same network', async () => {
     const { give, patch } = await start();
     const { id } = await give({ network: 'default' });
     await give({ network: 'default', vm_id: 'vm-1' });
@@ -55,7 +55,7 @@ describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
     assertError(await patch(`/allocations/${id}`, { vm_id: '' }), 400, 'invalid_request', 'vm_id');
   });
 
-  it("a VM's sticky address is the address that it released last, even if it had received that address through a PATCH", async () => {
+  it('with sticky addresses, a VM gets back the address that it released most recently, even one that was assigned to it by PATCH', async () => {
     const { give, patch, post, add, pass } = await start();
     await add('10.7.0.0/24', { name: 'sticky', sticky_seconds: 600 });
     const first = await give({ network: 'sticky', vm_id: 'vm-1' });
@@ -71,7 +71,7 @@ describe('PATCH /api/v1/allocations/{id} with vm_id', () => {
 describe('POST /api/v1/allocations with claim', () => {
   const claim = (ip: string, vm_id: string) => ({ network: 'default', ip, vm_id, claim: true });
 
-  it('a request with claim=true gives a VM an address that is allocated without a VM, or that is free', async () => {
+  it('an allocation request with claim=true gives the requested address to a VM if the address is free, or is allocated but has no owner', async () => {
     const { give, post } = await start();
     const before = await give({ network: 'default', hostname: 'printer' });
     assertError(await post('/allocations', { ...claim(before.ip, 'vm-1'), claim: false }), 409, 'address_taken', 'ip');

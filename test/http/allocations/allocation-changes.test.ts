@@ -75,7 +75,7 @@ describe('PATCH /api/v1/allocations/{id}', () => {
     assert.deepEqual(body, { ...held, hostname: '', tags: [], description: '', mac: null });
   });
 
-  it('PATCH of an allocation generates a MAC address only once', async () => {
+  it('PATCH with mac=auto generates a MAC address for an allocation, and repeating the request keeps that MAC', async () => {
     const { patch, path, ips } = await start();
     const { body } = await patch(path, { mac: 'auto' });
     assert.match(String(body.mac), /^[0-9a-f]2(:[0-9a-f]{2}){5}$/);
@@ -95,7 +95,7 @@ describe('PATCH /api/v1/allocations/{id}', () => {
 });
 
 describe('POST /api/v1/allocations/{id}/renew', () => {
-  it('a lease is renewed by seconds, by hours, or by its previous duration', async () => {
+  it("renewing a lease sets its expiry from ttl or ttl_hours, or from the lease's previous duration if the request has neither", async () => {
     const { give, post, pass } = await start();
     const held = await give({ network: 'default', vm_id: 'l', ttl: 60 });
     const path = `/allocations/${held.id}/renew`;

@@ -21,7 +21,7 @@ async function start() {
 const ALL = ['10.1.0.1', '10.1.0.8', '172.16.0.2', '172.16.0.3', 'fd00:1::1', 'fd00:1:0:0:1::'];
 
 describe('GET /api/v1/allocations', () => {
-  it('lists the allocations of all networks by address, IPv4 before IPv6', async () => {
+  it('GET /allocations lists the allocations of all networks in address order, IPv4 before IPv6', async () => {
     const { ips } = await start();
     assert.deepEqual(await ips(''), ALL);
   });
@@ -47,7 +47,7 @@ describe('GET /api/v1/allocations', () => {
     }
   });
 
-  it('the allocation list continues from a cursor at a released address or inside a range', async () => {
+  it("the next page of GET /allocations starts at the right place even if the previous page's last address has been released", async () => {
     const site = await start();
     const first = await site.get<NetworkAllocation[]>('/allocations?limit=2');
     const next = /<\/api\/v1([^>]+)>/.exec(first.get('Link') ?? '')?.[1] ?? assert.fail();

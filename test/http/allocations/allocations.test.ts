@@ -132,7 +132,7 @@ describe('GET /api/v1/ip/{vm_id}', () => {
 });
 
 describe('GET /api/v1/ip/stats', () => {
-  it('GET /ip/stats counts a /24 as 253 addresses and follows allocations and releases', async () => {
+  it('GET /ip/stats reports 253 usable addresses for a /24 with a gateway, and updates its counts after a release', async () => {
     const { api } = await start(23);
     const network = { network: '172.16.0.0/24', gateway: '172.16.0.1' };
     const before = { ...network, total: 253, allocated: 23, available: 230, usage: (23 / 253) * 100 };

@@ -6,7 +6,7 @@ import { start, NET, vms, countsOf } from './bulk-site.ts';
 describe('POST /api/v1/allocations/bulk with atomic', () => {
   const ATOMIC = { atomic: true };
 
-  it('an atomic bulk request allocates everything in one commit', async () => {
+  it('an atomic bulk request stores all of its allocations in a single transaction', async () => {
     const { bulk, store } = await start();
     assert.deepEqual(countsOf(await bulk(vms(1200), ATOMIC)), [1200, 0, 0]);
     assert.equal(store.commits, 1);

@@ -6,7 +6,7 @@ import { V1 } from '../../support/site.ts';
 import { start, NET, vms, ipsOf, outcomes, countsOf } from './bulk-site.ts';
 
 describe('POST /api/v1/allocations/bulk', () => {
-  it('a bulk request allocates for 10,000 VMs in a few commits', async () => {
+  it('a bulk request allocates addresses for 10,000 VMs in at most 20 storage transactions', async () => {
     const { bulk, store, stats } = await start();
     const answer = await bulk(vms(10_000));
     assert.deepEqual(countsOf(answer), [10_000, 0, 0]);
@@ -53,7 +53,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.equal(taken?.error?.details.vm_id, 'there', 'and by whom');
   });
 
-  it('an owner that appears twice in a bulk request gets the same address, marked as existing', async () => {
+  it('if a bulk request lists the same VM and NIC twice, both items get the same address, the first with 201 and the second with 200', async () => {
     const { bulk } = await start();
     const twice = [...vms(3), { ...NET, vm_id: 'vm-1' }, { ...NET, vm_id: 'vm-1', nic: 'eth1' }];
     assert.deepEqual(outcomes(await bulk(twice)), [
@@ -108,7 +108,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.deepEqual(countsOf(await bulk([NET, NET])), [2, 0, 0], 'without a key nobody can ask again');
   });
 
-  it('a bulk request reports a full disk for every item, and leaves all addresses free', async () => {
+  it('on a full disk, a bulk request allocates nothing, and reports 507 for each item that needs a new address', async () => {
     const { bulk, store, stats, ips } = await start();
     const before = await stats('default');
     await bulk([{ ...NET, vm_id: 'vm-0' }]);
@@ -163,7 +163,7 @@ describe('POST /api/v1/allocations/bulk', () => {
     assert.deepEqual(countsOf(answer.body as BulkResponse), [0, 1, 0], answer.text);
   });
 
-  it('a bulk request updates existing allocations in a few commits', async () => {
+  it('a bulk request that updates 600 allocations and creates 600 more needs only three storage transactions', async () => {
     const { bulk, store } = await start();
     await bulk(vms(600));
     const { commits } = store;

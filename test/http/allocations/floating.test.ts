@@ -50,7 +50,7 @@ describe('a floating address', () => {
     }
   });
 
-  it('a request for a floating address gets 409 if another VM has that IP as a fixed address, or on a differently named NIC', async () => {
+  it("a request to move a floating address gets 409 if the address is in fact fixed, or if the old and new owners' NIC names differ", async () => {
     const { take, post } = await start();
     await post('/allocations', { network: 'default', vm_id: 'db', ip: '10.0.0.240' });
     assertError(await take('lb-1'), 409, 'address_taken', 'ip');

@@ -43,7 +43,7 @@ describe('a MAC that another VM of the network has', () => {
     assert.equal(bulk.get('Warning')?.split(';').length, 10);
   });
 
-  it('a duplicate MAC causes a warning in an import, also when restoring an export', async () => {
+  it('importing allocations or restoring an export returns a warning if two VMs in a network have the same MAC', async () => {
     const { ask, post, get } = await start(false);
     await ask('a');
     const allocations = [{ network: 'vms', ip: '10.1.0.9', vm_id: 'b', mac: MAC }];

@@ -62,7 +62,7 @@ describe('POST /api/v1/allocations', () => {
     assert.equal(given.size, 9);
   });
 
-  it('allocates a requested address, or names its owner if it is taken', async () => {
+  it('a request for a specific address gets that address if it is free, and a 409 that names the owner if it is taken', async () => {
     const { ask } = await start();
     assert.equal((await ask({ network: 'vms', vm_id: 'a', ip: '10.1.0.77' })).body.ip, '10.1.0.77');
     const details = assertError(await ask({ network: 'vms', vm_id: 'b', ip: '10.1.0.77' }), 409, 'address_taken', 'ip');
@@ -171,7 +171,7 @@ describe('Idempotency-Key', () => {
     assert.deepEqual(again.body, first.body);
   });
 
-  it('Idempotency-Key is ignored if the request names a VM', async () => {
+  it('allocation requests for two different VMs get different IPs even if they have the same Idempotency-Key', async () => {
     const site = await start();
     const [a, b] = [
       await keyed(site, 'k', { network: 'vms', vm_id: 'a' }),
@@ -212,7 +212,7 @@ describe('dual stack', () => {
     assert.deepEqual(await ips('?vm_id=b'), []);
   });
 
-  it('a dual-stack /ip/allocate returns the first address and a list of all addresses', async () => {
+  it('POST /ip/allocate for an IPv4 and an IPv6 network returns the first network\'s address in "ip", and both in "addresses"', async () => {
     const { api } = await start();
     const ask = () => api.post('/api/v1/ip/allocate').send({ vm_id: 'a', networks: ['default', 'lab'] });
     const answer = await ask();

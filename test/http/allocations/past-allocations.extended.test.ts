@@ -30,7 +30,7 @@ const HELD = [2, 4, 6];
 const ENDED = [8, 9, 7, 5, 3];
 
 describe('GET /api/v1/allocations?status=', () => {
-  it('the status filter lists current, released, expired, or all allocations', async () => {
+  it('GET /allocations?status= selects current, released, expired, or all allocations', async () => {
     const { ips, dot, networks } = await start();
     await networks.sweep(SWEEPER);
     assert.deepEqual(await ips(''), dot(...HELD));
@@ -55,7 +55,7 @@ describe('GET /api/v1/allocations?status=', () => {
     assert.deepEqual((await pagesOf(site, '/allocations?status=released&limit=3')).flat(), dot(9, 7, 5, 3));
   });
 
-  it('list filters also apply to past allocations', async () => {
+  it('the filters of GET /allocations, such as vm_id and cidr, also apply to released allocations', async () => {
     const { ips, dot, add, give, as, networks } = await start();
     await networks.sweep(SWEEPER);
     assert.deepEqual(await ips('?all=true&vm_id=vm-7'), dot(7));
@@ -72,7 +72,7 @@ describe('GET /api/v1/allocations?status=', () => {
     assert.deepEqual(await ips('?status=released&cidr=fd00::c0/124'), []);
   });
 
-  it('the allocation list refuses invalid filters for every status', async () => {
+  it('GET /allocations refuses an invalid filter whether it lists current, released, or expired allocations', async () => {
     const { api } = await start();
     for (const status of ['allocated', 'released', 'expired', 'all']) {
       const ask = (query: string) => api.get(`/api/v1/allocations?status=${status}&${query}`);
@@ -87,7 +87,7 @@ describe('GET /api/v1/allocations?status=', () => {
 });
 
 describe('GET /api/v1/allocations/{id}', () => {
-  it('a lookup by ID returns a past allocation with its last attributes', async () => {
+  it('GET /allocations/{id} returns a released or expired allocation with the attributes that it had when it ended', async () => {
     const { all, get, pass, networks } = await start();
     const was = all[1] ?? assert.fail();
     const { body } = await get(`/allocations/${was.id}`);

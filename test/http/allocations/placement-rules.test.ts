@@ -6,7 +6,7 @@ import { startSite } from '../../support/site.ts';
 describe('a selector', () => {
   const select = { site: 'a' };
 
-  it('allocating by network attributes skips matching networks that can never satisfy the request', async () => {
+  it('when several networks match an allocation request, the server skips those that are too small for the requested range or prefix', async () => {
     const { add, give, post } = await startSite();
     await add('10.0.0.0/30', select);
     await add('10.1.0.0/24', select);
@@ -20,7 +20,7 @@ describe('a selector', () => {
   });
 
   for (const setting of ['sticky_seconds', 'cooldown_seconds']) {
-    it(`when several networks match a request, the VM gets its reserved address, or else the address it released within ${setting}`, async () => {
+    it(`when several networks match an allocation request, a VM gets its reserved address if it has one, or else the address that ${setting} keeps for it`, async () => {
       const { add, give, post } = await startSite();
       await add('10.0.0.0/24', select);
       await add('10.1.0.0/24', { ...select, name: 'second', [setting]: 600 });
@@ -76,7 +76,7 @@ describe('a failover', () => {
     assert.equal((await patch(`/allocations/${id}`, { vm_id: 'b', force: true })).status, 200);
   });
 
-  it('during its cool-down, a floating address goes to another VM only if requested as floating and with the same NIC name', async () => {
+  it('a released floating address can go to another VM during its cool-down, if that VM requests it as floating on a NIC of the same name', async () => {
     const { take, post, get } = await start();
     await post(`/allocations/${(await take('lb-1')).body.id}/release`);
     assertError(await take('lb-2', { nic: 'other' }), 409, 'address_taken', 'ip');

@@ -74,20 +74,20 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), []);
   });
 
-  it("a dry run of POST /reconcile starts a missing VM's grace period, so the first real run can release the VM", async () => {
+  it('a dry run of POST /reconcile starts the grace period of a VM that is not listed as running, so a later real run can release the VM', async () => {
     const { found, pass } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
   });
 
-  it('reconcile never releases a missing VM in the first run, not even with a grace period of 0', async () => {
+  it('POST /reconcile does not release a VM the first time that it is missing from the list of running VMs, even with a grace period of 0', async () => {
     const { found } = await start();
     assert.deepEqual(await found(WITHOUT_4, { ...WET, grace_seconds: 0 }), [['vm-4', false, false]]);
     assert.deepEqual(await found(WITHOUT_4, { ...WET, grace_seconds: 0 }), [['vm-4', true, true]]);
   });
 
-  it('the audit log records reconcile as the reason for a release, with the actor', async () => {
+  it('when POST /reconcile releases a VM that is no longer running, the audit log records the caller and the reason "reconciled"', async () => {
     const { as, get } = await start();
     const body = { live: WITHOUT_4, grace_seconds: 0, dry_run: false };
     await as('cron', '/reconcile', body);
@@ -96,7 +96,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual([entry?.user, entry?.details.reason, entry?.details.vm_id], ['cron', 'reconciled', 'vm-4']);
   });
 
-  it("reconcile restarts the grace period before a missing VM's release if the VM reappears in the list", async () => {
+  it('if a missing VM reappears in the list of running VMs and then vanishes again, POST /reconcile waits a new grace period to release it', async () => {
     const { found, pass } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
@@ -106,7 +106,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
   });
 
-  it("reconcile restarts the grace period before a missing VM's release if the VM requests its address again", async () => {
+  it('if a VM that is not listed as running requests its address again, POST /reconcile postpones the release of that address', async () => {
     const { found, pass, post } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
@@ -114,7 +114,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]]);
   });
 
-  it("reconcile restarts the grace period before a missing VM's release if the VM gets a new allocation", async () => {
+  it('if a VM that is not listed as running is released and allocated anew, POST /reconcile waits a new grace period before releasing it', async () => {
     const { found, pass, remove, give } = await start();
     await found(WITHOUT_4);
     pass(GRACE * 1000);
@@ -126,7 +126,7 @@ describe('POST /api/v1/reconcile', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
   });
 
-  it('reconcile ignores allocations without a VM', async () => {
+  it('POST /reconcile, which releases the allocations of vanished VMs, never releases an allocation that has no VM ID', async () => {
     const { found, post, pass, ips } = await start();
     await post('/allocations', { network: 'default' });
     for (let i = 0; i < 2; i++) {
@@ -139,14 +139,14 @@ describe('POST /api/v1/reconcile', () => {
 });
 
 describe('POST /api/v1/reconcile in a scope', () => {
-  it('reconcile with an ID prefix checks only the VMs whose ID has that prefix', async () => {
+  it('POST /reconcile with vm_id_prefix looks for vanished VMs only among the VMs whose ID has that prefix', async () => {
     const { reconcile, give } = await start();
     await give({ network: 'default', vm_id: 'ct-1' });
     const answer = await reconcile(WITHOUT_4, { scope: { vm_id_prefix: 'vm-' } });
     assert.deepEqual([answer.checked, answer.missing.map(({ vm_id }) => vm_id)], [5, ['vm-4']]);
   });
 
-  it('reconcile with a tag checks only the allocations that have the tag', async () => {
+  it('POST /reconcile with a tag compares only the allocations that have the tag with the list of running VMs', async () => {
     const { reconcile } = await start();
     const answer = await reconcile(['vm-0'], { scope: { tag: 'host-a' } });
     assert.deepEqual([answer.checked, answer.missing.map(({ vm_id }) => vm_id)], [2, ['vm-1']]);
@@ -154,7 +154,7 @@ describe('POST /api/v1/reconcile in a scope', () => {
     assert.deepEqual([both.checked, both.missing.map(({ vm_id }) => vm_id)], [3, ['vm-4']]);
   });
 
-  it('reconcile looks for missing VMs only in the network that the request names, or in all networks if it names none', async () => {
+  it('POST /reconcile looks for vanished VMs only in the network that the request names, or in all networks if it names none', async () => {
     const { reconcile, add, give, api } = await start();
     await add('fd00::/64', { name: 'six' });
     for (const vm_id of ['vm-0', 'vm-9']) await give({ network: 'six', vm_id });
@@ -167,14 +167,14 @@ describe('POST /api/v1/reconcile in a scope', () => {
 });
 
 describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
-  it('reconcile refuses to apply an empty list of VMs, and records nothing', async () => {
+  it('POST /reconcile refuses an empty list of running VMs with 409, and does not flag any VM as missing', async () => {
     const { ask, found, pass } = await start();
     assertError(await ask([], WET), 409, 'unsafe_reconcile', 'live');
     pass(GRACE * 1000);
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]]);
   });
 
-  it('a reconcile dry run with an implausibly short VM list shows the missing VMs and asks for force, but records nothing', async () => {
+  it('if the list of running VMs lacks most known VMs, a dry run of POST /reconcile reports the list as unsafe and changes nothing', async () => {
     const { reconcile, found, pass } = await start();
     await found(WITHOUT_4);
     for (const [live, reason] of [
@@ -199,13 +199,13 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     ]);
   });
 
-  it('reconcile does not flag a VM list as unsafe if few VMs are missing, or if force is set', async () => {
+  it('POST /reconcile does not report the list of running VMs as unsafe if it lacks only one of five known VMs, or if force is set', async () => {
     const { reconcile } = await start();
     assert.equal('unsafe' in (await reconcile(WITHOUT_4)), false);
     assert.equal('unsafe' in (await reconcile([], { force: true })), false);
   });
 
-  it('reconcile refuses a list that lacks more than half of the VMs, and gives their number', async () => {
+  it('POST /reconcile refuses a list of running VMs that lacks more than half of the known VMs, and says how many are missing', async () => {
     const { ask, found, remove } = await start();
     const details = assertError(await ask(['vm-0', 'vm-1'], WET), 409, 'unsafe_reconcile', 'live');
     assert.deepEqual([details.checked, details.missing], [5, 3]);
@@ -214,7 +214,7 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     assert.equal((await found(['vm-0', 'vm-1'])).length, 2, 'half is not more than half');
   });
 
-  it('with force, reconcile accepts an empty list of running VMs, and releases all their addresses after the grace period', async () => {
+  it("with force, POST /reconcile accepts an empty list of running VMs, and releases every VM's address after the grace period", async () => {
     const { found, holders, pass } = await start();
     assert.equal((await found([], { ...WET, force: true })).length, 5);
     assert.equal((await holders()).length, 5);
@@ -224,7 +224,7 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     assert.deepEqual(await found(['vm-0']), [], 'nothing is there, nothing is missing');
   });
 
-  it('reconcile refuses an invalid field, and names it', async () => {
+  it('POST /reconcile refuses a request with an invalid field, and the error names the field', async () => {
     const { api } = await start();
     const bad: [body: object, field: string][] = [
       [{}, 'live'],
@@ -265,14 +265,14 @@ describe('POST /api/v1/reconcile for one host', () => {
     assert.deepEqual(await hosted(), ['a1', 'b1', 'b2', 'leaving', 'arriving']);
   });
 
-  it('reconcile spares a VM that has moved to another host since it was marked as missing', async () => {
+  it('POST /reconcile for one host does not release a VM that was missing from that host but has since moved to another host', async () => {
     const { api, reconcile } = await startHosts();
     await reconcile(['a1'], { host: 'h1', ...NOW_WET });
     await api.post('/api/v1/vms/a2/move').send({ host: 'h2', force: true }).expect(200);
     assert.deepEqual((await reconcile(['a1'], { host: 'h1', ...NOW_WET })).missing, []);
   });
 
-  it('reconcile releases addresses for an empty list of running VMs only if the request has allow_empty and names a host', async () => {
+  it('without force, POST /reconcile refuses an empty list of running VMs unless the request names a host and sets allow_empty', async () => {
     const { ask, reconcile, hosted } = await startHosts();
     assertError(await ask([], { host: 'h1', ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
     assertError(await ask([], { allow_empty: true, ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
@@ -282,12 +282,12 @@ describe('POST /api/v1/reconcile for one host', () => {
     assert.deepEqual(await hosted(), ['b1', 'b2', 'leaving', 'arriving']);
   });
 
-  it('reconcile refuses an empty or null host, which would compare the VMs of all hosts', async () => {
+  it('POST /reconcile refuses an empty or null host field instead of treating it as "all hosts"', async () => {
     const { ask } = await startHosts();
     for (const host of ['', null, 'two words']) assertError(await ask(ALL, { host }), 400, 'invalid_request', 'host');
   });
 
-  it('reconcile for all hosts warns if the list lacks every VM of one host', async () => {
+  it('POST /reconcile for all hosts warns if the list of running VMs omits all VMs of one of the hosts', async () => {
     const { ask } = await startHosts();
     const warned = await ask([...ALL, 'a1', 'leaving']);
     assert.deepEqual((warned.body as ReconcileResponse).unlisted_hosts, ['h2']);
@@ -335,7 +335,7 @@ describe('the mark of a leak', () => {
   };
   for (const [name, step] of Object.entries({ ...SIGNS_OF_LIFE, ...OTHERS })) {
     const stays = name in OTHERS;
-    it(`POST /reconcile ${stays ? 'still releases' : 'no longer releases'} a VM that it had flagged as missing after ${name}`, async () => {
+    it(`if a VM is flagged as missing from its host, then after ${name}, POST /reconcile ${stays ? 'still releases' : 'no longer releases'} the VM`, async () => {
       const site = await startMarked();
       await step(site);
       const { host, missing_since } = await site.birch();
@@ -345,7 +345,7 @@ describe('the mark of a leak', () => {
     });
   }
 
-  it('a new allocation for a VM that is flagged as missing postpones the release of its addresses in other networks', async () => {
+  it('if a VM that is not listed as running gets an address in a second network, POST /reconcile postpones releasing its first address', async () => {
     const { add, give, reconcile, pass } = await startMarked();
     await add('fd00::/64', { name: 'six' });
     await give({ network: 'six', vm_id: 'birch', host: 'kvm1' });
@@ -357,7 +357,7 @@ describe('the mark of a leak', () => {
 });
 
 describe('the warnings of POST /api/v1/reconcile', () => {
-  it('reconcile warns in the header and the body if listed VMs are recorded for another host', async () => {
+  it('POST /reconcile warns if VMs that are listed as running on one host are recorded in ippool under a different host', async () => {
     const { ask } = await startMarked();
     const answer = await ask(['alder', 'birch'], { host: 'kvm1.lab.test' });
     const [warning, ...others] = answer.body.warnings;
@@ -365,19 +365,19 @@ describe('the warnings of POST /api/v1/reconcile', () => {
     assert.deepEqual([answer.get('Warning'), others], [`299 - "${warning}"`, []]);
   });
 
-  it('POST /reconcile gives no wrong-host warning for a running VM that is migrating or has no host recorded', async () => {
+  it('when a host reports a VM as running, POST /reconcile does not warn of a host mismatch if the VM is migrating there or has no recorded host', async () => {
     const { post, reconcile } = await startMarked();
     await post('/ip/allocate', { vm_id: 'birch', host: 'kvm2', migrating: true });
     assert.equal((await reconcile(['birch', 'cedar', 'vm-0'], { host: 'kvm2' })).warnings, undefined);
   });
 
-  it('reconcile warns if it is given running VMs for a host that has no allocations, but not if that list is empty too', async () => {
+  it('POST /reconcile warns that nothing was compared if the request lists running VMs for a host that has no allocations', async () => {
     const { reconcile } = await startMarked();
     assert.match(String((await reconcile(['oak'], { host: 'kvm3' })).warnings), /^No allocation was compared/);
     assert.equal((await reconcile([], { host: 'kvm3', allow_empty: true })).warnings, undefined);
   });
 
-  it('POST /reconcile warns that a missing VM may still exist if the launcher script vm-run.sh allocated its address', async () => {
+  it('POST /reconcile warns that a VM that is not listed as running may still exist if the VM launcher vm-run.sh allocated its address', async () => {
     const { post, reconcile } = await startMarked();
     for (const lifetime of ['run', 'kept']) await post('/ip/allocate', { vm_id: lifetime, host: 'kvm1', lifetime });
     const { warnings } = await reconcile(['alder', 'birch'], { host: 'kvm1' });

@@ -112,7 +112,7 @@ describe('an allocation that the API returned', () => {
 });
 
 describe('a network that the API returned', () => {
-  it("a network's response can be sent back unchanged, and recreates the network after removal", async () => {
+  it("each network's JSON from GET /networks is accepted unchanged by PATCH, and by POST to recreate the network after deletion", async () => {
     const { add, get, post, patch, remove } = await startSite();
     await add('10.3.0.0/24', { gateway: 'last', ranges: ['10.3.0.8/29'], excluded: ['10.3.0.9'], tags: ['a'] });
     await add('fd00:9::/64', { vrf: 'blue', name: 'six', sticky_seconds: 60, cooldown_seconds: 5, strategy: 'random' });

@@ -100,7 +100,7 @@ const command = fc.oneof(
 );
 
 describe('an allocation that selects a network', () => {
-  it('allocating by network attributes picks the same address as a naive model, in two VRFs and both IP families', async () => {
+  it('random allocation requests that select networks by site or label get the same addresses as from a simple reference implementation', async () => {
     const property = fc.asyncProperty(fc.array(command, { minLength: 20, maxLength: 60 }), async (commands) => {
       const site = await startSite({ cidr: '172.16.0.0/30', drain: true });
       const all = networks();

@@ -22,7 +22,7 @@ async function start() {
 }
 
 describe('an allocation that selects a network', () => {
-  it("allocating by network attributes uses the next matching network when one is full, and keeps a VM's existing address", async () => {
+  it('an allocation request that selects networks by attribute gets an address from the next matching network when the first is full', async () => {
     const { allocate, post } = await start();
     const ips: string[] = [];
     for (const vm of ['a', 'b', 'c']) ips.push((await allocate(vm)).body.ip);
@@ -33,7 +33,7 @@ describe('an allocation that selects a network', () => {
     assert.deepEqual([again.status, again.body.ip], [200, '10.2.0.1'], '10.1.0.0/30 has room again');
   });
 
-  it('allocating by network attributes gives concurrent VMs one address each, until all matching networks are full', async () => {
+  it('concurrent allocation requests that select networks by attribute never give one VM more than one address', async () => {
     const { allocate } = await start();
     const vms = Array.from({ length: 24 }, (_, n) => `vm-${n % 6}`);
     const all = await Promise.all(vms.map((vm) => allocate(vm)));
@@ -46,7 +46,7 @@ describe('an allocation that selects a network', () => {
     );
   });
 
-  it('allocating by network attributes skips networks that are draining or have reached their quota', async () => {
+  it('an allocation request that selects networks by attribute skips networks that are being drained or have reached their quota', async () => {
     const { allocate, patch } = await start();
     await patch('/networks/10.1.0.0%2F30', { max_addresses: 1 });
     assert.equal((await allocate('a')).body.ip, '10.1.0.1');
@@ -55,7 +55,7 @@ describe('an allocation that selects a network', () => {
     assertError(await allocate('c'), 409, 'network_draining');
   });
 
-  it('allocating by network attributes is refused if no network matches, or if the request also names a network', async () => {
+  it('an allocation request that selects networks by attribute is refused if no network matches, or if it also names a specific network', async () => {
     const { allocate } = await start();
     assertError(await allocate('a', { select: { site: 'nowhere' } }), 404, 'network_not_found', 'select');
     assertError(await allocate('a', { network: '10.1.0.0/30' }), 400, 'invalid_request', 'select');

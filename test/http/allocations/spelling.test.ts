@@ -15,7 +15,7 @@ const ALLOCATIONS = '/api/v1/allocations';
 const NETWORKS = '/api/v1/networks';
 
 describe('the values that Go sends for absent members', () => {
-  it('the API treats 0, "", and null as absent in the request fields that go-ipam clients send', async () => {
+  it('POST /allocations treats optional fields that are 0, "", or null as absent, for compatibility with go-ipam clients', async () => {
     const { api } = await start();
     const zeros = { count: 0, hostname: '', description: '', tags: null, ttl: 0, ttl_hours: 0 };
     const bodies = [
@@ -91,7 +91,7 @@ describe('a spelling', () => {
     }
   });
 
-  it('every spelling of a UUID means the same VM, and responses use the first spelling', async () => {
+  it("a VM ID that is a UUID is case-insensitive, and responses spell it as the VM's first request did", async () => {
     const { api, pool } = await start();
     const lower = '550e8400-e29b-41d4-a716-446655440000';
     const upper = lower.toUpperCase();
@@ -129,13 +129,13 @@ describe('a spelling', () => {
     await api.delete('/api/v1/ip/release/a+b?host=h%2B1').expect(200);
   });
 
-  it('IDs other than UUIDs are compared exactly as spelled', async () => {
+  it('a VM ID that is not a UUID is case-sensitive', async () => {
     const { api } = await start();
     await api.post(ALLOCATE).send({ vm_id: 'vm-a' }).expect(201);
     await api.post(ALLOCATE).send({ vm_id: 'VM-A' }).expect(201);
   });
 
-  it('different spellings of a host name are treated as the same name', async () => {
+  it('host names in the Host header and in the ?hostname= filter match regardless of letter case and a trailing dot', async () => {
     const { api } = await start({ allowedHosts: ['Node1.example.com.', 'node2.example.com'] });
     for (const host of ['NODE1.example.com', 'node1.example.com.:80', 'node2.EXAMPLE.com.']) {
       const response = await api.post(ALLOCATE).set('Host', host).send({ vm_id: 'a', hostname: 'Web.example.com' });

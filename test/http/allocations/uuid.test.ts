@@ -11,7 +11,7 @@ const UPPER = LOWER.toUpperCase();
 const MIXED = `550E8400${LOWER.slice(8)}`;
 
 describe('a UUID in any case is one VM', () => {
-  it('concurrent first requests with one UUID in upper and lower case get one address', async () => {
+  it("concurrent allocation requests that spell a new VM's UUID in upper and lower case all get the same address", async () => {
     const { post, ips } = await startSite();
     for (const [path, body] of [
       ['/ip/allocate', {}],
@@ -24,7 +24,7 @@ describe('a UUID in any case is one VM', () => {
     assert.equal((await ips('')).length, 2);
   });
 
-  it('a UUID in upper and lower case is one VM within a bulk request, a list, and an import', async () => {
+  it('bulk requests and imports treat two rows as the same VM if their UUIDs differ only in letter case', async () => {
     const { post, ips } = await startSite();
     const rows = [LOWER, UPPER].map((vm_id) => ({ network: 'default', vm_id }));
     assertError(await post('/allocations/bulk', { requests: rows, atomic: true }), 400, 'invalid_request', 'vm_id');
@@ -40,7 +40,7 @@ describe('a UUID in any case is one VM', () => {
     assert.deepEqual([again.allocations, again.unchanged], [0, 1]);
   });
 
-  it("reservations for a VM's address match its UUID in either case", async () => {
+  it("a VM gets the address that is reserved for it even if the reservation spells the VM's UUID in a different letter case", async () => {
     const { post, give } = await startSite();
     const path = '/networks/default/reservations';
     await post(path, { range: '172.16.0.99', reason: 'mine', vm_id: UPPER });
@@ -50,7 +50,7 @@ describe('a UUID in any case is one VM', () => {
     assert.equal(reserved.status, 201, reserved.text);
   });
 
-  it('a VM gets its previous address back with its UUID in either case', async () => {
+  it("a VM gets its sticky address back even if the new request spells the VM's UUID in a different letter case", async () => {
     const { add, give, remove } = await startSite();
     const { id } = await add('10.1.0.0/24', { sticky_seconds: 60 });
     const { ip } = await give({ network: id, vm_id: LOWER });
@@ -58,7 +58,7 @@ describe('a UUID in any case is one VM', () => {
     assert.equal((await give({ network: id, vm_id: UPPER })).ip, ip);
   });
 
-  it('a VM has one history, whatever the case of its UUID', async () => {
+  it('GET /history returns the same entries for a VM whether its UUID is written in upper, lower, or mixed case', async () => {
     const { give, get, remove } = await startSite();
     const { ip } = await give({ network: 'default', vm_id: LOWER });
     await remove(`/ip/release/${LOWER}`).expect(200);
@@ -80,7 +80,7 @@ describe('a UUID in any case is one VM', () => {
     }
   });
 
-  it("a VM's addresses are released together, whatever the case of its UUID", async () => {
+  it('releasing a VM frees all its addresses, even if some were allocated with its UUID in upper case and some in lower case', async () => {
     const { give, remove, ips } = await startSite();
     for (const [vm_id, nic] of [
       [LOWER, ''],
@@ -92,7 +92,7 @@ describe('a UUID in any case is one VM', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it("reconcile and PATCH recognize a VM and its address whatever the case of the VM's UUID", async () => {
+  it('POST /reconcile and PATCH /allocations/{id} recognize the VM that owns an address whether its UUID is in upper or lower case', async () => {
     const { give, post, patch } = await startSite();
     const { id } = await give({ network: 'default', vm_id: UPPER });
     const { missing } = (await post<ReconcileResponse>('/reconcile', { live: [MIXED] })).body;

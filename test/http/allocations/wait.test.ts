@@ -51,7 +51,7 @@ describe('an allocation that waits', () => {
     assert.equal((await b.response).body.vm_id, 'b');
   });
 
-  it('a waiting request gets an address when a cool-down ends or the quota has room again', async () => {
+  it("an allocation request that is waiting for a free address succeeds when a cool-down ends or the network's quota is raised", async () => {
     const { first, waiting, release, patch, pass } = await start({ cooldown_seconds: 60 });
     const a = await waiting('a');
     await release(first);
@@ -64,7 +64,7 @@ describe('an allocation that waits', () => {
     assert.equal((await b.response).status, 201);
   });
 
-  it('a request that waits for a free address can choose networks by attribute, and returns at once if the VM has an address', async () => {
+  it('an allocation request that selects networks by site can wait until an address is released in a matching network', async () => {
     const { first, waiting, wait, release } = await start({ site: 'ams1' });
     const select = { network: undefined, select: { site: 'ams1' } };
     const a = await waiting('a', 20, select);
@@ -73,7 +73,7 @@ describe('an allocation that waits', () => {
     assert.equal((await a.response).status, 201);
   });
 
-  it('/ip/allocate can wait for a free address too, in one network or several', async () => {
+  it('POST /ip/allocate with the wait option waits in a full network until an address is released or the time runs out', async () => {
     const { post, first, nextWaiter, waiting, release, feed } = await start();
     const body = { vm_id: 'hook', wait: 20 };
     const hook = post('/ip/allocate', { ...body, network: 'small' });
