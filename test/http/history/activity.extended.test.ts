@@ -64,7 +64,7 @@ function changesIn(messages: readonly Activity[]): Record<string, number> {
 }
 
 describe('GET /api/v1/activity', () => {
-  it('each message of the activity stream counts recent changes by type and network, and includes up to eight latest events', async (t) => {
+  it('each message of the GET /activity stream counts recent changes by type and network, and includes up to eight of the latest events', async (t) => {
     const { add, give, get, watch } = await start(t);
     const [first, second] = [await watch('auditor'), await watch('auditor')];
     const { id } = await add('10.1.0.0/24');
@@ -79,7 +79,7 @@ describe('GET /api/v1/activity', () => {
     assert.deepEqual(await second(31), messages);
   });
 
-  it('the activity stream sends at most two messages a second', async (t) => {
+  it('the GET /activity stream sends at most two messages a second, even if changes happen more often', async (t) => {
     const app = await createTestApp();
     let now = 0;
     t.mock.method(performance, 'now', () => now);
@@ -98,7 +98,7 @@ describe('GET /api/v1/activity', () => {
     assert.deepEqual(sentAt, [100, 600, 1100, 1600]);
   });
 
-  it('the activity stream lists at most 100 changes, and says that there are more', async (t) => {
+  it('when more than 100 networks change at once, a message of the GET /activity stream lists 100 of the changes and sets has_more', async (t) => {
     const { post, watch } = await start(t);
     const read = await watch('auditor');
     const networks = Array.from({ length: 120 }, (_, n) => ({ cidr: `10.1.${n}.0/24` }));
@@ -107,7 +107,7 @@ describe('GET /api/v1/activity', () => {
     assert.deepEqual([count, changes.length, has_more], [120, 100, true]);
   });
 
-  it('the activity stream sends each caller only the changes that it may read', async (t) => {
+  it('the GET /activity stream sends each caller only the changes that the caller is permitted to read', async (t) => {
     const { add, give, post, watch } = await start(t);
     const { id: blue } = await add('10.1.0.0/24', { vrf: 'blue' });
     await post('/tenants', { name: 'acme', vrfs: ['blue'] });
@@ -129,7 +129,7 @@ describe('GET /api/v1/activity', () => {
     assert.match(latest[0]?.id ?? '', /^[\da-f]{32}$/, 'the id is encrypted');
   });
 
-  it('the activity stream is refused to a client that expects JSON, and ends when the service stops', async (t) => {
+  it('GET /activity refuses a client that does not ask for text/event-stream, and ends open streams when the server stops', async (t) => {
     const { api, url, feed } = await start(t);
     assertError(await api.get('/api/v1/activity'), 400, 'invalid_request', 'Accept');
     const response = await fetch(`${url}/api/v1/activity`, { headers: { Accept: 'text/event-stream' } });

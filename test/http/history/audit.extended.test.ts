@@ -110,7 +110,7 @@ describe('GET /api/v1/audit', () => {
     assert.deepEqual(await details('', lines), objects);
   });
 
-  it('the audit log filters by action, also by the names that go-ipam documents', async () => {
+  it("the audit log can be filtered by action, and accepts go-ipam's action names, such as network_created, as aliases", async () => {
     const { actions, remove, pass, net } = await start();
     assert.deepEqual(await actions('?action=network_created'), ['network_added 10.1.0.0/24']);
     assert.deepEqual(await actions('?action=network_added'), ['network_added 10.1.0.0/24']);
@@ -122,7 +122,7 @@ describe('GET /api/v1/audit', () => {
     assert.deepEqual(await actions('?action=network_deleted'), ['network_removed 10.1.0.0/24']);
   });
 
-  it('the audit log filters by address in any spelling, also inside a range', async () => {
+  it('filtering the audit log by an IP address also finds the entries for allocated ranges that contain the address', async () => {
     const { actions, add, give } = await start();
     assert.deepEqual(await actions('?resource=10.1.0.1'), ['ip_released 10.1.0.1', 'ip_allocated 10.1.0.1']);
     assert.deepEqual(await actions('?resource=10.1.0.4'), ['ip_allocated 10.1.0.2-10.1.0.5']);
@@ -132,7 +132,7 @@ describe('GET /api/v1/audit', () => {
     assert.deepEqual(await actions('?resource=FD00:0::0ABF'), ['ip_allocated fd00::abc-fd00::acb']);
   });
 
-  it('the audit log filters by resource and by network', async () => {
+  it("GET /audit?resource= finds entries by a network's ID, name, or CIDR, or by an allocated range", async () => {
     const { actions, net, pass, remove } = await start();
     const inNet = (await actions('')).slice(1);
     assert.equal(inNet.length, 5);
@@ -146,7 +146,7 @@ describe('GET /api/v1/audit', () => {
     assert.equal((await actions(`?resource=${net}`)).length, 7, 'also when it is gone, by its id');
   });
 
-  it('the audit log finds a resource even after its network has been removed', async () => {
+  it('the audit log can be filtered by an IP or a reserved range even after its network has been deleted', async () => {
     const { audit, actions, as, get, remove, pass, net } = await start();
     await as('anna', '/networks/vms/reservations', { range: '10.1.0.130', reason: 'router' });
     const reservations = await get<{ id: string }[]>('/networks/vms/reservations');
@@ -173,7 +173,7 @@ describe('GET /api/v1/audit', () => {
     assert.deepEqual(await actions('?resource=10.1.0.0%2F24&action=network_removed'), ['network_removed 10.1.0.0/24']);
   });
 
-  it('the audit log filters by time, both ends included', async () => {
+  it('the audit log can be filtered by time with since and until, and both bounds are inclusive', async () => {
     const { audit } = await start();
     const ids = async (query: string) => (await audit(query)).map(({ id }) => Number(id));
     assert.deepEqual(await ids(`?since=${after(NOW, 5)}`), [6, 5]);
@@ -227,7 +227,7 @@ describe('GET /api/v1/audit', () => {
     }
   });
 
-  it("the audit log's error explains a time whose offset has lost its plus sign", async () => {
+  it('GET /audit rejects a timestamp with an unescaped + in its UTC offset, and the error says to write %2B', async () => {
     const { api, get } = await start();
     const time = '2026-01-31T12:00:00+01:00';
     const answer = await api.get(`/api/v1/audit?since=${time}`);

@@ -61,7 +61,7 @@ describe('GET /api/v1/events', () => {
     assert.deepEqual(idsOf(events), idsOf(audit).reverse());
   });
 
-  it('the event stream resumes after any event, even in the middle of one change', async (t) => {
+  it('a client can resume the event stream after any event ID, even between two events of the same bulk request', async (t) => {
     const { post, next, opened, list } = await start(t);
     const first = next(7);
     await opened();
@@ -149,7 +149,7 @@ describe('GET /api/v1/events', () => {
     for (const { reader } of [first, second]) await reader.cancel();
   });
 
-  it('the event stream refuses an invalid type, position, or network', async (t) => {
+  it('GET /events refuses an unknown event type, an unknown network, or an invalid event ID to resume from', async (t) => {
     const { api } = await start(t);
     const get = (query: string, headers = {}) => api.get(`/api/v1/events${query}`).set(headers);
     const stream = { Accept: 'text/event-stream' };
@@ -238,7 +238,7 @@ describe('GET /api/v1/events', () => {
     (await open()).destroy();
   });
 
-  it('ends the event stream of a revoked token within 5 s', async (t) => {
+  it("the server closes a client's event stream within 5 seconds after the client's token is revoked", async (t) => {
     t.mock.timers.enable({ apis: ['setInterval'] });
     t.after(() => t.mock.timers.reset()); // before the server closes, which needs a real interval
     const { url, post, tokens } = await start(t);

@@ -70,7 +70,7 @@ describe('GET /api/v1/history?ip=', () => {
     assert.equal((await history('ip=172.16.0.9&limit=1')).length, 1);
   });
 
-  it('the history with a date in at= lists every owner on that day in UTC', async () => {
+  it('GET /history?at= with a date but no time lists every VM that owned the given IP during that UTC day', async () => {
     const { post, remove, pass, history } = await start();
     const DAY = 86_400_000;
     const give = (vm_id: string) => post('/allocations', { ...NET, vm_id, ip: '172.16.0.9' });
@@ -106,7 +106,7 @@ describe('GET /api/v1/history?ip=', () => {
     assert.deepEqual(await spans(`ip=172.16.0.9&at=${zoned}`), [['vm-1', 1, 2]], 'in any time zone');
   });
 
-  it('the history finds the range or prefix that contained the address', async () => {
+  it('GET /history for a single address finds the allocated range or IPv6 prefix that contained the address', async () => {
     const { as, add, spans, history } = await start();
     await add('fd00::/56', { name: 'six' });
     await as('anna', '/allocations', { ...NET, vm_id: 'vm-1', ip: '172.16.0.16', count: 16 });
@@ -181,7 +181,7 @@ describe('GET /api/v1/history?vm_id=', () => {
     assert.deepEqual(await spans('vm_id=vm'), []);
   });
 
-  it('the history of a VM lists every allocation of the same address', async () => {
+  it('if a VM allocates and releases the same address three times, its history has three separate entries', async () => {
     const { as, spans, api, pass } = await start();
     for (let i = 0; i < 3; i++) {
       await as('anna', '/allocations', { ...NET, vm_id: 'vm-1', ip: '172.16.0.9' });
@@ -218,7 +218,7 @@ describe('the history of an address whose network is restored, imported, or move
     return { ...site, change, add, give, destroy };
   }
 
-  it("after a deleted network is restored, an address's history still shows the VM that used the address in the meantime", async () => {
+  it("if a network is deleted and later restored, an address's history includes a VM that had the address in a replacement network in between", async () => {
     const { add, give, destroy, change, spans } = await startLab();
     const first = await add();
     await give('first');
@@ -238,7 +238,7 @@ describe('the history of an address whose network is restored, imported, or move
     assert.deepEqual(await spans('vm_id=first'), [restored, original]);
   });
 
-  it("an imported allocation's history starts at the time of the import if another VM has used its address in the meantime", async () => {
+  it("an imported allocation's history starts at the import, not at its original date, if another VM had the address between those times", async () => {
     const source = await startLab();
     await source.add();
     await source.give('range', { ip: '10.1.0.4', count: 4 });
@@ -314,7 +314,7 @@ describe('the history of an address whose network is restored, imported, or move
 });
 
 describe('GET /api/v1/history', () => {
-  it('the history requires either ip or vm_id, and refuses invalid addresses and times', async () => {
+  it('GET /history requires exactly one of ip and vm_id, and refuses invalid addresses and times', async () => {
     const { api } = await start();
     const ask = (query: string) => api.get(`/api/v1/history${query}`);
     assertError(await ask(''), 400, 'invalid_request', 'ip');
