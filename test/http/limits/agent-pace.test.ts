@@ -19,7 +19,7 @@ function start() {
 }
 
 describe('paceAgents', () => {
-  it("the server throttles agents' background requests to one per event loop turn, but handles a VM's start at once", async () => {
+  it('the server handles one status report or poll from agents per event loop turn, but does not delay their requests about a single VM', async () => {
     const { served, send } = start();
     const paced = ['PUT hv1', 'GET hv1/feed', 'POST hv2/feed'];
     const urgent = ['PUT hv1/vms/feed', 'GET hv1/vms/feed', 'GET hv1'];
@@ -50,16 +50,16 @@ describe('paceAgents', () => {
     return length;
   }
 
-  it("the server still handles a few of the agents' background requests during a rush of connections", async () => {
+  it('when agents flood the server with status reports, the server throttles the reports but does not stop handling them', async () => {
     const count = await servedWithTurnsOf(0.5);
     assert.ok(count > 0 && count < 20, String(count));
   });
 
-  it("the server keeps up with the agents' background requests even if each event loop turn is slow", async () => {
+  it("although the server throttles agents' status reports, it keeps up with one report per event loop turn when turns take 10 ms or more", async () => {
     for (const ms of [10, 30, 100]) assert.ok((await servedWithTurnsOf(ms)) > 190);
   });
 
-  it("the server handles an agent's background request at once if the queue for such requests is full", async () => {
+  it("when the queue that throttles agents' status reports is full, the server handles a further report at once instead of rejecting it", async () => {
     const { served, send } = start();
     const sent = Array.from({ length: MAX_WAITING }, () => send('PUT hv1', { destroyed: true }));
     send('PUT hv2');

@@ -121,7 +121,7 @@ describe('bounds on the load', () => {
     assert.equal(outcomes.at(-1), 'served 200');
   });
 
-  it('the limit on concurrent requests counts a compressed body at its largest possible size', async (t) => {
+  it('a request with a compressed body counts as several requests against the concurrency limit, because the body may expand', async (t) => {
     const { send, active } = await start(t, { active: 3, queued: 9, waitMs: 60_000 });
     await send('compressed', ALLOCATE, { body: 'x', headers: { 'Content-Encoding': 'gzip' } });
     await send('small', ALLOCATE, { body: 'x' });

@@ -39,7 +39,7 @@ describe('a rate limit', () => {
     assert.equal((await get('/ip/c')).status, 404);
   });
 
-  it('a rate limit counts per client behind a trusted proxy, and ignores other forwarded headers', async () => {
+  it('the rate limiter identifies clients by X-Forwarded-For only if the request comes from a trusted proxy', async () => {
     const send = async (api: Awaited<ReturnType<typeof start>>['api'], client: string, vm_id: string) =>
       (await api.post('/api/v1/ip/allocate').set('X-Forwarded-For', client).send({ vm_id })).status;
     const behind = await start(TWO, [parseRange('127.0.0.0/8') as Range]);
@@ -56,7 +56,7 @@ describe('a rate limit', () => {
     ]);
   });
 
-  it('a rate limit counts per token, so one token does not starve another at the same address', async () => {
+  it('a token that has reached its rate limit does not block another token that is used from the same IP address', async () => {
     const site = await start(TWO);
     const create = async (name: string, role: string, secret = ''): Promise<string> => {
       const call = site.api.post('/api/v1/tokens').set('Authorization', `Bearer ${secret}`).send({ name, role });
@@ -115,7 +115,7 @@ describe('a rate limit', () => {
     await send('get', '/networks', root).expect(200);
   });
 
-  it('the rate limiter identifies the caller of a request without a body only once', async () => {
+  it('with rate limiting enabled, the server authenticates a GET or DELETE request only once', async () => {
     let count = 0;
     const identify: Identify = (request, requestId) => {
       count++;
@@ -137,7 +137,7 @@ describe('a rate limit', () => {
 });
 
 describe('the profile dotmac', () => {
-  it('the rate limit profile "dotmac" has the same hourly limits as DotMac', () => {
+  it('the rate limit profile "dotmac" has the hourly limits of the DotMac IPAM, such as 110 allocations', () => {
     const { allocate, reserve, network, bulk } = PROFILES.dotmac;
     assert.deepEqual(
       [allocate, reserve, network, bulk],

@@ -70,7 +70,7 @@ describe('limits in Redis', { skip: missingRedis() }, () => {
     assert.deepEqual(logged, ['Redis is unavailable: each node counts requests in its own memory']);
   });
 
-  it('an unresponsive Redis delays only one request a second', async (t) => {
+  it('after a call to Redis times out, the rate limiter skips Redis for a second, so that further requests are not delayed', async (t) => {
     const { redis, client, bulk, logged } = await start(t, { timeoutMs: 50 });
     let now = performance.now();
     t.mock.method(performance, 'now', () => now);
