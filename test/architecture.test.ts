@@ -20,10 +20,10 @@ function upward(rows: [string, string[]][]): string[] {
 }
 
 describe('the import tables', () => {
-  it("each part of src/ may import only the parts that come before it in the architecture's ordered list", () =>
+  it("the linter's import rules let each top-level module of src/ depend only on lower layers, so no cycle is possible", () =>
     assert.deepEqual(upward(PARTS), []));
 
-  it('each folder of src/service may import only from the folders listed before it', () =>
+  it("the linter's import rules let each folder of src/service depend only on lower layers, so no cycle is possible", () =>
     assert.deepEqual(upward(Object.entries(ROOMS)), []));
 
   it('each part of src/ may import only from lower layers of ARCHITECTURE.md', () => {
