@@ -5,7 +5,7 @@ import { startLan } from './service.ts';
 import { Hypervisor } from './site.ts';
 
 describe('a VM that was moved from a dead host', () => {
-  it('a clone with the same MAC cannot take the addresses of a VM that was moved off a dead host and then started offline', async (t) => {
+  it("a clone with the same MAC cannot take a VM's addresses after that VM has failed over and started during a service outage", async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
     const boot = (host: Hypervisor, id: string) => host.agent.starts.start({ ...host.vm(1), id });

@@ -24,7 +24,7 @@ describe('a retired address', () => {
     assert.deepEqual(renewals.givenUp(record, leases('2')), [OLD]);
   });
 
-  it("a guest's old address is not freed if the agent cannot tell which NIC had it, and ippool does not manage all of the guest's NICs", () => {
+  it("if a running guest's previous address may be on a NIC that the agent does not serve, DHCP renewals do not free that address", () => {
     const renewals = new Renewals();
     const record = recordOf(OLD, { vrf: 'default', ip: '10.0.0.3' });
     renewals.givenUp(record, leases('1', '1'), true);
@@ -40,7 +40,7 @@ describe('a retired address', () => {
     assert.deepEqual(counts, [0, 0, 1]);
   });
 
-  it("if a NIC has two current addresses, a DHCP renewal of just one of them is enough to free the NIC's old address", () => {
+  it("if a NIC's address is replaced by two new addresses, a DHCP renewal of either new address frees the replaced address", () => {
     const renewals = new Renewals();
     const record = recordOf(OLD);
     const twice = { ...record, dhcp: record.dhcp.map((entry) => ({ ...entry, mac: 'a' })) };

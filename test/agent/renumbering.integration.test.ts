@@ -23,7 +23,7 @@ async function start(t: TestContext) {
 }
 
 describe('the renumbering of a network that agents serve', () => {
-  it("renumbering does not start until each host's token covers the new network", async (t) => {
+  it('renumbering a network does not start while the token of an affected hypervisor has no access to the target network', async (t) => {
     const { app, admin, hostWith } = await start(t);
     const limited = await hostWith('hv1', ['lan']);
     await limited.boot(1);
@@ -40,7 +40,7 @@ describe('the renumbering of a network that agents serve', () => {
     assert.equal(await hv.boot(1), '10.10.0.2');
   });
 
-  it("renumbering keeps an old address until the VM's host serves the new network", async (t) => {
+  it("renumbering does not release a VM's old address until the agent on the VM's host serves the target network", async (t) => {
     const { app, admin, clientWith, hostWith } = await start(t);
     const nics = [{ name: 'eth0', networks: ['lan'], mac: '52:54:00:00:00:01' }];
     await admin.vms.set('vm1', { host: 'hv1', nics });

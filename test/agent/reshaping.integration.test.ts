@@ -39,7 +39,7 @@ describe('a network that an agent serves', () => {
   });
 
   for (const binding of ['lan', '10.9.0.0/29']) {
-    it(`an agent follows the resize of a network that its settings name as ${binding}`, async (t) => {
+    it(`an agent that is configured to serve the network "${binding}" continues to serve it after a resize`, async (t) => {
       const { admin, hv } = await start(t, binding);
       await admin.networks.resize('lan', { cidr: '10.9.0.0/24' });
       await eventually(() => assert.deepEqual(hv.agent.status().bindings[0]?.networks, ['10.9.0.0/24']));

@@ -4,7 +4,7 @@ import { startLan } from './service.ts';
 import { Hypervisor } from './site.ts';
 
 describe('the resolvers of guests', () => {
-  it('DHCP gives guests their own hypervisor and up to two other live ones as resolvers, unless the network has DNS servers of its own', async (t) => {
+  it('if a network has no DNS servers configured, DHCP points each guest to its own hypervisor and up to two others for DNS', async (t) => {
     const { admin, url, tokenOf } = await startLan(t);
     const hv = new Hypervisor(t, 'hv3', url, { token: await tokenOf('hv3'), ownAddresses: () => ['10.9.0.1'] });
     const resolvers = async () => {

@@ -49,7 +49,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     await assert.rejects(stale.boot(1), { code: 'host_mismatch' });
   });
 
-  it('after a restore, a VM that two hosts report goes to the host that started it last, even if the other reported first', async (t) => {
+  it('if two hosts claim the same VM after a restore from backup, the VM is assigned to the host that started it most recently', async (t) => {
     const { stale, current, recovered, holder } = await start(t);
     await stale.start();
     await recovered('stale');
@@ -61,7 +61,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     await assert.rejects(stale.boot(1), { code: 'host_mismatch' });
   });
 
-  it('after a restore, a host gives up a VM that it never started to the host that runs the VM', async (t) => {
+  it('after a restore from backup, a VM is assigned to the host that runs it, not to a host that only has the VM in its cache', async (t) => {
     const { stale, current, recovered, holder } = await start(t);
     for (const hv of [stale, current]) forgetEpoch(hv);
     editCache(stale, (text) => text.replace('"state":"stopped"', '"state":"unknown"'));
@@ -72,7 +72,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     assert.deepEqual([await holder(), current.lines('dhcp'), stale.lines('dhcp')], ['current', SERVED, []]);
   });
 
-  it("after a restore from backup, an old address in the cache of a VM's former host is not reused, because the guest may still have it", async (t) => {
+  it("if a VM's former host reports a different address for the VM after a restore from backup, that address is withheld from other VMs", async (t) => {
     const { admin, stale, current, recovered } = await start(t);
     editCache(stale, (text) => text.replaceAll('10.9.0.2', '10.9.0.7'));
     await current.start();
@@ -87,7 +87,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     );
   });
 
-  it('if two hosts claim a VM after a restore and neither is known to have started it last, the guest keeps its address until an operator decides', async (t) => {
+  it('if the service cannot tell which of two hosts runs a VM after a restore from backup, the guest keeps its address until an operator decides', async (t) => {
     const { admin, stale, current, recovered, holder } = await start(t);
     for (const hv of [stale, current]) forgetEpoch(hv);
     await stale.start();
@@ -106,7 +106,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
 });
 
 describe('an address that a restored backup gives to a deleted VM', () => {
-  it("if a restored backup gives a VM's address to a deleted VM, the agent advises the release that resolves the conflict", async (t) => {
+  it("if a restored backup assigns a guest's address to a different VM, the agent suggests the release command that resolves the conflict", async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
     const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
@@ -164,7 +164,7 @@ describe('an address that a restored backup gives to a deleted VM', () => {
 });
 
 describe('a replaced address that a restored backup gives to another VM', () => {
-  it("if a restored backup assigns a running guest's old address to another VM, the address is held for the guest once that VM is deleted", async (t) => {
+  it('if a restored backup gives VM A an address that running guest B may still use, deleting VM A leaves the address held for guest B', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -183,7 +183,7 @@ describe('a replaced address that a restored backup gives to another VM', () => 
 });
 
 describe('a lost address that is held for another running guest of the host', () => {
-  it("if a VM's address is held for another guest after a restore, the agent advises restarting that guest, which resolves the conflict", async (t) => {
+  it("if VM A's address is held for running guest B after a restore from backup, the agent advises restarting guest B", async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -204,7 +204,7 @@ describe('a lost address that is held for another running guest of the host', ()
 });
 
 describe('a released address that another host has taken for itself', () => {
-  it('recovery from a backup finishes even if an address that is held for a running guest is also configured on another hypervisor', async (t) => {
+  it("an agent registers again after a restore from backup even if another hypervisor uses an address that is held for one of the agent's guests", async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
@@ -239,7 +239,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
   }
 
   for (const ip of ['10.9.0.2', '10.9.0.5']) {
-    it(`if an agent has cached a NIC under two VM IDs, it drops the duplicate after a restore, and keeps other VMs from getting ${ip}`, async (t) => {
+    it(`after a restore from backup, an agent drops a duplicate of a VM from its cache, and no other VM can get the duplicate's address ${ip}`, async (t) => {
       const { admin, hv, restore, recovered } = await remembering(t, ip);
       await restore();
       await recovered();
@@ -248,7 +248,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
     });
   }
 
-  it('if an agent has cached a NIC under two VM IDs, it drops the duplicate after a restore, even if the network was resized in between', async (t) => {
+  it('after a restore from backup, an agent drops a duplicate of a VM from its cache even if the duplicate predates a network resize', async (t) => {
     const { hv, restore, recovered } = await remembering(t, '10.9.0.2');
     editCache(hv, (text) => text.replaceAll('10.9.0.0/29', '10.9.0.0/30'), 'entered');
     await restore();
@@ -269,7 +269,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
 });
 
 describe('a VM that has migrated away, and that a restored backup assigns to its former host', () => {
-  it('if a restored backup assigns a migrated VM to its former host, that host reports no conflict, and does not start the VM from its cache', async (t) => {
+  it('a host that a VM has migrated away from does not start the VM during a service outage, even if a restored backup assigns the VM to that host', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);

@@ -16,15 +16,15 @@ describe('a guest that was saved to a file before the agent had inspected it', (
     return refuseUnknownMemory(record, { macs: [mac], isFromFile: true, hasKeptAllAddresses });
   }
 
-  it('a saved guest whose addresses the agent never recorded may resume if its VM has kept every address', async () => {
+  it("a guest that was saved to a file without the agent's knowledge may resume if none of the VM's addresses was ever released", async () => {
     await assert.doesNotReject(resume());
   });
 
-  it('a saved guest whose addresses the agent never recorded is refused if its VM has lost an address', async () => {
+  it("a guest that was saved to a file without the agent's knowledge cannot resume if one of the VM's addresses has been released", async () => {
     await assert.rejects(resume({ hasKeptAll: false }), { code: 'address_mismatch' });
   });
 
-  it("the agent refuses to resume a saved guest with unknown addresses if one of the VM's former addresses is about to be freed", async () => {
+  it("a guest that was saved to a file without the agent's knowledge cannot resume if a former address of the VM is about to be freed", async () => {
     const held = [hold, { ...hold, id: 'res-2', ip: '10.9.0.3' }];
     await assert.rejects(resume({ held }), { code: 'address_mismatch' });
   });

@@ -26,7 +26,7 @@ describe('the settings of an agent', () => {
     for (const server of [nodes, nodes.join(), nodes.join(', ')]) assert.deepEqual(serverIn(server), nodes);
   });
 
-  it("an agent's settings keep a single server URL whole, even with a comma in its path", () => {
+  it("an agent does not split its server URL at a comma in the URL's path, but keeps it as one URL", () => {
     for (const server of ['http://a/', 'http://a/b,c', 'unix:/run/a,b']) assert.equal(serverIn(server), server);
   });
 

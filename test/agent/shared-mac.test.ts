@@ -10,14 +10,14 @@ const entryIn = (prefix: string) =>
 const [A, B] = [entryIn('10.1.0'), entryIn('10.2.0')];
 
 describe('a MAC in two networks', () => {
-  it('if a running guest has two addresses on one MAC and the service lists only one, the agent keeps both DHCP entries', () => {
+  it("if the service stops listing one of two addresses of a running guest's MAC, the agent keeps the DHCP entries of both addresses", () => {
     const { view, ...empty } = newRecord('vm');
     const vm = { ...view.vm, nics: [{ addresses: [A] }] };
     const record = { ...empty, state: 'running', dhcp: [A, B], view: { ...view, vm, dhcp: [A] } };
     assert.deepEqual(withEntries(record as unknown as VmRecord, 0).dhcp, [B, A]);
   });
 
-  it("a VM's start fails if a shared MAC would give it another VM's address", async (t) => {
+  it('if two VMs have the same MAC, the agent fails the start of the VM that would get the wrong address from dnsmasq', async (t) => {
     const conflicts = [{ cidrs: [A.network, B.network], displaced: [B.ip], text: 'shared' }];
     const done = () => Promise.resolve(undefined);
     const dnsmasq = {

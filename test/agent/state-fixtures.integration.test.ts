@@ -66,7 +66,7 @@ for (const { version, vms } of FIXTURES) {
       assert.deepEqual(hv.agent.status().bindings[0]?.networks, ['10.9.0.0/29']);
     });
 
-    it('an agent starts each VM of an old state folder offline, also after rewriting the folder', async (t) => {
+    it('during a service outage, an agent starts VMs from state files of an earlier release, and can do so again after its own restart', async (t) => {
       const hv = await open(t, version);
       for (let round = 1; round <= 2; round++) {
         for (const [index, [, ip]] of vms.entries()) {
@@ -77,7 +77,7 @@ for (const { version, vms } of FIXTURES) {
       }
     });
 
-    it("an agent that loads an earlier release's state folder holds a running guest's old address until the guest stops", async (t) => {
+    it("after an upgrade, the agent continues to hold a running guest's previous address until the guest stops", async (t) => {
       const hv = await open(t, version);
       await hv.inspect();
       assert.deepEqual(await keepersOfRetired(hv), ['running']);
@@ -90,7 +90,7 @@ for (const { version, vms } of FIXTURES) {
 }
 
 describe('a state folder with the optional fields of version 2', () => {
-  it("the agent keeps all optional fields of a version 2 state folder, and reads the hook's record of a forced start", async (t) => {
+  it("the agent keeps the optional fields of state files in format version 2, including the record that a VM's start was forced", async (t) => {
     const hv = await open(t, '2-optional');
     assert.equal(hv.lines('dhcp').length, 4);
     await hv.inspect();
@@ -112,14 +112,14 @@ describe('a state folder with the optional fields of version 2', () => {
 });
 
 describe('a saved guest in a state folder', () => {
-  it('a saved guest resumes from a version 1 state folder, which does not record that it is saved', async (t) => {
+  it("an agent resumes a guest that was suspended to disk, although the agent's version 1 state files do not record suspended guests", async (t) => {
     const hv = await open(t, 1);
     await hv.inspect({ [uuidOf(2)]: [{ kind: 'saved' }] });
     assert.equal(hv.agent.vms.get(uuidOf(2))?.images[0]?.addresses[0]?.ip, '10.9.0.3');
     assert.equal((await start(hv, 2, true)).isCached, true);
   });
 
-  it('an agent resumes a saved guest offline from a state folder of format version 2, unless another machine wrote the folder', async (t) => {
+  it('during a service outage, an agent resumes a suspended guest using version 2 state files, unless they come from another machine', async (t) => {
     const hv = await open(t, 2);
     const images = hv.agent.vms.get(uuidOf(4))?.images.map(({ kind, addresses }) => `${kind} ${addresses[0]?.ip}`);
     assert.deepEqual(images, ['saved 10.9.0.5', 'snapshot 10.9.0.5']);

@@ -19,7 +19,7 @@ async function open(t: TestContext, warn = log.warn) {
 }
 
 describe('StateFolder', () => {
-  it('the state folder keeps and removes VMs whose IDs are too long for a file name', async (t) => {
+  it('the agent can keep a state file for a VM whose ID is too long for a file name, and can delete that file', async (t) => {
     const { folder } = await open(t);
     const ids = ['a'.repeat(246), 'a'.repeat(247), `${'é'.repeat(100)}1`, `${'é'.repeat(100)}2`];
     const saved = () => folder.readVms().map(({ id }) => id);
@@ -29,7 +29,7 @@ describe('StateFolder', () => {
     assert.deepEqual(saved(), ids.slice(0, 1));
   });
 
-  it('the state folder skips and names each damaged file, and reads the others', async (t) => {
+  it('the agent skips each damaged state file with a warning, and loads the intact files', async (t) => {
     const warnings: string[] = [];
     const { dir, folder } = await open(t, (text) => void warnings.push(text));
     await folder.writeVm('whole', newRecord('whole'));

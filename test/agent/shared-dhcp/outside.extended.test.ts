@@ -38,7 +38,7 @@ async function startOffice(t: TestContext) {
 }
 
 describe('an address outside the range', () => {
-  it("the port filter stops protecting a stopped VM's address outside ippool's range only on hosts that share the LAN with a router's DHCP", async (t) => {
+  it("when a VM with an address from the router's DHCP pool stops, only agents set to coexist with that router stop blocking spoofing of the address", async (t) => {
     const { addHost } = await startOffice(t);
     const kept = { filter: 'enforce', keep_dhcp: true } as const;
     const hosts = [await addHost('hv1', kept), await addHost('hv2', kept), await addHost('hv3', { filter: 'enforce' })];
@@ -55,7 +55,7 @@ describe('an address outside the range', () => {
     await untilGuarded(false, false, true);
   });
 
-  it("dnsmasq offers a NIC no address while that NIC also has an address that the router's DHCP serves", async (t) => {
+  it("the agent's dnsmasq offers no address to a MAC that has both an address from ippool and an address from the router's DHCP pool", async (t) => {
     const { admin, addHost } = await startOffice(t);
     const hv = await addHost('hv1', { keep_dhcp: true });
     await admin.allocations.create({ network: 'office', vm_id: 'vm1', nic: 'second', host: 'hv1', mac: macOf(1) });
@@ -69,7 +69,7 @@ describe('an address outside the range', () => {
     assert.deepEqual(hv.lines('dhcp'), [`${macOf(1)},id:*,10.1.0.100`]);
   });
 
-  it("beside a router's DHCP server, an agent serves all VM addresses and advises an upgrade if the service is too old to send ippool's range", () => {
+  it("an agent that shares a LAN with a router's DHCP advises upgrading a service that is too old to report which address ranges ippool allocates from", () => {
     const segment = new Segment({ keep_dhcp: true }, {}, {});
     segment.setNetworks({ networks: [{ cidr: OFFICE.cidr, gateway: null }], problems: [] });
     const entry = { vrf: 'default', ip: '10.1.0.37', mac: macOf(1) };

@@ -45,7 +45,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.doesNotMatch(log, /DHCPNAK|DHCPDISCOVER/);
   });
 
-  it("the agent drops the router's DHCP offers, ACKs, and NAKs for a guest's address, but passes other replies and those with a VLAN tag", async () => {
+  it("the agent drops the router's DHCP replies that would give a guest an address, but passes VLAN-tagged replies and replies to other devices", async () => {
     const reply = (offered: string, options: string, more = {}) => dhcpReply(macOf(1), offered, options, more);
     const dropped = [
       ...[offerTo(1), inVlan(0, offerTo(1)), reply('10.1.0.90', ACK), reply('10.1.0.100', ACK)],
@@ -70,14 +70,14 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.doesNotMatch(log, /from 10\.1\.0\.1$/m);
   });
 
-  it("beside a router's DHCP, the agent serves a guest behind a second bridge, like Proxmox's firewall", async () => {
+  it("on a LAN with a router's DHCP server, a guest behind an intermediate bridge (as with Proxmox's firewall) gets its IP from ippool", async () => {
     await site.start(3);
     await site.host.run(`ip link add fwbr up type bridge; ip link set lan-vm3 master fwbr
       ip link add fwpr up master br0 type veth peer name fwln; ip link set fwln up master fwbr`);
     assert.equal(await site.lease(3), '10.1.0.102');
   });
 
-  it("the agent does not block a router's DHCP for an exempt VM, even without a port filter", async () => {
+  it("a VM that is exempt from the anti-spoofing port filter receives the router's DHCP offers, even on a host where that filter is off", async () => {
     await site.api('PUT', `filter-exemptions/${uuidOf(2)}`);
     await untilOffers('pass', 2);
     await site.api('DELETE', `filter-exemptions/${uuidOf(2)}`);
@@ -94,7 +94,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     assert.equal(await site.lease(SKIPPED), '10.1.0.103');
   });
 
-  it("the agent resolves the name of a guest whose address is outside ippool's range, but leaves its DHCP lease to the router", async () => {
+  it("for a guest with an address from the router's DHCP pool, the agent serves the DNS name but leaves DHCP to the router", async () => {
     await site.record(ADOPTED, '10.1.0.37');
     await site.start(ADOPTED);
     assert.deepEqual(await site.host.resolve('10.1.0.11', `vm${ADOPTED}.vm.test`), ['10.1.0.37']);
@@ -106,7 +106,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     );
   });
 
-  it("the port filter protects an address from the router's DHCP pool only while the VM that it is recorded for runs", async () => {
+  it("if a VM has an address from the router's DHCP pool, the port filter stops other guests from spoofing it only while the VM runs", async () => {
     await site.stopAgent('TERM');
     await site.startAgent({ keep_dhcp: true, filter: 'enforce' });
     for (const number of [1, ADOPTED]) await site.hook(number, 'start');
@@ -124,7 +124,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     });
   });
 
-  it("a guest with an address from the router's DHCP pool gets a new one if the router leased the old one to a laptop while the guest was off", async () => {
+  it("a guest that uses the router's DHCP gets a new address if the router leased its previous address to another device while the guest was off", async () => {
     await site.dhclient(ADOPTED, 'bound to 10.1.0.37');
     await site.lan.stopDhcp();
     await site.host.run(`sed -i /${macOf(ADOPTED)}/d /run/lan/leases`);
@@ -143,7 +143,7 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     await site.lan.run('visitor', 'ping -c 1 -W 30 10.1.0.11');
   });
 
-  it("the port filter lets a guest that the router's DHCP serves use another guest's recorded address, which the router may have reassigned", async () => {
+  it("the anti-spoofing port filter lets guests that use the router's DHCP send from each other's addresses, since the router may reassign them", async () => {
     await site.record(9, '10.1.0.39', 'fd00:1::39');
     await site.start(9);
     const frames = [arp('10.1.0.39'), ipv4('10.1.0.39'), ipv4('10.1.0.100')];
@@ -191,13 +191,13 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     await untilOffers('are dropped', 1);
   });
 
-  it("after the agent is killed, its block on the router's DHCP offers expires, and a guest gets an address from the router", async () => {
+  it("after the agent is killed, the firewall stops blocking the router's DHCP offers, so a guest gets an address from the router", async () => {
     await site.stopAgent('KILL');
     await untilOffers('pass', 1);
     assert.match(await site.lease(1), /^10\.1\.0\.\d\d$/);
   });
 
-  it("when keep_dhcp is turned off, the agent stops blocking the router's DHCP replies, and serves all VM addresses itself", async () => {
+  it("when the setting for coexisting with a router's DHCP (keep_dhcp) is turned off, the agent stops blocking the router's DHCP replies", async () => {
     await site.startAgent({});
     assert.equal(await site.host.run('nft list tables'), '');
     await site.host.machine.until(`grep -r ${macOf(9)},id:.,10.1.0.39 /var/lib/br0/dhcp`);

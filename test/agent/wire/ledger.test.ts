@@ -29,15 +29,15 @@ describe('the ledger of an observer', () => {
     );
   });
 
-  it('the agent probes a device with an old ARP entry once, instead of reporting the device as seen', () => {
+  it("if a device's ARP entry is stale, the agent probes the device once instead of reporting it as present", () => {
     assert.deepEqual(play([5000, 5030, 20]), ['probed', '', 'seen']);
   });
 
-  it('the agent counts its probe of a device as answered only if the kernel has heard from the device since', () => {
+  it("the agent considers a probed LAN device present only if the kernel's neighbor entry was confirmed after the probe", () => {
     assert.deepEqual(play([10, 40, 25], [PRINTER]), ['seen probed', 'probed', 'seen']);
   });
 
-  it('the network observer reports a device as gone after half an hour, and again when it returns', () => {
+  it('the agent reports a LAN device as gone after half an hour of silence, and as present when the device returns', () => {
     assert.deepEqual(play([10, ...Array(60), 1], [PRINTER]), [
       'seen probed',
       ...Array(59).fill('probed'),
@@ -46,7 +46,7 @@ describe('the ledger of an observer', () => {
     ]);
   });
 
-  it('the network observer probes a device that has gone every five minutes for a day', () => {
+  it('after a device disappears from the LAN, the agent probes it every five minutes for a day', () => {
     const sinceGone = play([10, ...Array(3100)], [PRINTER]).slice(60);
     assert.deepEqual(
       sinceGone.flatMap((did, round) => (did === 'probed' ? round : [])),
@@ -62,7 +62,7 @@ describe('the ledger of an observer', () => {
     assert.equal(ledger.toProbe(survey, 300_000)[0], gone[6]);
   });
 
-  it('the agent does not count a device as unresponsive while the kernel has sent no probe to it', () => {
+  it("the agent does not report a silent LAN device as gone if the kernel never actually sent the agent's probes", () => {
     const ages = Array.from({ length: 62 }, (_, round) => 10 + 30 * round);
     assert.deepEqual(play(ages, [PRINTER], true).slice(60), ['probed', 'probed']);
   });

@@ -68,7 +68,7 @@ describe('an agent that observes', { skip: missingMachine() }, () => {
     assert.match((await lan.machine.run('ippool sweep -c agent.json')).stderr, /earlier release/);
   });
 
-  it('an agent reports the devices that it sees on the network, and an address conflict until the device is unplugged', async (t) => {
+  it('an agent reports the devices that it sees on the LAN, and reports an address conflict until the conflicting device is unplugged', async (t) => {
     const lan = await startLan(t);
     const { machine } = lan;
     await lan.run(`

@@ -31,7 +31,7 @@ describe('a sweep', { skip: missingMachine(), concurrency: true }, () => {
     assert.deepEqual(JSON.parse(await lan.run(await sweeper('10.9.0.0/28'))).answers, ['10.9.0.2 02:00:00:00:00:0a']);
   });
 
-  it('a sweep refuses a subnet that is too large, or to which the host is not attached', async (t) => {
+  it('a scan for devices (ippool sweep) refuses a subnet that is larger than a /16, or in which the host has no address', async (t) => {
     const { machine } = await Lan.make(t, '10.9.0.1/24');
     assert.match((await machine.run(await sweeper('10.0.0.0/8'))).stderr, /no larger than a \/16/);
     assert.match((await machine.run(await sweeper('10.7.0.0/24'))).stderr, /give this host an address/);
