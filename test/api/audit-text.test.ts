@@ -15,7 +15,7 @@ describe('the sentence of an entry of the audit log', () => {
     assert.equal(sentence('ip_remembered', { vm_id: 'vm-2' }), 'Restored the cool-down of 10.0.0.2 for vm-2');
   });
 
-  it("the audit log's one-line text for an update or a removed reservation keeps the wording that existing programs expect", () => {
+  it("the audit log's summaries of updates and of removed reservations keep their exact wording, for backward compatibility", () => {
     assert.equal(sentence('ip_updated', { vm_id: 'a', host: 'hv2', before: { host: 'hv1' } }), 'Updated 10.0.0.2 of a');
     assert.equal(sentence('network_updated', { name: 'lan', changed: ['name'] }), 'Updated network 10.0.0.2');
     assert.equal(
@@ -24,7 +24,7 @@ describe('the sentence of an entry of the audit log', () => {
     );
   });
 
-  it('every kind of change has a text for the audit log', () => {
+  it('the audit log has a human-readable summary for every type of change', () => {
     for (const type of new PoolReducer().types) {
       if (!SNAPSHOT_ONLY.includes(type)) assert.match(sentence(type), /^[A-Z][a-z]+ .*10\.0\.0\.2$/, type);
     }

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { editDistance, isWithinEdits } from '../../src/api/values/edit-distance.ts';
 
 describe('isWithinEdits', () => {
-  it('isWithinEdits agrees with a full computation of the edit distance between two words', () => {
+  it('the check whether two words are within a given edit distance agrees with a full computation of the distance', () => {
     const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength: 6 });
     const agrees = (from: string, to: string) => {
       for (const limit of [0, 1, 2]) assert.equal(isWithinEdits(from, to, limit), editDistance(from, to) <= limit);

@@ -21,7 +21,7 @@ describe('GET /api/v1/openapi.json', () => {
     assert.equal(document.info.version, '1.2.3');
   });
 
-  it('openapi.json names all request and response objects, and keeps the names that clients use', async () => {
+  it('openapi.json defines every request and response object as a named schema, and keeps the schema names stable', async () => {
     const { handler } = await createTestApp();
     const { body: document } = await request(handler).get('/api/v1/openapi.json');
     const names = readFileSync(new URL('schema-names.txt', import.meta.url), 'utf8')
@@ -78,7 +78,7 @@ describe('GET /api/v1/openapi.json', () => {
 });
 
 describe('GET /api/v1/openapi-hook.json', () => {
-  it('openapi-hook.json is valid OpenAPI 3.0, and describes the seven calls for hooks under the same IDs as openapi.json', async () => {
+  it('the reduced OpenAPI document for hypervisor hooks is valid OpenAPI 3.0, and uses the same operation IDs as the full document', async () => {
     const { handler } = await createTestApp();
     const { body: document, text } = await request(handler).get('/api/v1/openapi-hook.json').expect(200);
     const validator = new Validator();

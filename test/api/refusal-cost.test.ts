@@ -9,7 +9,7 @@ import { finish } from '../../src/collections/steps.ts';
 import { parsedBody } from '../../src/http/requests/plain-body.ts';
 
 describe('the cost of odd bodies', () => {
-  it('validating a row with many unknown fields takes only a few case conversions for each field', (t) => {
+  it('validating an import row with 50 unknown fields stays cheap, with at most five toLowerCase calls per field', (t) => {
     const check = rowChecker('allocation row', AllocationRow, NetworkAllocation);
     const row = (count: number) => ({
       vm_id: 'a',
@@ -47,7 +47,7 @@ describe('the cost of odd bodies', () => {
     assert.ok(reads <= 2 * refuse(700).reads, `${reads} reads`);
   });
 
-  it('request validation blames the invalid field, and not a valid list of 1,000 entries in the same body', () => {
+  it('a validation error names the invalid field even if the request also contains a valid list of 1,000 entries', () => {
     assert.equal(refuse(1000, {}, 7).field, 'provider');
   });
 

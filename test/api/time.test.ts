@@ -42,7 +42,7 @@ describe('parseTime', () => {
     ['31 Jan 2026', /RFC 3339/],
   ];
   for (const [text, message] of problems) {
-    it(`parseTime refuses ${JSON.stringify(text)} with the remedy`, () => {
+    it(`the timestamp parser refuses ${JSON.stringify(text)}, and explains what is wrong`, () => {
       const problem = parseTime(text);
       assert.ok(typeof problem === 'object');
       assert.match(problem.message, message);
@@ -73,7 +73,7 @@ describe('parseRelativeTime', () => {
     });
   }
 
-  it('parseRelativeTime refuses a missing or unknown unit and a time out of range, with the remedy', () => {
+  it('the parser of relative times such as "12h" refuses a missing unit, an unknown unit, and a time that is out of range', () => {
     const problemOf = (text: string) => JSON.stringify(parseRelativeTime(text, NOON, 'past'));
     for (const text of ['12', '2026', '1M', '1y', '1.5h', 'h', '+1d ago', ''])
       assert.match(problemOf(text), /such as 12h/);

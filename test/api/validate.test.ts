@@ -35,7 +35,7 @@ describe('checker', () => {
     for (const value of [undefined, null, 'a', 7, [], [{ vm_id: 'a' }]]) assert.equal(problemOf(value).field, 'body');
   });
 
-  it('validation ignores inherited properties', () => {
+  it('request validation ignores properties that the body inherits from a JavaScript prototype', () => {
     assert.equal(problemOf(JSON.parse('{"__proto__":{"vm_id":"a"}}')).field, 'vm_id');
     const odd = checker(Type.Object({ constructor: Type.String() }));
     assert.equal('problem' in odd({}), true);
@@ -43,7 +43,7 @@ describe('checker', () => {
 });
 
 describe('the pattern of vm_id', () => {
-  it("validation refuses a vm_id that is also a word in a route's path, but accepts an ID that only contains such a word", () => {
+  it('the API refuses a reserved word such as "allocate" as a vm_id, but accepts an ID such as "allocate1"', () => {
     const check = checker(VmId);
     for (const word of ROUTE_WORDS) {
       assert.equal('problem' in check(word), true);
