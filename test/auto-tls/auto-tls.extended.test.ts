@@ -56,7 +56,7 @@ describe('serve --tls-auto', () => {
   });
 
   it(
-    'a --tls-auto server renews its certificate without a restart after the clock jumps two years, and clients on the old time still connect',
+    'a running --tls-auto server renews its certificate when its clock jumps two years ahead, and clients with a correct clock can still connect',
     { timeout: LIMIT_MS },
     async (t) => {
       const dir = folder(t);
@@ -71,7 +71,7 @@ describe('serve --tls-auto', () => {
     },
   );
 
-  it("a --tls-auto server is trusted on another machine that has a copy of the CA's key", async (t) => {
+  it("if the CA key of --tls-auto is copied to a second server, clients that trust the first server's CA also trust the second server", async (t) => {
     const [first, second] = [folder(t), folder(t)];
     await openAuthority(first);
     copyFileSync(join(first, 'ca.key'), join(second, 'ca.key'));
@@ -91,7 +91,7 @@ describe('serve --tls-auto', () => {
     assert.equal(await statusOf(notedApiUrl(dir)!, dir, new URL(notedApiUrl(dir)!).hostname), 200);
   });
 
-  it('serve --tls-auto still requires client certificates', async (t) => {
+  it('a server with --tls-auto and --tls-client-ca rejects a client that has no certificate', async (t) => {
     const [dir, clients] = [folder(t), folder(t)];
     await openAuthority(clients);
     assert.equal(await statusOf(await serve(t, dir, { 'tls-client-ca': join(clients, 'ca.pem') }), dir), 403);
@@ -103,7 +103,7 @@ describe('serve --tls-auto', () => {
       assert.throws(() => loadConfig({ 'tls-auto': true, ...flags }, undefined, {}), { code: 'usage' });
   });
 
-  it("serve --tls-auto finds the machine's full name in /etc/hosts", () => {
+  it("serve --tls-auto finds the machine's fully qualified domain name in /etc/hosts", () => {
     const hosts = '127.0.1.1 hv1.example.com hv1 # hv1.old\n10.0.0.2 hv1.elsewhere.com\n';
     assert.deepEqual(machineNames('HV1', hosts), ['hv1.example.com', 'hv1']);
   });
@@ -126,7 +126,7 @@ describe('RenewingCertificate', () => {
     assert.equal(new X509Certificate(certificate.current.cert!).subjectAltName, 'IP Address:192.0.2.2');
   });
 
-  it('the --tls-auto certificate keeps an IP address that the machine no longer has until the next regular renewal', async (t) => {
+  it('when the machine loses an IP address, the --tls-auto certificate keeps listing it until the next scheduled renewal', async (t) => {
     let [now, addresses] = [20_000 * DAY, ['192.0.2.1', '192.0.2.2']];
     const options = { names: () => addresses, now: () => now };
     const certificate = await RenewingCertificate.issue({ authority: await openAuthority(folder(t)), ...options });
