@@ -10,7 +10,7 @@ function parsed(text: string) {
 }
 
 describe('bench options', () => {
-  it('the benchmark runs each named suite once, or all except the cluster if none is named', () => {
+  it('the benchmark command runs each suite named in its arguments once, and five default suites if none is named', () => {
     assert.deepEqual(parsed('').suites, ['http', 'durable', 'scale', 'restart', 'bulk']);
     assert.deepEqual(parsed('cluster --quick http cluster').suites, ['cluster', 'http']);
   });
@@ -28,7 +28,8 @@ describe('bench options', () => {
     );
   });
 
-  it('the benchmark sets no default connection count', () => assert.equal(parsed('').connections, undefined));
+  it('the benchmark command leaves the number of connections unset if --connections is not given', () =>
+    assert.equal(parsed('').connections, undefined));
 
   it('the cluster startup benchmark uses 200,000 and 1,000,000 allocations, unless --allocations is given', () => {
     assert.deepEqual([parsed('').held, parsed('--allocations 500').held], [[200_000, 1_000_000], [500]]);

@@ -96,7 +96,7 @@ describe('bench peers: the table', () => {
   const options = { rounds: 3, seconds: 3 };
   const ippool = measured('ippool', [100, 200, 300], 1);
 
-  it('the benchmark compares ippool with another product only within the same round of measurements', () => {
+  it('the benchmark computes the speed ratio between ippool and a competing product from measurements of the same round', () => {
     const [own, peer, open] = figuresOf(ippool, [measured('a', [50, 50, 50], 1), measured('b', [1, 1, 1], undefined)]);
     assert.deepEqual(peer?.cases[0]?.ratio, { median: 4, min: 2, max: 6 });
     for (const other of [own, open]) assert.ok(Number.isNaN(other?.cases[0]?.ratio.median));

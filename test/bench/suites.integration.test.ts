@@ -205,7 +205,7 @@ describe('bench', { concurrency: 2 }, () => {
     return readFileSync(join(out, `${suite}.md`), 'utf8');
   }
 
-  it('the benchmark prints and saves every table with a figure in every cell, and leaves no other files', async () => {
+  it('a benchmark run prints and saves its result tables with no empty cells, and removes its temporary files', async () => {
     const { code, stdout, stderr } = await bench('--quick', '--markdown', '--folder', folder, '--out', out);
     assert.equal(code, 0, stderr);
     assert.match(stdout, /fdatasync of a 4 KiB append: \d/);
@@ -231,7 +231,7 @@ describe('bench', { concurrency: 2 }, () => {
     for (const table of TREE) assertTable(report, table);
   });
 
-  it('the benchmark measures planning subnets, applying a subnet plan under load, and reading a year of data', async () => {
+  it('the subnet planning benchmark applies a plan of four networks without any failure', async () => {
     const report = await reportOf('plan');
     const [, added, withoutRoom, , , failed] = rowsOf(report, 'Applying a plan')[0] ?? [];
     assert.deepEqual([added, withoutRoom, failed], ['4', '0', '0']);
@@ -259,7 +259,7 @@ describe('bench', { concurrency: 2 }, () => {
     assert.equal(report.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 7, report);
   });
 
-  it('the benchmark searches the history of a data folder, and measures its growth', async () => {
+  it('the history benchmark measures the CPU time of searching the address history, and the growth of the data folder', async () => {
     const size = ['--quick', '--allocations', '500', '--only', 'journal|disk'];
     const { code, stdout, stderr } = await bench('history', ...size, '--markdown');
     assert.equal(code, 0, stderr);
@@ -383,7 +383,7 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(stdout, { heading: 'Resident memory', rows: ['agent', 'server', 'server, restarted'], columns: 4 });
   });
 
-  it("the benchmark measures every row of the table that shows ippool's resource usage", async () => {
+  it("the benchmark of ippool's resource usage produces a value for every row of its table", async () => {
     const { code, stdout, stderr } = await bench('footprint', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     const rows = rowsOf(stdout, 'Footprint on Node.js 24');
@@ -422,7 +422,7 @@ describe('bench', { concurrency: 2 }, () => {
       assertTable(stdout, { heading, rows: ['10 hosts, ms', '11 hosts, ms', '11 hosts ÷ 10'], columns: 2 });
   });
 
-  it('the benchmark measures what filtering the packets of VM ports costs', async () => {
+  it('the benchmark measures the overhead of the anti-spoofing packet filter on VM ports', async () => {
     const { code, stdout, stderr } = await bench('filter', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.match(stdout, /IPv6 packet with enforce.*\d/);
@@ -444,7 +444,7 @@ describe('bench', { concurrency: 2 }, () => {
     },
   );
 
-  it('the benchmark measures how long each API operation holds up the address requests of hypervisor hooks', async () => {
+  it('the benchmark measures how much each API operation delays concurrent address allocations', async () => {
     const { code, stdout, stderr } = await bench('isolation', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.equal(rowsOf(stdout, 'The cost of 200 empty networks').at(-1)?.[1], 'yes');
@@ -464,7 +464,7 @@ describe('bench', { concurrency: 2 }, () => {
     for (const [name, ...cells] of sizes) for (const cell of cells) assert.match(cell, /^\d/, name);
   });
 
-  it('the benchmark counts the instructions of an allocation', async () => {
+  it('the benchmark counts the CPU instructions needed to allocate an address', async () => {
     const { code, stdout, stderr } = await bench('instructions', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     const rows = rowsOf(stdout, 'Instructions of a durable allocation');

@@ -25,7 +25,7 @@ describe('bench.ratesOf', () => {
     assert.deepEqual(ratesOf([1000, 1249, 1250, 1700, 1999, 2000], 1000, 2000), [8, 4, 4, 4]);
   });
 
-  it("the benchmark's rates ignore acknowledgements outside the measured period, or in an incomplete last interval", () => {
+  it("the benchmark's throughput graph ignores responses outside the measured period, and drops a partial interval at the end", () => {
     assert.deepEqual(ratesOf([999, 1000, 1500, 1600], 1000, 1600), [4, 0]);
   });
 });

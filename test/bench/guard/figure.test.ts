@@ -18,11 +18,11 @@ async function after(...attempts: readonly Attempt[]): Promise<{ figures: Figure
 const VERDICTS: readonly [string, readonly Attempt[], number, boolean, number][] = [
   ['ends after one attempt that is within the limit', [[[1.6, 1]]], 1, true, 1.6],
   ['accepts a ratio that equals the limit', [[[2.5, 1]]], 1, true, 2.5],
-  ['measures again after a disturbed attempt', [[[4, 1]], [[1.6, 1]]], 2, true, 1.6],
+  ['measures again after an attempt that exceeds the limit', [[[4, 1]], [[1.6, 1]]], 2, true, 1.6],
   ['can pass at its last attempt', [...Array<Attempt>(ATTEMPTS - 1).fill([[4, 1]]), [[1.6, 1]]], ATTEMPTS, true, 1.6],
-  ['fails after its last attempt', [[[3.2, 1]]], ATTEMPTS, false, 3.2],
-  ['keeps the lowest cost of an earlier attempt', [[[3, 1]], [[9, 1]]], ATTEMPTS, false, 3],
-  ['ignores a low ratio from a disturbed baseline', [[[3.2, 1]], [[3.2, 2]]], ATTEMPTS, false, 3.2],
+  ['fails if every attempt exceeds the limit', [[[3.2, 1]]], ATTEMPTS, false, 3.2],
+  ['keeps the lowest cost of all attempts', [[[3, 1]], [[9, 1]]], ATTEMPTS, false, 3],
+  ['does not pass just because the baseline was slow in one attempt', [[[3.2, 1]], [[3.2, 2]]], ATTEMPTS, false, 3.2],
   ['fails if a cost is not a number', [[[Number.NaN, 1]]], ATTEMPTS, false, Number.NaN],
   ['fails if the cost and the baseline are zero', [[[0, 0]]], ATTEMPTS, false, Number.NaN],
 ];
@@ -37,7 +37,7 @@ describe('bench.guard', () => {
     });
   }
 
-  it('the performance regression check repeats its measurements while any is above its limit, and passes or fails each separately', async () => {
+  it('the performance regression check measures again while any metric exceeds its limit, and gives each metric its own verdict', async () => {
     const disturbed = [
       [1.6, 1],
       [4, 1],

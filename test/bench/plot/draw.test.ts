@@ -53,7 +53,7 @@ function assertWellFormed(svg: string): void {
 
 describe('plot.draw', () => {
   for (const plot of [BARS, LINES, { ...BARS, kind: 'steps' as const }, { ...BARS, series: [] }]) {
-    it(`a plot is a self-contained, well-formed picture without NaN: ${plot.kind}, ${plot.series.length} series`, () => {
+    it(`a benchmark plot of type "${plot.kind}" with ${plot.series.length} series is a well-formed, self-contained SVG without NaN values`, () => {
       const svg = draw(plot);
       assertWellFormed(svg);
       assert.doesNotMatch(svg, /NaN|Infinity|undefined|href|url\(/);
@@ -68,7 +68,7 @@ describe('plot.draw', () => {
     assert.equal(Number(first?.y) + Number(first?.height), Number(second?.y) + Number(second?.height));
   });
 
-  it('a plot draws a whisker from the lowest to the highest value, and none if they are equal', () => {
+  it('a benchmark plot draws an error bar from the minimum to the maximum, and omits the bar if they are equal', () => {
     const svg = draw(BARS);
     const [, , bar] = elements(svg, 'rect');
     const whiskers = elements(svg, 'path');
@@ -105,7 +105,7 @@ describe('plot axis', () => {
     assert.deepEqual(textsOf(logRange([1, 10_000])), ['1', '10', '100', '1,000', '10,000']);
   });
 
-  it("a plot's axis works for a single value, and for zero", () => {
+  it('a benchmark plot gets a usable axis even if its data is a single value or zero', () => {
     for (const values of [[0], [7], [0.001]]) {
       for (const range of [linearRange(values, true), logRange(values)]) {
         assert.ok(range.ticks.length >= 2, String(values));

@@ -14,7 +14,7 @@ describe('the verdicts of a soak', () => {
     assert.deepEqual(verdictsOf('full', leak), ['GROWS', 'GROWS']);
   });
 
-  it('a quick soak test reports a leak in counted resources, and marks the other measurements as "not checked"', () => {
+  it('a quick soak test reports leaks only in exact counts, such as open files, and marks other metrics as "not checked"', () => {
     assert.deepEqual(verdictsOf('quick', leak), ['not checked', 'GROWS']);
   });
 
