@@ -16,7 +16,7 @@ describe('the changes that npm run check finds', () => {
     assert.deepEqual(latestChanges(root).paths, ['deleted', 'edited', 'new', 'old', 'staged', 'untracked/"ä"\n b']);
   });
 
-  it("npm run check examines a branch's commits if the tree is clean or a revision is given", (t) => {
+  it('npm run check examines the files committed on a Git branch if there are no uncommitted changes, or if a base revision is given', (t) => {
     const { root, write, git, commit } = makeRepository(t, {});
     commit({ first: '' });
     commit({ theirs: '' });

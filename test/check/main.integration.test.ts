@@ -37,13 +37,13 @@ function makeProject(t: TestContext) {
 }
 
 describe('npm run check', () => {
-  it('npm run check passes in a clean tree, and rejects an unknown revision', (t) => {
+  it('npm run check passes in a Git working tree without changes, and rejects an unknown Git revision', (t) => {
     const { check } = makeProject(t);
     assert.equal(check().status, 0);
     assert.equal(check('--since', 'unknown').status, 2);
   });
 
-  it('npm run check passes a correct change, and then fails every step for a faulty change despite the caches of the first run', (t) => {
+  it('cached results of a successful npm run check do not hide the errors of a later faulty change', (t) => {
     const { write, check } = makeProject(t);
     write({ 'src/net/size.ts': 'export const SIZE = 2;\n', '--version.js': '', 'a; $HOME.json': '{}\n' });
     const correct = check();

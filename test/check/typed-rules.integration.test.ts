@@ -75,7 +75,7 @@ describe('the lint rules that need types', () => {
     assert.deepEqual(Object.keys(VIOLATIONS), rules.sort());
   });
 
-  it('the type-aware linter reports each example violation in the source, console, and scripts', (t) => {
+  it('the type-aware linter reports a sample violation of each rule in server code, web console code, and scripts', (t) => {
     const cases = Object.entries(VIOLATIONS).flatMap(([rule, code]) =>
       [`src/${rule}.ts`, `src/web/${rule}.tsx`, `scripts/${rule}.ts`].map((path) => ({ path, rule, code })),
     );
