@@ -42,7 +42,7 @@ async function start(t: TestContext, lines: readonly string[] = [], network = '1
   };
 }
 
-it('a VM can request its own address during the cool-down, even in a full network', async (t) => {
+it('a VM can get back the address that it released while that address is in cool-down, even if the network is otherwise full', async (t) => {
   const { allocate, run } = await start(t, ['network add 10.0.2.0/30 --name tiny --gateway none --cooldown 1h']);
   const wish = { network: 'tiny', vm_id: 'alder' };
   await allocate({ ...wish, ip: '10.0.2.1' });
@@ -53,7 +53,7 @@ it('a VM can request its own address during the cool-down, even in a full networ
 });
 
 describe('a sticky address', () => {
-  it('an address that is kept for its previous VM goes to a new VM only after addresses that have been free for longer', async (t) => {
+  it('an address that is kept for its previous VM (sticky) is given to a new VM only when no other address has been free for longer', async (t) => {
     const { allocate, release } = await start(t, [], '10.0.1.0/29');
     const given = [];
     for (let n = 0; n < 10; n++) {
@@ -79,27 +79,35 @@ describe('a reservation without a NIC', () => {
   const RESERVE = 'reservation add 10.0.1.50 --vm alder';
   const TWO_NICS = 'vm set alder --nic b,network=default --nic a,network=default';
   for (const [title, lines, expected] of [
-    ['goes to a declared NIC', [RESERVE, 'vm set alder -n default'], ['eth0 10.0.1.50']],
-    ['can be demanded by a declared NIC', [RESERVE, 'vm set alder -n default --ip 10.0.1.50'], ['eth0 10.0.1.50']],
-    ['goes to the first declared NIC', [RESERVE, TWO_NICS], ['a 10.0.1.2', 'b 10.0.1.50']],
-    ['is left for a later NIC that demands it', [RESERVE, `${TWO_NICS},ip=10.0.1.50`], ['a 10.0.1.50', 'b 10.0.1.2']],
+    ['is assigned to the NIC that vm set creates', [RESERVE, 'vm set alder -n default'], ['eth0 10.0.1.50']],
     [
-      'comes after a reservation for the very NIC',
+      'can be requested explicitly with vm set --ip',
+      [RESERVE, 'vm set alder -n default --ip 10.0.1.50'],
+      ['eth0 10.0.1.50'],
+    ],
+    ['is assigned to the first NIC listed in vm set', [RESERVE, TWO_NICS], ['a 10.0.1.2', 'b 10.0.1.50']],
+    [
+      'is assigned to the second NIC if that NIC requests it explicitly',
+      [RESERVE, `${TWO_NICS},ip=10.0.1.50`],
+      ['a 10.0.1.50', 'b 10.0.1.2'],
+    ],
+    [
+      'is not assigned to a NIC that has its own reservation',
       [RESERVE, 'reservation add 10.0.1.60 --vm alder --nic b', TWO_NICS],
       ['a 10.0.1.50', 'b 10.0.1.60'],
     ],
     [
-      'can be demanded as a floating address',
+      'can be requested as a floating address',
       [RESERVE, 'allocate --vm alder --nic vip --floating --ip 10.0.1.50'],
       ['vip 10.0.1.50'],
     ],
     [
-      'can be made for the address that a NIC has',
+      'stays with the NIC that already uses it',
       ['vm set alder -n default --ip 10.0.1.50', RESERVE],
       ['eth0 10.0.1.50'],
     ],
     [
-      'passes to another NIC without a cool-down',
+      'can be reused by another NIC of that VM without a cool-down',
       [
         'network update default --cooldown 1h',
         RESERVE,
@@ -119,8 +127,20 @@ describe('a reservation without a NIC', () => {
 describe('a reservation that does not take effect by itself', () => {
   const RANGE = 'network update default --range 10.0.1.100-10.0.1.199';
   for (const [title, lines, flags, cause, expected] of [
-    ['it is outside the ranges', [RANGE], '', /outside the ranges.*not be chosen/, ['eth0 10.0.1.50']],
-    ['it is for one NIC, and outside the ranges', [RANGE], ' --nic lan', /outside the ranges/, ['lan 10.0.1.50']],
+    [
+      'the address is outside the allocatable ranges',
+      [RANGE],
+      '',
+      /outside the ranges.*not be chosen/,
+      ['eth0 10.0.1.50'],
+    ],
+    [
+      'the address is reserved for one NIC and is outside the allocatable ranges',
+      [RANGE],
+      ' --nic lan',
+      /outside the ranges/,
+      ['lan 10.0.1.50'],
+    ],
     ['the VM has another address', ['allocate --vm alder'], '', /keeps 10.0.1.2\b.*--replace/, ['10.0.1.50']],
     [
       'the VM has two NICs',
@@ -139,7 +159,7 @@ describe('a reservation that does not take effect by itself', () => {
     });
   }
 
-  it("reservation add advises no command that would release the VM's address in another network", async (t) => {
+  it('if a VM already has an address in network A, reserving one for it in network B suggests no command that would release the address in A', async (t) => {
     const { run } = await start(t, [RANGE, 'network add 10.0.2.0/24 --name wan', 'vm set alder -n wan']);
     assert.match((await run('reservation add 10.0.1.50 --vm alder')).stderr, /declare all its NICs/);
   });
@@ -163,13 +183,13 @@ describe('a reservation that does not take effect by itself', () => {
 describe('an address that is entered for a MAC without a VM', () => {
   const ENTER = `allocate --ip 10.0.1.50 --mac ${MAC} --hostname alder`;
 
-  it('if a VM gets a new address although its MAC has a manually recorded one, a warning gives the command to switch to the recorded address', async (t) => {
+  it('if a VM is allocated a new address although an ownerless allocation has its MAC, a warning shows how to use that allocation instead', async (t) => {
     const { allocate, follow, listed } = await start(t, [ENTER]);
     await follow((await allocate({ vm_id: 'alder', mac: MAC })).warning);
     assert.deepEqual(await listed('alder'), ['10.0.1.50']);
   });
 
-  it('if an address was manually recorded for a MAC, vm set with that MAC prints a command that gives the VM the recorded address', async (t) => {
+  it('if an address is allocated to a MAC but to no VM, "ippool vm set" with that MAC prints the command that gives the VM this address', async (t) => {
     const { run, follow, listed } = await start(t, [ENTER]);
     await follow((await run(`vm set alder -n default --mac ${MAC}`)).stderr);
     assert.deepEqual(await listed('alder'), ['eth0 10.0.1.50']);
@@ -181,7 +201,7 @@ describe('the wish for a MAC', () => {
     ['default', 'six'],
     ['six', 'default'],
   ]) {
-    it(`allocating in the networks ${networks.join(' and ')} refuses a requested MAC with a warning if another VM already uses that MAC`, async (t) => {
+    it(`a request for addresses in two networks (${networks.join(' and ')}) ignores the requested MAC, with a warning, if another VM uses that MAC`, async (t) => {
       const { allocate, listed } = await start(t, [
         `allocate --vm alder --mac ${MAC}`,
         'network add fd00::/64 --name six',
@@ -191,7 +211,7 @@ describe('the wish for a MAC', () => {
       assert.deepEqual(await listed('clone', 'mac'), ['none', 'none']);
     });
 
-    it(`a NIC in the networks ${networks.join(' and ')} keeps its MAC if another is requested, with advice on changing the MAC`, async (t) => {
+    it(`a request for addresses in two networks (${networks.join(' and ')}) does not change an existing NIC's MAC, and a warning explains how to change it`, async (t) => {
       const { allocate, follow, listed } = await start(t, [
         `allocate --vm alder --mac ${MAC}`,
         'network add fd00::/64 --name six',

@@ -66,10 +66,10 @@ describe('an error of the service advises commands and flags:', () => {
     ['cluster status', /not part of a cluster/],
   ];
   for (const [line, advice] of lines)
-    it(`the error of "ippool ${line}" gives its advice in terms of commands and flags`, () =>
+    it(`the error message of "ippool ${line}" suggests CLI commands or flags rather than API routes or fields`, () =>
       assertAdvice(line, advice));
 
-  it('the error for a URL with a wrong path points to --server', () =>
+  it("if the server URL has a wrong path, the CLI's error advises checking --server", () =>
     assertAdvice(`list --server ${server.url}/elsewhere`, /URL in --server/));
 
   it('plan apply advises plan rebase if another network has taken the space of the saved subnet plan', async () => {
@@ -85,7 +85,7 @@ describe('an error of the service advises commands and flags:', () => {
     assert.equal(printed.error, sent.error);
   });
 
-  it("the CLI's error for a missing, unknown, or insufficient token gives its advice in terms of commands and flags", async () => {
+  it("the CLI's error for a missing, unknown, or underprivileged token says which command or flag to use", async () => {
     const admin = (await output('token', 'create', 'root', '--role', 'admin', '-q')).trim();
     const viewer = (await output('token', 'create', 'ada', '--role', 'viewer', '-q', '--token', admin)).trim();
     await assertAdvice('list', /requires a token: set IPPOOL_TOKEN/);
@@ -95,7 +95,7 @@ describe('an error of the service advises commands and flags:', () => {
 });
 
 describe('the advice of serve for a gateway outside its network', () => {
-  it('serve refuses a gateway outside the network, and advises a command that does set such a gateway', async (t) => {
+  it('ippool serve refuses a gateway outside the network, and suggests a working command to set that gateway after startup', async (t) => {
     const settings = { memory: true, network: '203.0.113.80/29' };
     const refusal = await startService({ ...settings, gateway: '198.51.100.1' }).then(
       () => assert.fail('started'),

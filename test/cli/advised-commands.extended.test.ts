@@ -146,7 +146,7 @@ describe('the advice in messages', () => {
     );
   });
 
-  it('the checker for commands suggested in error messages detects invalid commands, destructive commands, and flags without a command', () => {
+  it('the test helper that checks suggested commands in error messages detects invalid commands, destructive commands, and stray flags', () => {
     for (const line of [
       'ippool serve --gateway-on-link',
       'ippool network grow a',
@@ -162,7 +162,7 @@ describe('the advice in messages', () => {
     assert.deepEqual(loneFlagsIn('Run ippool list --all, or add --force (--really)'), ['--force', '--really']);
   });
 
-  it('advice in messages names only existing commands, each with its own flags', () => {
+  it("every command and flag that ippool's messages suggest really exists", () => {
     assert.deepEqual(
       strings.flatMap(({ file, text }) => invalidLinesIn(text).map((line) => `${file}: ${line}`)),
       [],
@@ -196,7 +196,7 @@ describe('the advice in messages', () => {
     for (const file of Object.keys(TESTED_ELSEWHERE)) assert.ok(existsSync(new URL(`../${file}`, SOURCE)), file);
   });
 
-  it('advice in a message names only flags of the commands that print the message', () => {
+  it('if a message suggests a flag, the CLI commands that print the message accept that flag', () => {
     const wrong = strings.flatMap(({ file, text }) => {
       if (NOT_MESSAGES.test(file) || file.startsWith(CONFIG)) return [];
       const printers = PRINTED_BY.find(([files]) => files.test(file))?.[1].map((name) => commandNamed(name, COMMANDS)!);

@@ -5,7 +5,7 @@ import { startServer } from '../support/server.ts';
 import { ippool } from './in-process.ts';
 
 describe('ippool audit in a pipe', () => {
-  it('ippool audit lists which fields of a network changed in its JSON output, but not in its piped text output', async (t) => {
+  it("ippool audit lists the names of a network's changed fields with --json, but not in plain text written to a pipe", async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const { networks } = new Client({ server: server.url });

@@ -93,7 +93,7 @@ describe('ippool backup', () => {
 });
 
 describe('ippool restore', () => {
-  it('restore refuses a folder with data or a running server, and --replace keeps the old files', async (t) => {
+  it('ippool restore refuses a data folder that a server is using, and replaces existing data only with --replace', async (t) => {
     const db = join(dir, 'used');
     const server = await startServer({ args: ['--data', db] });
     t.after(() => server.kill('SIGKILL'));
@@ -124,7 +124,7 @@ describe('ippool restore', () => {
     assert.match((await ippool(['journal', 'verify', db])).stdout, /: sound; .* 7 allocations/);
   });
 
-  it('restore changes nothing if the backup is damaged, and says where and what to do', async () => {
+  it('ippool restore changes nothing if the backup file is damaged, and reports the damaged line', async () => {
     const [file, db] = [join(dir, 'cut.gz'), join(dir, 'never')];
     writeFileSync(file, readFileSync(FIXTURE).subarray(0, 1200));
     const { code, stdout, stderr } = await ippool(['restore', file, '--db', db]);
@@ -139,7 +139,7 @@ describe('ippool restore', () => {
 describe('a folder of backups', () => {
   const nameAt = (day: number) => `ippool-2026-12-0${day}T03-00-00Z.backup.gz`;
 
-  it('backup rotation keeps the newest backups, the one just written, and all other files', async () => {
+  it('backup rotation deletes the oldest backups, but keeps unrelated files and the backup just written, even if the clock was set back', async () => {
     const folder = mkdtempSync(join(dir, 'series-'));
     for (const name of [...[1, 2, 3, 4, 5].map(nameAt), 'ippool.backup.gz', 'notes'])
       writeFileSync(join(folder, name), '');
@@ -148,7 +148,7 @@ describe('a folder of backups', () => {
     assert.deepEqual(readdirSync(folder), [nameAt(1), nameAt(4), nameAt(5), 'ippool.backup.gz', 'notes']);
   });
 
-  it('a backup folder that is actually a file is refused with a one-line error', async () => {
+  it('ippool backup refuses with a one-line error if the destination folder is actually a file', async () => {
     for (const flags of [
       ['--keep', '2'],
       ['--every', '1d'],

@@ -10,7 +10,7 @@ after(() => rmSync(cwd, { recursive: true }));
 const THREE = ['--initial-members', '1:a:5001,2:b:5002,3:c:5003'];
 
 describe('ippool cluster', () => {
-  it("cluster join writes go-ipam's cluster.json, and prints the next step", async () => {
+  it('ippool cluster join writes a cluster.json in the format of go-ipam, and prints the command that starts the node', async () => {
     const args = ['--node-id', '2', '--cluster-id', '100', '--raft-addr', 'b:5002', '--data-dir', 'two'];
     const { code, stdout, stderr } = await ippool(['cluster', 'join', ...args, ...THREE], { cwd });
     assert.equal(code, 0, stderr);
@@ -27,7 +27,7 @@ describe('ippool cluster', () => {
     });
   });
 
-  it('cluster init uses the same defaults as go-ipam', async () => {
+  it('ippool cluster init has the same defaults as go-ipam, an address manager that users may migrate from', async () => {
     assert.equal((await ippool(['cluster', 'init', '--single-node'], { cwd })).code, 0);
     const { node_id, cluster_id, raft_addr } = JSON.parse(
       readFileSync(join(cwd, 'ipam-cluster-data/cluster.json'), 'utf8'),
@@ -35,7 +35,7 @@ describe('ippool cluster', () => {
     assert.deepEqual({ node_id, cluster_id, raft_addr }, { node_id: 1, cluster_id: 1, raft_addr: 'localhost:5000' });
   });
 
-  it('ippool cluster accepts --db for the folder, as other commands do', async () => {
+  it('ippool cluster init accepts --db as the path of the data folder', async () => {
     const { code, stderr } = await ippool(['cluster', 'init', '--single-node', '--db', 'named'], { cwd });
     assert.equal(code, 0, stderr);
     const { data_dir } = JSON.parse(readFileSync(join(cwd, 'named/cluster.json'), 'utf8')) as { data_dir: string };

@@ -11,7 +11,7 @@ import { served } from './served.ts';
 const { dir, json, output, server } = served();
 
 describe('ippool allocate, list, and release', () => {
-  it('allocate gives the same VM the same address again, and list finds it by every filter', async () => {
+  it('repeating ippool allocate for a VM returns the same address, and each filter of ippool list finds that allocation', async () => {
     const args = ['allocate', '--vm', 'vm-1', '--nic', 'eth0', '--mac', '52-54-00-AA-BB-CC', '-H', 'web', '-t', 'a,b'];
     const first = await json<NetworkAllocation>(...args);
     assert.equal(await output('allocate', '--vm', 'vm-1', '--nic', 'eth0', '-q'), `${first.ip}\n`);
@@ -125,7 +125,7 @@ describe('ippool reconcile', () => {
     assert.match(stderr, /\(unsafe_reconcile\)\n$/);
   });
 
-  it("reconcile --host releases only that host's VMs, and without --host warns if the list of live VMs seems to cover only one host", async () => {
+  it('ippool reconcile --host, given a list of existing VMs, releases the addresses of missing VMs on that host only', async () => {
     await output('network', 'add', '10.54.0.0/24', '--name', 'two');
     const hosts = { a1: 'h1', a2: 'h1', b1: 'h2' };
     for (const [vm, host] of Object.entries(hosts)) await output('allocate', '-n', 'two', '--vm', vm, '--host', host);
@@ -153,7 +153,7 @@ describe('ippool reconcile', () => {
     assert.deepEqual([await vmsOf('h1'), await vmsOf('h2')], [null, ['b1']]);
   });
 
-  it("show, status, and why report a VM that reconcile found missing, with advice that names the VM's host", async () => {
+  it('after ippool reconcile finds that a VM is missing from its host, the commands "show", "status", and "why" report the missing VM', async () => {
     await output('network', 'add', '10.59.0.0/24', '--name', 'marked');
     for (const [vm, host] of Object.entries({ fir: 'h5', oak: 'h5', elm: 'h6' }))
       await output('allocate', '-n', 'marked', '--vm', vm, '--host', host);
@@ -192,7 +192,7 @@ describe('ippool reconcile', () => {
 });
 
 describe('a host without an agent', () => {
-  it('moving a VM off a host without an agent is refused with the advice to use --force, not to declare the host dead', async () => {
+  it('ippool vm move refuses to move a VM off a host that has no agent, and suggests --force', async () => {
     await output('network', 'add', '10.55.0.0/24', '--name', 'hooked');
     await output('allocate', '-n', 'hooked', '--vm', 'hooked1', '--host', 'h8');
     const run = (line: string) => ippool([...line.split(' '), '--server', server.url], { cwd: dir });

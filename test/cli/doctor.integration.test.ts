@@ -56,7 +56,7 @@ const filesIn = (db: string) =>
   });
 
 describe('ippool doctor', () => {
-  it('doctor finds no problem in a healthy setup, with or without a service, and changes nothing', async (t) => {
+  it('ippool doctor finds no problem in a healthy installation and changes no files, whether or not the server is running', async (t) => {
     const db = await folder();
     const before = filesIn(db);
     const alone = await examine('--data', db, ...NOBODY);
@@ -190,7 +190,7 @@ describe('ippool doctor', () => {
 const levels = (findings: readonly Diagnosis[]) => findings.map(({ level }) => level);
 
 describe('the disk', () => {
-  it('doctor checks that the disk has space for the next compaction', async () => {
+  it('ippool doctor checks that the disk has enough space to compact the journal', async () => {
     const folder = mkdtempSync(join(dir, 'space-'));
     const { bavail, bsize } = statfsSync(folder);
     const file = join(folder, 'snapshot');
@@ -220,7 +220,7 @@ describe('the machine', () => {
     assert.equal(checkVersions('20.19', 'v22.0.0', '6.1.0')[0]?.what, 'v22.0.0');
   });
 
-  it('doctor requires a recent Node.js, a recent kernel, and a clock that is set', () => {
+  it('ippool doctor checks that Node.js and the kernel are recent enough, and that the system clock has been set', () => {
     assert.deepEqual(levels(checkVersions('20.19', 'v20.19.0', '6.1.0-28-amd64')), ['ok', 'ok']);
     assert.deepEqual(levels(checkVersions('20.19', 'v20.9.0', '4.9.0')), ['problem', 'warning']);
     assert.deepEqual(levels(checkVersions('20.19', 'v100.0.0', '10.0')), ['ok', 'ok']);

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { ippool, startService } from './in-process.ts';
 
-it('ippool drift imports discovered networks, and exits with an error after they change at the provider, until the differences are ignored', async (t) => {
+it('ippool drift list exits with 1 after an imported subnet changes at the provider, and with 0 once the user ignores that drift', async (t) => {
   const server = await startService();
   t.after(() => server.stop());
   const { discovery, drift } = new Client({ server: server.url });

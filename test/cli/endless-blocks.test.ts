@@ -17,14 +17,14 @@ async function listed(cidrs: string[], length: number, limit?: number) {
 }
 
 describe('a list of blocks on the command line', () => {
-  it("listing a container network's blocks fails with a usage error if there are far too many to print, unless a limit is given", async () => {
+  it('without a limit, the CLI stops with a usage error when asked to list a huge number of prefixes, such as every /64 in a /32', async () => {
     assert.deepEqual(await listed(['fd00::/32'], 64), [4, 'usage']);
     assert.deepEqual(await listed(['fd00::/40', 'fd00:1::/64'], 64), [4, 'usage']);
     assert.deepEqual(await listed(['fd00::/32'], 64, 10), [10]);
     assert.deepEqual(await listed(['10.0.0.0/8'], 32), [10]);
   });
 
-  it('listing the blocks of a huge container succeeds if only a few blocks have the requested status', async () => {
+  it('the CLI needs no limit to list the /64 prefixes of a huge container if only a small part of the container matches the filter', async () => {
     assert.deepEqual(await listed(['fd00::/47', 'fd00:1::/80'], 64), [10]);
   });
 });

@@ -89,7 +89,7 @@ describe('ippool list --watch', () => {
 });
 
 describe('ippool audit --follow', () => {
-  it('audit --follow shows the last entries, then new ones, each once and oldest first', async (t) => {
+  it('ippool audit --follow prints the most recent entries and then streams new entries, in order and without duplicates', async (t) => {
     for (const vm of ['f-1', 'f-2', 'f-3']) await output('allocate', '--vm', vm);
     const follow = spawnCli(['audit', '-f', '-l', '2'], { IPPOOL_SERVER: server.url });
     t.after(() => follow.kill());

@@ -63,7 +63,7 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     await refuses('postgresql://app:se%3Acret@127.0.0.1:PORT/none', /createdb/);
   });
 
-  it("the PostgreSQL connection takes all settings from libpq's variables if the URL has none", async () => {
+  it('with an empty postgresql:// URL, ippool takes the connection settings from environment variables such as PGHOST and PGUSER', async () => {
     const login = { PGUSER: 'app', PGPASSWORD: 'se:cret', PGDATABASE: 'postgres' };
     await accepts('postgresql://', { ...login, PGHOST: '127.0.0.1', PGPORT: String(postgres.port) });
   });

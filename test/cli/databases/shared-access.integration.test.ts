@@ -168,7 +168,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.equal((await send('b', 'limited', 'GET', 'networks')).status, 429);
     });
 
-    it('a node serves one tenant while another tenant never finishes its requests', async (t) => {
+    it("one tenant's stalled uploads do not stop a node from answering another tenant", async (t) => {
       const headers = { ...headersOf('red'), Expect: '100-continue' };
       const url = new URL('/api/v1/import', servers.get('b')?.url);
       const slow = Array.from({ length: 8 }, () =>
@@ -193,7 +193,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.equal((await send('b', 'watcher', 'GET', 'audit')).status, 401);
     });
 
-    it("a user's session ends on this node when the user signs out on another node", async () => {
+    it("signing out on one cluster node ends the user's session on another node too", async () => {
       const session = await provider.sign({
         aud: provider.clientId,
         roles: 'viewer',

@@ -76,7 +76,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       for (const client of all) assert.equal((await client.networks.get('10.8.4.0/24')).name, `plan${winner}-5`);
     });
 
-    it("three concurrent nodes never exceed a pool's quota", async (t) => {
+    it("concurrent allocations on three cluster nodes never exceed a pool's quota", async (t) => {
       const all = await nodes(t);
       const pools = [{ name: 'vip', range: '10.2.0.100-10.2.0.199', max_addresses: 20 }];
       await all[0].networks.add({ cidr: '10.2.0.0/24', name: 'pools', pools });
@@ -105,7 +105,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.equal(history.filter((entry) => entry.until === null).length, 1);
     });
 
-    it("three nodes that concurrently allocate for the same VM by site all return the same address, until the site's networks are full", async (t) => {
+    it('three nodes that concurrently allocate for the same VM return the same address when the request names a site instead of a network', async (t) => {
       const all = await nodes(t);
       const networks = ['10.3.0.0/29', '10.4.0.0/29', 'fd00::/125'];
       for (const cidr of networks) await all[0].networks.add({ cidr, site: 'ams1', gateway: 'none', max_addresses: 5 });

@@ -12,7 +12,7 @@ const EXPOSED = ['--host', '::ffff:127.0.0.1'];
 
 /** Tests who may listen, TLS, and the checks for browsers on a node of a cluster. @param flags of an empty place in its database */
 export function exposedNode(flags: () => string[]): void {
-  it('a cluster node refuses to listen on a public address while no token exists, but only warns if the cluster is already in use', async (t) => {
+  it('without any API token, a node of a new cluster refuses to listen on a public address, while a node of an existing cluster only warns', async (t) => {
     const start = async (...more: string[]) => {
       const server = await startServer({ args: [...flags(), '--node-id', 'a', '--network', '10.1.0.0/16', ...more] });
       t.after(() => server.kill('SIGKILL'));

@@ -149,7 +149,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       await assertEachEndedOnce();
     });
 
-    it('every node accepts a token until one node revokes it', async (t) => {
+    it('a token works on every cluster node, and stops working on all nodes when it is revoked on one', async (t) => {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       const send = (server: Server, method: string, path: string, secret: string, sent?: object) =>

@@ -87,7 +87,7 @@ describe("the check of a host's firewall", { skip }, () => {
     await finds(/^problem br0: IP forwarding is off/, 'eth0');
   });
 
-  it('doctor reports "unknown" if testing a copy of the firewall rules gives no clear result', async (t) => {
+  it('ippool doctor reports "unknown" if it cannot determine whether the host\'s firewall blocks guests', async (t) => {
     const { run, finds } = await startHost(t);
     const input = (rule: string) =>
       `nft flush ruleset; nft 'table inet own { chain in { type filter hook input priority 0; policy drop; ${rule}; }; }'`;
@@ -97,7 +97,7 @@ describe("the check of a host's firewall", { skip }, () => {
     await finds(/^unknown br0: cannot test a copy of the rules/);
   });
 
-  it('doctor reports "unknown" instead of a problem if a firewall rule may affect only doctor\'s own test packets', async (t) => {
+  it('ippool doctor reports "unknown" if a firewall rule intercepts its test packets but might let real guest traffic through', async (t) => {
     const { run, finds } = await startHost(t);
     await run(`${bridgeNetfilter(1)}; ${natRules('iptables-nft')}`);
     for (const rule of [

@@ -13,7 +13,7 @@ describe("doctor's checks of a node", { skip: missingEtcd() }, () => {
   const check = (raft_addr: string) =>
     checkOwnMember({ binary: etcdBinary(), file: { raft_addr } as ClusterFile, tls: undefined }, process.env);
 
-  it("doctor accepts any of this machine's addresses, or a name, for a cluster node", async () => {
+  it("ippool doctor does not warn if a cluster node is configured with a host name or with one of the machine's own IP addresses", async () => {
     for (const host of [...machineAddresses(), '127.0.0.2', '0:0::1', 'node.test'])
       assert.deepEqual(await check(host.includes(':') ? `[${host}]:7380` : `${host}:7380`), [], host);
   });
@@ -23,7 +23,7 @@ describe("doctor's checks of a node", { skip: missingEtcd() }, () => {
     assert.match(`${finding?.level} ${finding?.what}`, /^warning .*2001:db8::11, which this machine does not have/);
   });
 
-  it('doctor reports a missing etcd even while the service works', async (t) => {
+  it("ippool doctor reports that a cluster node's etcd binary is missing, even though the service responds", async (t) => {
     const [service, dir] = [await startService(), mkdtempSync(join(tmpdir(), 'ippool-member-'))];
     t.after(() => service.stop().finally(() => rmSync(dir, { recursive: true })));
     const { host, port } = new URL(service.url);

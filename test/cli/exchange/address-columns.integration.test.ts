@@ -5,7 +5,7 @@ import { workbookOf } from '../../input/workbook.ts';
 import { startSite } from './site.ts';
 
 describe('ippool import of a subnet plan', () => {
-  it('importing a subnet plan adds its networks, and leaves their addresses free', async (t) => {
+  it('importing a spreadsheet of subnets creates the networks, and allocates none of their addresses', async (t) => {
     const site = await startSite(t);
     const plan = fixture('01-subnet-plan-with-range.csv');
     assert.match(await site.import(plan), /list of networks.*--map 'IP Range=ip'/);
@@ -30,7 +30,7 @@ describe('ippool import of a subnet plan', () => {
     'Interface,CIDR,Start Address,End Address\nVlan7,10.7.0.0/24,10.7.0.2,10.7.0.254',
     'Subnet,IP Range,\n10.7.0.0/24,10.7.0.2,10.7.0.254',
   ]) {
-    it(`import reads a subnet plan with the header ${text.split('\n')[0]}`, async (t) => {
+    it(`import creates a network and its allocatable range from a spreadsheet with the header "${text.split('\n')[0]}"`, async (t) => {
       const site = await startSite(t);
       await site.import(text);
       assert.deepEqual([await site.added('ranges'), await site.held()], [['10.7.0.0/24 10.7.0.2-10.7.0.254'], []]);
@@ -48,7 +48,13 @@ describe('ippool import of a subnet plan', () => {
     ['a small range', '10.7.0.0/24,10.7.0.10-19,Printers', ['10.7.0.10 10.7.0.19']],
     ['the upper part of a network', '10.7.0.0/24,10.7.0.50-250,VPN clients', ['10.7.0.50 10.7.0.250']],
     ['a range for DHCP', '10.7.0.0/24,10.7.0.2-254,DHCP', ['10.7.0.2 10.7.0.254']],
-    ['a range that --map calls so', '10.7.0.0/24,10.7.0.2-254,', ['10.7.0.2 10.7.0.254'], '--map', 'IP Range=ip'],
+    [
+      'a range in a column that --map assigns to the field "ip"',
+      '10.7.0.0/24,10.7.0.2-254,',
+      ['10.7.0.2 10.7.0.254'],
+      '--map',
+      'IP Range=ip',
+    ],
     [
       'several ranges of a network',
       '10.7.0.0/24,10.7.0.2-9,Switches\n10.7.0.0/24,10.7.0.20-220,Desks',
@@ -70,14 +76,14 @@ describe('ippool import of a subnet plan', () => {
     'IP Range,Status\n10.6.0.2-254,in use',
     'ip,hostname\n10.6.0.2-254,vpn',
   ]) {
-    it(`import treats an address range as in use if the table's first line is "${text.split('\n')[0]}"`, async (t) => {
+    it(`import marks an address range as in use if the table labels it as DHCP or as taken (first line: "${text.split('\n')[0]}")`, async (t) => {
       const site = await startSite(t);
       await site.import(text);
       assert.deepEqual(await site.held('end_ip'), ['10.6.0.2 10.6.0.254']);
     });
   }
 
-  it("a DHCP server's range in an imported subnet plan is never used for allocation", async (t) => {
+  it('ippool does not allocate from a range that an imported spreadsheet of subnets labels as DHCP', async (t) => {
     const site = await startSite(t);
     const text = 'Subnet,IP Range,Use\n10.7.0.0/24,10.7.0.1-200,DHCP\n10.7.1.0/24,10.7.1.10-250,"Servers, no DHCP"';
     assert.match(await site.import(text), /line 2 .*in use.*excluded/);
@@ -85,7 +91,7 @@ describe('ippool import of a subnet plan', () => {
     assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24', '10.7.1.0/24 10.7.1.10-10.7.1.250']);
   });
 
-  it("import uses a column with an unknown heading as a network's ranges only if --map says so", async (t) => {
+  it('import reads a column named "Host Range" as the network\'s allocatable range only if the user assigns the column with --map', async (t) => {
     const site = await startSite(t);
     const text = 'Subnet,Host Range\n10.7.0.0/24,10.7.0.10-200';
     assert.match(await site.import(text), /--map 'Host Range=ranges'/);
@@ -94,7 +100,7 @@ describe('ippool import of a subnet plan', () => {
     assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24', '10.8.0.0/24 10.8.0.10-10.8.0.200']);
   });
 
-  it("import treats a small IP range in a subnet's row as addresses in use, and suggests a --map option to allocate from that range instead", async (t) => {
+  it('import treats a small IP range listed beside a subnet as addresses in use, and explains how to make it the allocatable range instead', async (t) => {
     const site = await startSite(t);
     const text = 'Network,IP Range\n10.6.0.0/24,10.6.0.10-19';
     assert.match(await site.import(text, '--dry-run'), /counts as in use.*--map 'IP Range=ranges'/);
@@ -102,7 +108,7 @@ describe('ippool import of a subnet plan', () => {
     assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24 10.7.0.10-10.7.0.19']);
   });
 
-  it('import skips a range that would fill a whole network, unless the range is reserved', async (t) => {
+  it('import skips a row whose IP range covers an entire network, but accepts the row if its status is "reserved"', async (t) => {
     const site = await startSite(t);
     for (const text of ['Name,IP Range\nLab,10.6.0.2-254', 'Lab 10.7.0.0/24\nIP,Notes\n10.7.0.1-254,Lab'])
       assert.match(await site.import(text), /Left out line \d: the range would take the whole network/);
@@ -127,7 +133,7 @@ describe('ippool import of several columns of addresses', () => {
     ]);
   });
 
-  it('a row is imported without its second address if that is invalid or has no network', async (t) => {
+  it("if a row's second address is invalid or outside every network, import takes only the row's first address", async (t) => {
     const site = await startSite(t);
     const text = 'ip,ipv6\n10.6.0.5,fd00:9::5\n10.6.0.6,fd00::x';
     assert.equal((await site.tryImport(text, '--strict')).code, 1);
@@ -141,7 +147,7 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak', '10.6.0.7 ash', '10.6.0.8']);
   });
 
-  it('import reports additional addresses that it does not read from a JSON file or an Ansible inventory', async (t) => {
+  it('import warns about addresses in the fields that it ignores in a JSON file or an Ansible inventory', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import('[{"ip":"10.6.0.5","ipv6":"fd00::5"}]'), /"ipv6" contains addresses/);
     const inventory = '[web] # front\nfir ansible_host=10.6.0.6 ip=10.6.0.6 ilo="10.6.0.106"';
@@ -151,7 +157,7 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.held('hostname'), ['10.6.0.5', '10.6.0.6 fir']);
   });
 
-  it('import names any unread column with addresses, and the flag that imports the column', async (t) => {
+  it('import warns if an unrecognized column contains IP addresses, and suggests the --map option that imports the column', async (t) => {
     const site = await startSite(t);
     const text = 'IP,iLO,Firmware,Wildcard\n10.6.0.5,10.6.0.105,2.81,255.0.0.0';
     assert.deepEqual((await site.import(text)).match(/".*" contains addresses.*/g), [
@@ -162,7 +168,7 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.held(), ['10.6.0.105', '10.6.0.5']);
   });
 
-  it('import names an unread column with addresses in a list of networks', async (t) => {
+  it('importing a list of networks warns if an unrecognized column contains an address range', async (t) => {
     const site = await startSite(t);
     const text = 'Subnet,DHCP\n10.7.0.0/24,10.7.0.100 to 200';
     assert.match(await site.import(text, '--dry-run'), /contains addresses.*--map 'DHCP=excluded'/);
@@ -170,7 +176,7 @@ describe('ippool import of several columns of addresses', () => {
     assert.deepEqual(await site.added('excluded'), ['10.7.0.0/24 10.7.0.100-10.7.0.200']);
   });
 
-  it('import warns about a sheet with addresses but no header, and about a gateway that the existing network lacks', async (t) => {
+  it('import warns if a worksheet has addresses but no header row, or lists a gateway that is not set on the network in ippool', async (t) => {
     const site = await startSite(t);
     const Lab = [
       ['IP', 'Gateway'],

@@ -17,13 +17,13 @@ describe('guarded', () => {
     );
   });
 
-  it('formula escaping leaves ordinary cells unchanged', () => {
+  it("CSV export's protection against spreadsheet formula injection leaves ordinary cells unchanged", () => {
     for (const text of ['', 'web', "'quoted'", '10.0.0.1', 'a=b']) assert.equal(escapeFormula(text), text);
   });
 });
 
 describe('csvWriter', () => {
-  it('csvWriter writes CSV that reads back unchanged', async () => {
+  it("the CSV writer's output parses back to the original values", async () => {
     const row = await csvWriter(['ip', 'description']);
     const text = row(['ip', 'description']) + row(['10.0.0.1', '=a,"b"\nc']);
     const [read] = readCsv(text, 'x.csv', () => 0).rows;
@@ -34,7 +34,7 @@ describe('csvWriter', () => {
 describe('linesOfItems', () => {
   const list = (text: string, name: string) => linesOfItems(text).get(name);
 
-  it('linesOfItems finds the line of each element in the lists of a top-level JSON object', () => {
+  it('for error messages, import finds the line number of each array element in a JSON file that is an object of arrays', () => {
     const text = '{"networks":[\n{"cidr":"[,]"},\n\n{"tags":[1,\n2]}],\n"allocations": [{}, {"a":{"b":[1]}},\n"x"]}';
     JSON.parse(text);
     assert.deepEqual(
@@ -46,11 +46,11 @@ describe('linesOfItems', () => {
     );
   });
 
-  it('linesOfItems finds the line of each element in a top-level JSON list', () => {
+  it('for error messages, import finds the line number of each element in a JSON file that is a single array', () => {
     assert.deepEqual(list('[\n{"allocations":[1,2]},\n 3]', ''), [2, 3]);
   });
 
-  it('linesOfItems returns as many line numbers as a random JSON list has elements', () => {
+  it('import finds exactly one line number for each element of a randomly generated JSON array', () => {
     fc.assert(
       fc.property(fc.array(fc.jsonValue()), (items) => {
         const text = JSON.stringify({ other: [1], items }, undefined, 1);

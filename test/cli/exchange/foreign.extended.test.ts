@@ -87,7 +87,7 @@ describe("ippool import of NetBox's files", () => {
     );
   });
 
-  it('a NetBox row is imported without its invalid MAC', async () => {
+  it('if a row of a NetBox export has an invalid MAC, import drops the MAC and takes the rest of the row', async () => {
     const { code, stdout } = await run('mac.csv', 'address,mac_address\n10.60.0.30/24,01:00:5e:00:00:01\n');
     assert.equal(code, 0);
     assert.match(stdout, /^Changed line 2: without mac: [^]*\nImported 0 networks and 1 allocation\n$/);
@@ -97,7 +97,7 @@ describe("ippool import of NetBox's files", () => {
     );
   });
 
-  it('a NetBox import reports changes to imported rows, such as a VRF turned into a tag, but not changes to skipped rows', async () => {
+  it('a NetBox import reports the adjustments that it makes, such as turning a VRF into a tag, only for rows that it does not skip', async () => {
     const rows = ['address,vrf,tenant', '10.60.0.31/24,elsewhere,', '10.60.0.1/24,,R&D'];
     const { stdout } = await run('vrf.csv', rows.join('\n'), '--dry-run');
     assert.match(stdout, /^allocations +0 +1 +1 +0\nChanged line 2: .*vrf:elsewhere.*\nLeft out line 3: .*\nWould/m);
@@ -124,11 +124,11 @@ describe('ippool import of a spreadsheet', () => {
   ];
   const text = (delimiter: string) => rows.map((row) => row.join(delimiter)).join('\r\n');
   const files: readonly (readonly [what: string, content: string | Buffer])[] = [
-    ['semicolons', text(';')],
-    ['sep=;', `sep=;\r\n${text(';')}`],
-    ['tabs in UTF-16', Buffer.from(`\uFEFF${text('\t')}`, 'utf16le')],
+    ['semicolons as separators', text(';')],
+    ['the Excel separator hint "sep=;" in its first line', `sep=;\r\n${text(';')}`],
+    ['tabs as separators and UTF-16 encoding', Buffer.from(`\uFEFF${text('\t')}`, 'utf16le')],
     ['a BOM', `\uFEFF${text(',')}`],
-    ['a title above', `Addresses of Berlin,,,,,\r\n\r\n${text(',')}`],
+    ['a title above the header row', `Addresses of Berlin,,,,,\r\n\r\n${text(',')}`],
   ];
   for (const [index, [what, content]] of files.entries()) {
     it(`import reads a spreadsheet with ${what}`, async () => {
@@ -173,7 +173,7 @@ describe('ippool import of a spreadsheet', () => {
     assert.ok(Date.parse(found.expires_at ?? '') < Date.UTC(2036, 0));
   });
 
-  it('allocate gives a VM an address that was imported without an owner only with --claim', async () => {
+  it('ippool allocate requires --claim to give a VM an address that was imported without an owner', async () => {
     assert.equal((await run('printer.csv', 'ip,description\n10.60.0.77,printer\n')).code, 0);
     const args = ['allocate', '--ip', '10.60.0.77', '--vm', 'vm-77', '-q', '--server', server.url];
     assert.equal((await ippool(args)).code, 1);

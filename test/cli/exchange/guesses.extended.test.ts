@@ -111,7 +111,7 @@ describe('ippool import of a list of machines', () => {
   const site = useSite();
 
   for (const [input, held, output = /Imported/] of IMPORTED) {
-    it(`import reads a list of machines with the header ${input.split('\n')[0]}`, async () => {
+    it(`import works out what each column means in a list of machines (file or header: ${input.split('\n')[0]})`, async () => {
       const printed = await site().import(contentOf(input));
       assert.deepEqual(await site().all(), held, printed);
       assert.match(printed, output);
@@ -119,29 +119,29 @@ describe('ippool import of a list of machines', () => {
   }
 
   for (const [input, message] of REFUSED) {
-    it(`import refuses a list of machines with the header ${input.split('\n')[0]}`, async () => {
+    it(`import refuses a list of machines in which a VM's identity or address is ambiguous (file or header: ${input.split('\n')[0]})`, async () => {
       const { code, stderr } = await site().tryImport(contentOf(input));
       assert.match(stderr, message);
       assert.deepEqual([code, await site().all()], [1, []]);
     });
   }
 
-  it("import prints no note about adding a second NIC if it refuses the row that repeats a VM's name", async () => {
+  it('when import refuses a file in which two different VMs have the same name, it prints no misleading note about adding a second NIC', async () => {
     assert.equal((await site().tryImport(contentOf('01-same-name.csv'))).stdout, '');
   });
 
-  it('import keeps the Host column as the hypervisor, even if VMs are named by numbers and each has a different host', async () => {
+  it('import keeps treating a "Host" column as the hypervisor, not the guest\'s host name, when the "VM" column contains only numbers', async () => {
     await site().import(`VM,Host,IP\n101,zeus,${A}\n102,hera,${B}\n103,ares,${C}`);
     assert.deepEqual(await site().held('host'), [`${A} zeus`, `${B} hera`, `${C} ares`]);
   });
 
-  it('import reads a subnet plan as networks even if one column contains addresses', async () => {
+  it('import reads a spreadsheet of subnets as networks, not as allocations, even if one column contains host addresses', async () => {
     assert.match(await site().import(contentOf('09-plan-with-an-address.csv')), /"Primary DC IP" contains addresses/);
     const added = ['10.0.1.0/24 lan', '10.0.10.0/24 office 10', '10.0.20.0/24 lab 20'];
     assert.deepEqual([await site().added('name', 'vlan'), await site().all()], [added, []]);
   });
 
-  it('import uses VM IDs as written, even "none" or a duplicate, if --map selects their column or the file is an ippool export', async () => {
+  it('import takes VM IDs literally, even "none" or a repeated ID, from an ippool export or from a column assigned with --map', async () => {
     await site().import(`VM,IP\nnone,${C}`, '--map', 'VM=vm_id');
     await site().import(contentOf('01-same-name.csv'), '--map', 'VM=vm_id');
     const held = [`${A} debian debian kvm1`, `${B} debian eth1 debian kvm2`, `${C} none none`];
@@ -161,7 +161,7 @@ describe('ippool import of a list of machines', () => {
     assert.deepEqual(await site().all(), [`${A} debian debian kvm2`]);
   });
 
-  it('import --skip-unnamed counts a row named "reserved" as in use, but not a row named "free"', async () => {
+  it('import --skip-unnamed imports a row whose host name is "reserved", but skips a row whose host name is "free"', async () => {
     await site().import(`IP,Hostname\n${A},reserved\n${B},free`, '--skip-unnamed');
     assert.deepEqual(await site().all(), [A]);
   });
@@ -183,7 +183,7 @@ describe('ippool import of a list of machines', () => {
 });
 
 describe('the hypervisors of a sheet', () => {
-  it("import matches a sheet's hypervisors to the names of their agents, and lists unknown ones", async (t) => {
+  it("import matches a spreadsheet's hypervisor names to registered agents, such as KVM1 to kvm1, and lists the names without a match", async (t) => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: '10.0.1.0/24' });
     await site.client.networks.update('default', { unique_mac: true });

@@ -17,7 +17,7 @@ async function start(t: TestContext) {
 }
 
 describe('a sheet for a site with agents', () => {
-  it('a VM imported by host name and MAC starts with the imported IP, and the sheet can be imported again afterward', async (t) => {
+  it('a VM imported from a spreadsheet of host names, IPs, and MACs boots with the imported IP, and a second import adds no duplicate', async (t) => {
     const site = await start(t);
     const sheet = `Hostname,IP,MAC\nweb1,10.6.0.50,${MAC}`;
     await site.import(sheet);
@@ -27,7 +27,7 @@ describe('a sheet for a site with agents', () => {
   });
 
   for (const host of ['HV2', 'hv2.example.com']) {
-    it(`status reports a VM imported with the unknown host ${host}, and its advice lets the VM start`, async (t) => {
+    it(`if a VM was imported with the unknown hypervisor "${host}", ippool status suggests a command that lets the VM start`, async (t) => {
       const site = await start(t);
       await site.client.import({ allocations: [{ vm_id: 'web1', ip: '10.6.0.50', mac: MAC, host }] });
       const [, command = ''] = /no agent has registered.*\n +→ ippool (.*)/.exec(await site.status()) ?? [];

@@ -114,7 +114,7 @@ const REFUSED: [input: string, message: RegExp][] = [
 
 describe('ippool import of an inventory', () => {
   for (const [input, held, output = /Imported/] of IMPORTED) {
-    it(`import reads the inventory ${input.split('\n')[0]}, and changes nothing the second time`, async (t) => {
+    it(`importing a VM inventory creates its allocations, and changes nothing the second time (file or first line: ${input.split('\n')[0]})`, async (t) => {
       const site = await start(t);
       assert.match(await site.import(contentOf(input)), output);
       assert.deepEqual(await site.all(), held);
@@ -179,7 +179,7 @@ describe('ippool import of an inventory', () => {
 });
 
 describe('an imported VM that starts with its old MACs', () => {
-  it("a VM that was imported with another hypervisor's name is refused at its start, with a command that fixes this", async (t) => {
+  it("if an import assigned a VM to the wrong hypervisor, the VM's start is refused, and the error gives the command that moves the VM", async (t) => {
     const site = await start(t);
     await site.import(`VM,Host,IP,MAC\nalder,srv1,${A},${M1}`);
     const remedy = 'vm move alder --to kvm1 --force';
@@ -205,7 +205,7 @@ describe('an imported VM that starts with its old MACs', () => {
       [`${M1} ${A}`, `${M2} 10.6.0.9`],
     ],
   ] as const) {
-    it(`an imported VM that starts with its old MACs keeps its addresses from ${input.split('\n')[0]}`, async (t) => {
+    it(`an imported VM gets its imported addresses when it boots with the imported MACs (file or header: ${input.split('\n')[0]})`, async (t) => {
       const site = await start(t);
       await site.import(contentOf(input));
       const before = await site.held();
@@ -228,7 +228,7 @@ describe('a lease file that yields nothing', () => {
       assert.match((await site.run('observe', '--name', 'old', site.write(contentOf(input)))).stderr, reason);
   });
 
-  it('setup reports the last lease of a stopped VM even if the lease has expired', async (t) => {
+  it("ippool setup reports the address in a stopped VM's most recent DHCP lease, even if that lease has expired", async (t) => {
     const file = (await start(t)).write(contentOf('16-expired.leases'));
     const expired: LeaseFileEntry[] = [];
     const clues = await fileClues(

@@ -33,7 +33,7 @@ describe('ippool import reads', () => {
     assert.deepEqual(await site.added('vlan'), ['10.20.1.0/24', '10.7.0.0/24 12']);
   });
 
-  it("import reads a table by its commented-out header, although its rows resemble dnsmasq's", async (t) => {
+  it('import recognizes a CSV header in a comment, such as "# vm_id,ip", instead of mistaking the file for a dnsmasq hosts file', async (t) => {
     const site = await startSite(t);
     await site.import('# Lab\n# vm_id,ip\nfir,10.6.0.5');
     await site.import('# Static addresses, do not edit\noak,10.6.0.6');
@@ -79,7 +79,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.added('vrf'), ['10.20.1.0/24 blue', '10.20.2.0/24 blue']);
   });
 
-  it('import keeps a cell that is merged across columns in its first column only', async (t) => {
+  it('if a spreadsheet cell is merged across several columns, import keeps its value only for the first column', async (t) => {
     const site = await startSite(t);
     const Lab = [['IP', 'Notes', 'VM'], ['Printers'], ['10.6.0.5', 'Spare'], ['10.6.0.6']];
     const output = await site.import(workbookOf({ Lab }, merged('A2:C2', 'B3:C4')));
@@ -87,7 +87,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.held('description', 'vm_id'), ['10.6.0.5 Spare', '10.6.0.6 Spare']);
   });
 
-  it('import treats workbook rows with merged VM and IP cells as one entry, but imports each address if only the VM cell is merged', async (t) => {
+  it('import creates one allocation for an IP cell merged across spreadsheet rows, and one for each address if only the VM cell is merged', async (t) => {
     const site = await startSite(t);
     const Lab = [
       ['VM', 'IP', 'Rack'],
@@ -101,7 +101,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak', '10.6.0.7']);
   });
 
-  it('an imported network does not inherit the merged name and gateway of the network above it', async (t) => {
+  it('if name and gateway cells are merged across the spreadsheet rows of two networks, import applies them only to the first network', async (t) => {
     const site = await startSite(t);
     const Lab = [
       ['Name', 'Subnet', 'Gateway', 'VLAN'],
@@ -115,7 +115,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.added('name', 'gateway', 'vlan'), ['10.7.0.0/24 lab 10.7.0.1 7', '10.7.1.0/24 7']);
   });
 
-  it('import reads the workbook variants that other programs write', async (t) => {
+  it('import reads variants of the .xlsx format, such as rich text cells, missing cell references, and the 1904 date system', async (t) => {
     const site = await startSite(t);
     const edits: ((xml: string) => string)[] = [
       (xml) => xml.replaceAll(/(<row) r="\d+"/g, '$1'),
@@ -143,7 +143,7 @@ describe('ippool import of a workbook', () => {
     assert.deepEqual(await site.held('description', 'expires_at'), expected);
   });
 
-  it("import skips a workbook's dialog sheet, and says that it has read a hidden sheet", async (t) => {
+  it('import skips an Excel dialog sheet, but reads a hidden worksheet and reports that the worksheet is hidden', async (t) => {
     const site = await startSite(t);
     const edit = (xml: string) =>
       merged('B2:B3')(xml.replace('/worksheet"', '/dialogsheet"').replace('name="Old"', '$& state="veryHidden"'));
@@ -160,7 +160,7 @@ describe('a file that ippool does not read', () => {
     );
   const bytes = (text: string) => Buffer.from(text, 'latin1');
 
-  it('import refuses an unsupported or damaged file, and names its type or the damaged place', async (t) => {
+  it('import refuses an unsupported file by naming its format, and a damaged workbook by saying what is damaged', async (t) => {
     const site = await startSite(t);
     for (const [content, message, exitCode = 1] of [
       [fixture('11-zone.txt'), /DNS zone file/],
