@@ -23,7 +23,7 @@ describe('a host name in place of the ID of a VM', () => {
     }
   });
 
-  it('list and history with -o name print nothing for --vm HOSTNAME, because scripts act on that output', async () => {
+  it('with the script-oriented output "-o name", list and history print no rows if --vm is a host name instead of a VM ID', async () => {
     for (const command of ['list', 'history']) {
       const { code, stdout, stderr } = await run(command, '--vm', 'mail', '-o', 'name');
       assert.deepEqual([code, stdout], [0, ''], command);
@@ -43,7 +43,7 @@ describe('a host name in place of the ID of a VM', () => {
     assert.equal((await fetch(`${server.url}/api/v1/vms/mail`)).status, 404);
   });
 
-  it("a VM's ID takes precedence over another VM's host name, even after the VM is deleted", async () => {
+  it('if a name is the ID of VM A and the host name of VM B, the CLI selects A, even after A is deleted', async () => {
     await declare('id-2', 'wiki');
     const ids = async (...args: string[]) =>
       [JSON.parse((await run(...args, '--json')).stdout)].flat().map(({ vm_id }) => vm_id);
@@ -105,7 +105,7 @@ describe('a host name in place of the ID of a VM', () => {
 });
 
 describe('ippool list -o wide', () => {
-  it('list -o wide shows the hypervisor in a terminal, and keeps the piped columns unchanged', async () => {
+  it('"ippool list -o wide" shows the hypervisor of each address in a terminal, but not when the output is piped', async () => {
     await declare('id-5', 'git');
     const { stdout } = await ippool(['list', '-o', 'wide', '--server', server.url], { columns: 80 });
     assert.match(stdout, /git +\S+ +hv1 /);

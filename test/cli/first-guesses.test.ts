@@ -59,7 +59,7 @@ describe('a first guess', () => {
       assert.match(await output('allocation edit db1.vm.test -n default -d Backup'), /^10\.50\.0\.99 updated/);
     });
 
-    it('vm set changes the address of a VM given by its host name, unless that name is also the ID of a deleted VM', async () => {
+    it('vm set accepts a host name to select the VM whose address it changes, but fails if a deleted VM had that name as its ID', async () => {
       await declare(3, 'mail');
       await output('vm set mail --ip 10.1.0.33 --replace');
       await output('vm set mail -n lan --ip 10.1.0.34 --replace --hostname mail');
@@ -72,7 +72,7 @@ describe('a first guess', () => {
       assert.deepEqual(await addressesOf(uuid(3)), ['10.1.0.34']);
     });
 
-    it('in a script, release and vm delete change nothing if given a host name, and print the exact command to run instead', async () => {
+    it('without a terminal, release and vm delete refuse a host name in place of an ID, and print the exact command to run instead', async () => {
       for (const guess of ['release gone', 'release --vm gone', 'vm delete gone']) {
         await declare(4, 'gone');
         await output(await lineFor(guess));
@@ -98,7 +98,7 @@ describe('a first guess', () => {
       assert.deepEqual(await addressesOf('lb1'), ['10.1.0.17']);
     });
 
-    it("the CLI resolves a VM's host name to the whole VM, and the separate host name of its second address to that address only", async () => {
+    it('if a VM\'s second address has its own host name, "ippool release" with that name suggests releasing only that address', async () => {
       await declare(8, 'nas');
       await output(`allocate --vm ${uuid(8)} --ip 10.50.0.98 --hostname nas-backup`);
       await output('vm set nas --ip 10.1.0.38 --replace');
@@ -257,7 +257,7 @@ describe('a first guess', () => {
         assert.deepEqual(await addressesOf(`vm${at}`), [`10.2${at}.0.2`]);
       });
 
-    it('in a network without a gateway, allocate prints no warning if the first address is requested explicitly, or for later addresses', async () => {
+    it("allocate does not warn about a missing gateway when the user explicitly requests a network's first address, or gets the second address", async () => {
       await output('network add 10.30.0.0/24 --name routed');
       const quiet = (ip: string) => ({ code: 0, stdout: `${ip}\n`, stderr: '' });
       assert.deepEqual(await run('allocate router -n routed --ip 10.30.0.1 -q'), quiet('10.30.0.1'));

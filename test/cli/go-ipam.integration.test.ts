@@ -43,19 +43,19 @@ async function quickStart(env: Readonly<Record<string, string>>): Promise<void> 
 }
 
 describe("go-ipam's quick start", () => {
-  it("go-ipam's quick start works against `ipam server`", async (t) => {
+  it("the commands of go-ipam's quick start guide work with ippool's CLI against a running server", async (t) => {
     const server = await startServer({ args: ['server', '--memory'] });
     t.after(() => server.kill('SIGKILL'));
     await quickStart({ IPPOOL_SERVER: server.url });
   });
 
-  it("go-ipam's quick start works without a server, on the folder in IPAM_DB_PATH", async () => {
+  it("the commands of go-ipam's quick start guide work with ippool's CLI without a server, on the data folder in IPAM_DB_PATH", async () => {
     await quickStart({ IPAM_DB_PATH: join(dir, 'data') });
   });
 });
 
 describe("go-ipam's flags", () => {
-  it("go-ipam's flags have the same meaning in ippool", async () => {
+  it("ippool's CLI accepts the flags of the go-ipam tool, such as -H for a host name, with the same meaning", async () => {
     const run = (args: string) => shell(`./ipam --db flags ${args}`, {});
     assert.match(
       await run('network add 10.30.0.0/24 -d "Test network" -t test,production'),
@@ -76,7 +76,7 @@ describe("go-ipam's flags", () => {
     assert.equal(await run('list'), 'No allocations found.\n');
   });
 
-  it('`ipam server` starts without a network, unless --network names one', async (t) => {
+  it('the go-ipam-compatible command "ippool server" creates no default network unless --network is given', async (t) => {
     const data = join(dir, 'unnamed');
     const networksOf = async (...args: string[]) => {
       const server = await startServer({ command: [process.execPath, MAIN, 'server'], args: ['--db', data, ...args] });
@@ -89,7 +89,7 @@ describe("go-ipam's flags", () => {
     assert.deepEqual(await networksOf('--network', '192.168.1'), ['default 192.168.1.0/24']);
   });
 
-  it("go-ipam's -a, -H, -p, --db, and IPAM_… variables configure the server", async (t) => {
+  it("the server accepts the go-ipam tool's flags and IPAM_* environment variables for its host, port, and data folder", async (t) => {
     const data = join(dir, 'served');
     const wanted: [string[], Record<string, string>][] = [
       [['server', '-a', '127.0.0.1:0', '--db', data], {}],

@@ -56,7 +56,7 @@ describe('the table of commands', () => {
     }
   });
 
-  it('each flag is in exactly one help group, and no group has an unknown flag', () => {
+  it("a command's help lists each of the command's flags under exactly one heading, and lists no flag that the command lacks", () => {
     for (const command of VISIBLE) {
       const names = flagsOf(command).map(({ name }) => name);
       const grouped = groupedFlags(command).flatMap(({ flags }) => flags.map(({ name }) => name));
@@ -78,7 +78,7 @@ describe('the table of commands', () => {
 });
 
 describe('ippool help', () => {
-  it('the main help page begins with a summary, the three basic flags, and an example, and fits into 50 lines of 80 columns', async () => {
+  it('the main help page begins with a summary, usage, and an example, and fits into 50 lines of 80 columns', async () => {
     const text = await output('--help');
     const lines = text.trimEnd().split('\n');
     assert.ok(lines.length <= 50, `${lines.length} lines`);
@@ -97,14 +97,14 @@ describe('ippool help', () => {
     assert.equal(await output('--json', '-h'), text);
   });
 
-  it('the main help page names the first word of every visible command, and no other command', async () => {
+  it('the main help page lists exactly the top-level commands that are not hidden', async () => {
     const [described = '', others = ''] = (await output('--help')).split('Other commands');
     const topics = others.match(/(?<=^ {4}[A-Z]\w+ +)\S.*/gm) ?? [];
     const named = [...(described.match(/(?<=^ {4})[a-z]+/gm) ?? []), ...topics.flatMap((line) => line.split(', '))];
     assert.deepEqual(named.sort(), [...new Set(VISIBLE.map(({ words }) => words.split(' ')[0]))].sort());
   });
 
-  it('the main help page says that reconcile finds leaks, and that setup is for more than libvirt', async () => {
+  it('the main help page says that reconcile finds leaked addresses, and that setup supports libvirt, Proxmox, and servers', async () => {
     const text = await output('--help');
     assert.match(text, /^ {4}reconcile +Find .*leaked addresses/m);
     assert.match(text, /^ {4}setup +.*libvirt.*Proxmox.*server/m);
@@ -125,7 +125,7 @@ describe('ippool help', () => {
     assert.equal(await output('network', '--help'), text);
   });
 
-  it('"help allocation" also lists "allocation list", which is only an alias of another command', async () => {
+  it('"ippool help allocation" includes the alias "allocation list" among the subcommands', async () => {
     assert.match(await output('help', 'allocation'), /^ {4}allocation list +List allocations\b/m);
   });
 

@@ -55,7 +55,7 @@ describe('the settings of hosts', () => {
     assert.deepEqual((await report('hv1', { lan: STRICT })).networks[0].settings, STRICT);
   });
 
-  it('host settings appear in host list -o wide, and in no other table', async (t) => {
+  it("host list shows each hypervisor's setup flags with -o wide, but not in the default or CSV output", async (t) => {
     const { run, report } = await start(t);
     await report('hv1', { lan: STRICT, dmz: PLAIN });
     await report('hv2', { lan: undefined });
@@ -91,7 +91,7 @@ describe('the settings of hosts', () => {
     );
   });
 
-  it("a joining hypervisor's token can read the settings only of live hosts that serve the same networks", async (t) => {
+  it("a new hypervisor's join token can read other hosts' settings only for its own networks, and not from hosts that were declared dead", async (t) => {
     const { admin, clientWith, report } = await start(t);
     for (const host of ['hv1', 'hv2', 'gone']) await report(host, { lan: STRICT, dmz: PLAIN });
     await admin.hosts.declareDead('gone', { force: true });

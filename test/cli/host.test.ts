@@ -4,7 +4,7 @@ import { startLan } from '../agent/service.ts';
 import { ippool } from './in-process.ts';
 
 describe('ippool host show', () => {
-  it('host show prints remedies only for an offline host', async (t) => {
+  it('host show suggests "host declare-dead" for an offline host, but not for a host that is online or already declared dead', async (t) => {
     const { app, admin, url } = await startLan(t);
     const { secret } = await admin.tokens.create({ name: 'operator', role: 'admin' });
     const env = { IPPOOL_SERVER: url, IPPOOL_TOKEN: secret };

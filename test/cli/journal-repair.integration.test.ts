@@ -116,7 +116,7 @@ describe('ippool journal repair', () => {
     assert.deepEqual(await serving(data, vmsOf), ['edited', 'last', 'lost']);
   });
 
-  it('journal repair keeps a deleted network from being restored if the record of an address release in that network is lost', async () => {
+  it("the server refuses to restore a deleted network after journal repair has dropped a damaged record from that network's history", async () => {
     const data = damaged(/"ip_released".*"vm_id":"b"/);
     assert.equal((await repair(data, '--accept-loss')).length, 1);
     const { status, body } = await serving(data, (ask) => ask('POST', '/networks/lab/restore'));
@@ -129,7 +129,7 @@ describe('ippool journal repair', () => {
     assert.deepEqual(await serving(data, vmsOf), ['a', 'b', 'c', 'edited', 'last', 'lost']);
   });
 
-  it('journal repair gives the same result if it is interrupted at any rename and repeated', async (t) => {
+  it('rerunning journal repair after an interruption at any file rename gives the same result as an uninterrupted repair', async (t) => {
     const whole = damaged(/"vm_id":"lost"/);
     const expected = [await repair(whole, '--accept-loss'), await serving(whole, vmsOf)];
     const { rename } = fs;

@@ -69,14 +69,14 @@ describe('ippool journal', () => {
     await writeFile(join(dir, name), bytes);
   }
 
-  it('ippool journal finds nothing wrong with an intact folder, and changes nothing', async () => {
+  it('journal verify reports no damage in an intact data folder, and changes no file', async () => {
     const { code, stdout } = await ippool(['journal', 'verify', dir]);
     assert.equal(code, 0, stdout);
     assert.match(stdout, /sound; \d+ files, \d+ records, 20 allocations/);
     assert.deepEqual(await contentsOf(dir), sound);
   });
 
-  it("ippool journal exports the server's state", async () => {
+  it('journal export prints the networks and allocations that are stored in a data folder', async () => {
     const { networks, allocations } = await exported();
     assert.deepEqual(
       networks.map(({ id, cidr }) => [id, cidr]),
@@ -102,7 +102,7 @@ describe('ippool journal', () => {
     assert.match(stdout, new RegExp(`DAMAGE {2}${newest('snapshot')} at byte \\d+ {2}\\[crc\\]`));
   });
 
-  it('ippool journal notes a torn last write, which the next start removes, without calling it damage', async () => {
+  it("journal verify succeeds with a note if the journal's last record is only partly written, and journal repair removes that record", async () => {
     await damage(newest('journal'), () => undefined);
     const torn = Buffer.concat([sound.get(newest('journal')) ?? Buffer.alloc(0), Buffer.from('{"seq":9')]);
     await writeFile(join(dir, newest('journal')), torn);
@@ -115,7 +115,7 @@ describe('ippool journal', () => {
     assert.equal((await readdir(dir)).filter((name) => name.includes('.torn-')).length, 1);
   });
 
-  it('journal verify still succeeds if an older journal file is damaged, but fails if the newest snapshot is damaged too', async () => {
+  it('journal verify fails for damage in an older journal file only if that file is needed because the newest snapshot is also damaged', async () => {
     const files = [...sound.keys()].sort((a, b) => seqOf(a) - seqOf(b));
     const [older = ''] = files.filter((name) => name.startsWith('journal'));
     assert.notEqual(older, newest('journal'));
@@ -139,7 +139,7 @@ describe('ippool journal', () => {
     ['missing', () => unlink(join(dir, newest('snapshot')))],
   ];
   for (const [how, breakIt] of losses) {
-    it(`journal repair rebuilds a ${how} newest snapshot from the previous generation, without loss`, async () => {
+    it(`if the newest snapshot is ${how}, journal repair rebuilds it from the older files without losing an allocation`, async () => {
       const whole = await exported();
       await breakIt();
       const { code, stdout } = await ippool(['journal', 'repair', dir]);
@@ -150,7 +150,7 @@ describe('ippool journal', () => {
     });
   }
 
-  it('journal repair drops records only with --accept-loss, and only unreadable ones', async () => {
+  it('journal repair requires --accept-loss to drop an unreadable record, and preserves all readable records', async () => {
     const whole = await exported();
     const journal = newest('journal');
     const lines = (sound.get(journal) ?? Buffer.alloc(0)).toString().split('\n');

@@ -5,7 +5,7 @@ import { commandsFor } from '../../src/cli/load-commands.ts';
 import { commandNamed, nounOf } from '../../src/cli/parse/command-names.ts';
 
 describe('the commands that are loaded for a first word', () => {
-  it('the CLI loads each command and alias on demand by its first word, and loads no command that help omits', async () => {
+  it("the CLI's lazy loader finds every command and alias by its first word", async () => {
     for (const command of COMMANDS) {
       for (const name of [command.words, ...(command.aliases ?? [])]) {
         const loaded = await commandsFor(nounOf(name));

@@ -48,7 +48,7 @@ function assertEnds({ code, stdout, stderr }: Finished, expected: number, text: 
 }
 
 describe('ippool login', () => {
-  it('login saves private credentials that later commands use until logout', async () => {
+  it('login saves the token in a file that only the user can read, and later commands use that token until logout', async () => {
     const env = newUser();
     assertEnds(await runCli(['login', service.url, '--cacert', ca], { env, stdin: `${token}\r\n` }), 0, 'Logged in');
     const path = loginPath(env)!;
@@ -62,7 +62,7 @@ describe('ippool login', () => {
     assertEnds(await ippool(['logout'], { env }), 0, 'not logged in');
   });
 
-  it('login finds the CA by its fingerprint, and assumes HTTPS', async () => {
+  it("login with --fingerprint and a bare HOST:PORT connects over HTTPS, and trusts the server's CA if the fingerprint matches", async () => {
     const env = newUser();
     const args = ['login', new URL(service.url).host, '--fingerprint', fingerprintOf(ca)];
     assertEnds(await runCli(args, { env, stdin: token }), 0, service.url);
@@ -198,7 +198,7 @@ describe('a command with a login', () => {
 describe('a TLS error', () => {
   const list = (url: string, ...flags: string[]) => ippool(['list', '--server', url, ...flags]);
 
-  it('a TLS error names the file that contains the wrong CA', async () => {
+  it('if the CLI is given the wrong CA for a server, the TLS error names the file that the CA came from', async () => {
     assertEnds(await list(service.url, '--cacert', others.ca), 3, `the CA in ${others.ca}`);
     assertEnds(await list(service.url, '--cacert', others.key), 3, `${others.key} contains no certificate`);
     const env = loggedIn({ ca: readFileSync(others.ca, 'utf8') });

@@ -34,11 +34,11 @@ describe('the flags for guests', () => {
 });
 
 describe('--fixed-macs', () => {
-  it('--fixed-macs takes a list of IP=MAC pairs', () => {
+  it("a network's --fixed-macs flag, which ties addresses to MACs, accepts a comma-separated list of IP=MAC pairs", () => {
     assert.deepEqual(parse(`10.1.0.5=${A},10.1.0.6=${B}`), { fixed_macs: { '10.1.0.5': A, '10.1.0.6': B } });
   });
 
-  it('--fixed-macs refuses a repeated address or a missing MAC, and shows the syntax', () => {
+  it("a network's --fixed-macs flag refuses a list of IP=MAC pairs that repeats an address or omits a MAC", () => {
     for (const text of [`10.1.0.5=${A},10.1.0.5=${B}`, '10.1.0.5'])
       assert.throws(() => parse(text), { code: 'usage', message: /--fixed-macs must be a list of IP=MAC/ });
   });

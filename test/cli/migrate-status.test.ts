@@ -20,7 +20,7 @@ describe('ippool migrate status', () => {
     }
   });
 
-  it('migrate status shows a newer format version, and refuses a folder without a journal', async (t) => {
+  it("migrate status says if a data folder's format is newer than this release supports, and refuses a folder without a journal", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-status-'));
     t.after(() => rmSync(folder, { recursive: true }));
     assert.equal(await status(folder), 78);

@@ -155,7 +155,7 @@ describe('ippool network', () => {
     await output('network', 'delete', 'finding');
   });
 
-  it('--if-match changes or deletes a network only if nobody else has changed it', async () => {
+  it('network update and network delete with --if-match ETAG fail if the network has changed since that ETag was read', async () => {
     await output('network', 'add', '10.54.0.0/24', '--name', 'shared');
     const { etag } = await json<{ etag: string }>('network', 'show', 'shared');
     await output('network', 'update', 'shared', '-d', 'mine', '--if-match', etag);
@@ -204,7 +204,7 @@ describe('ippool network add', () => {
 });
 
 describe('a command with --vrf', () => {
-  it('--vrf selects the network or address in that VRF, and an error says when the flag is needed', async () => {
+  it('if a network or address exists in two VRFs, CLI commands ask for --vrf, and then act only on the given VRF', async () => {
     const cidr = '10.54.0.0/29';
     for (const vrf of ['red', 'blue']) {
       await output('network', 'add', cidr, '--name', 'twin', '--vrf', vrf);

@@ -10,7 +10,7 @@ const dir = mkdtempSync(join(tmpdir(), 'ippool-offline-'));
 after(() => rmSync(dir, { recursive: true }));
 
 describe('ippool --db beside other processes', () => {
-  it('--db refuses a folder that a server is using, with a one-line error and exit code 75', async (t) => {
+  it('a CLI command that opens a data folder directly with --db refuses with exit code 75 if a server is using the folder', async (t) => {
     const db = join(dir, 'held');
     const server = await startServer({ args: ['--data', db, '--network', '10.1.0.0/30', '--gateway', '10.1.0.1'] });
     t.after(() => server.kill('SIGKILL'));
@@ -25,7 +25,7 @@ describe('ippool --db beside other processes', () => {
     assert.deepEqual([leased.stdout, waited.stdout, waited.stderr], ['10.1.0.2\n', '10.1.0.2\n', '']);
   });
 
-  it('ten concurrent commands with --db wait for each other', async () => {
+  it('ten concurrent allocate commands that open the same data folder with --db all succeed, with different addresses', async () => {
     const db = join(dir, 'ten');
     assert.equal(
       (await runCli(['network', 'add', '10.1.0.0/24', '--name', 'default', '-g', 'first', '--db', db])).code,

@@ -9,7 +9,7 @@ const dir = mkdtempSync(join(tmpdir(), 'ippool-offline-'));
 after(() => rmSync(dir, { recursive: true }));
 
 describe('ippool --db', () => {
-  it("--db changes a stopped server's folder, and the server then continues with the changes", async (t) => {
+  it("allocate --db writes to a stopped server's data folder, and the server lists the allocation after it restarts", async (t) => {
     const db = join(dir, 'shared');
     const first = await startService({ data: db });
     await first.stop();

@@ -66,7 +66,7 @@ describe('ippool release', () => {
     assert.match(stderr, /^ippool: IP 10\.60\.0\.201 not found[^\n]*\n$/);
   });
 
-  it('release --ignore-not-found succeeds, unless the service is down or the URL is wrong', async () => {
+  it('release --ignore-not-found succeeds for an unallocated address, but fails if the service is down or the URL is wrong', async () => {
     assert.equal(await output('rm', '10.60.0.201', '--ignore-not-found'), '');
     assert.equal(await output('release', '--vm', 'nobody', '--ignore-not-found'), '');
     for (const noun of ['network', 'account', 'host', 'fenced-group'])

@@ -48,24 +48,24 @@ const listed = (view?: Parameters<typeof written>[1], things: readonly Thing[] =
   written((out) => out.list(things, LISTED), view);
 
 describe('output.list', () => {
-  it('CSV output drops control characters in a terminal, and is exact everywhere else', async () => {
+  it('the CLI replaces control characters in CSV output with "?" in a terminal, but leaves them unchanged in a pipe', async () => {
     const things = [{ name: 'a\u001b[2J\rb', size: 1 }];
     assert.equal(await listed({ format: 'csv', columns: 80 }, things), 'name,size\n"a?[2J?b",1.0\n');
     assert.equal(await listed({ format: 'csv' }, things), 'name,size\n"a\u001b[2J\rb",1.0\n');
   });
 
-  it('a piped list has aligned columns, with - for an empty cell', async () => {
+  it('when its output is piped, the CLI prints a table with aligned columns and "-" in empty cells', async () => {
     assert.equal(await listed(), 'Name   Size\na         5\n-     12345\n');
   });
 
-  it('a list omits an empty column only in a terminal', async () => {
+  it("the CLI hides a table's empty column in a terminal, but prints the column when the output is piped", async () => {
     const nameless = [{ name: '', size: 5 }];
     assert.doesNotMatch(await listed({ columns: 80 }, nameless), /Name/);
     assert.match(await listed({ columns: 80 }), /Name/);
     assert.equal(await listed({}, nameless), 'Name  Size\n-        5\n');
   });
 
-  it('a JSON list is an array with one item per line', async () => {
+  it('with JSON output, the CLI prints a list as an array with one item per line', async () => {
     assert.equal(await listed({ format: 'json' }), '[\n{"name":"a","size":5},\n{"name":"","size":12345}\n]\n');
     assert.deepEqual(JSON.parse(await listed({ format: 'json' }, [])), []);
   });
@@ -75,13 +75,13 @@ describe('output.list', () => {
     assert.equal(await listed({ format: 'name' }), 'a\n\n');
   });
 
-  it('an empty list prints a notice for people, but not for programs', async () => {
+  it('the CLI says that a list is empty in table output, but prints no such message with -o csv or -o name', async () => {
     assert.equal(await listed({}, []), 'No things.\n');
     assert.equal(await listed({ format: 'name' }, []), '');
     assert.equal(await listed({ format: 'csv' }, []), 'name,size\n');
   });
 
-  it('a list can be sorted in natural order, reversed, and limited', async () => {
+  it('the CLI can sort a list in natural order (vm-9 before vm-10), reverse it, and limit the number of rows', async () => {
     const things = ['vm-10', 'vm-9', '10.0.0.10', '10.0.0.9', 'fd00::10', 'fd00::a'].map((name, size) => ({
       name,
       size,
@@ -94,7 +94,7 @@ describe('output.list', () => {
     assert.equal(await names({ limit: 1 }), 'vm-10\n');
   });
 
-  it('rows without a value sort last, even in reverse order', async () => {
+  it('when the CLI sorts a list by a column, rows with no value in that column come last, even in reverse order', async () => {
     const things = ['', 'b', 'a'].map((name, size) => ({ name, size }));
     const sizes = async (isReverse: boolean) =>
       (JSON.parse(await listed({ format: 'json', sort: 'name', isReverse }, things)) as Thing[]).map(
@@ -108,7 +108,7 @@ describe('output.list', () => {
     assert.equal(await listed({ format: 'name', sort: 'name', limit: 3 }, many), 'vm-0\nvm-1\nvm-2\n');
   });
 
-  it('a long list is printed while its rows are still arriving', async () => {
+  it('the CLI prints all 2,500 rows of a long table, and aligns the columns of the last row', async () => {
     const many = Array.from({ length: 2500 }, (_, size) => ({ name: 'x', size }));
     const lines = (await listed({}, many)).split('\n');
     assert.equal(lines.length, 2502);

@@ -41,7 +41,7 @@ describe('a plan file is declarative', () => {
     'a container': [[box, { parent_ref: 'box', purpose: 'dmz' }], { parent_ref: 'box', purpose: 'dmz' }],
   } as const;
   for (const [what, [requirements, line]] of Object.entries(cases)) {
-    it(`reapplying a subnet plan with ${what} adds no network, unless a requirement has been added to the file`, async (t) => {
+    it(`reapplying a subnet plan that specifies its networks with ${what} creates only networks that were added to the file since`, async (t) => {
       const { run, plan, cidrs } = await start(t);
       const file = { supernet, requirements };
       await plan(file, '--apply');
@@ -70,14 +70,14 @@ describe('a plan file is declarative', () => {
     assert.equal((await cidrs()).length, 3);
   });
 
-  it('a plan file without a container changes nothing when it is applied again', async (t) => {
+  it('applying a subnet plan file a second time changes nothing, even if the file names no container for its networks', async (t) => {
     const { plan } = await start(t);
     const file = { requirements: [{ min_hosts: 50 }] };
     assert.match(await plan(file, '--apply'), /added 1 network/);
     assert.match(await plan(file, '--apply'), /Nothing was changed/);
   });
 
-  it('a subnet plan is refused if it now asks for more hosts than its existing network of that name can hold', async (t) => {
+  it('reapplying a subnet plan is refused if min_hosts was raised beyond the size of the network that the plan already created', async (t) => {
     const { plan } = await start(t);
     await plan({ supernet, requirements: [{ name: 'db', min_hosts: 50 }] }, '--apply');
     assert.match(
@@ -98,7 +98,7 @@ describe('a plan file is declarative', () => {
 describe('a saved plan with a new supernet, after a network was added inside', () => {
   const file = { supernet, requirements: [{ name: 'web', prefix_length: 24 }] };
 
-  it('a saved plan still applies after a network is added to its supernet, if its blocks are free', async (t) => {
+  it('a saved subnet plan can be applied after a network is added to its supernet, if that network overlaps no planned subnet', async (t) => {
     const { run, save, cidrs } = await start(t);
     const id = await save(file);
     await run('network add 10.50.9.0/24');

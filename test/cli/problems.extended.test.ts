@@ -288,7 +288,7 @@ describe('the problems of ippool status', () => {
     assert.equal((await run('status --check --ignore hosts_offline,member_unhealthy')).code, 0);
   });
 
-  it('ippool status warns about a VM that has been missing for over a day, and stops warning when the VM requests its address again', async (t) => {
+  it('ippool status warns about a VM that has been a leak suspect for over a day, until the VM requests its address again', async (t) => {
     const site = await start(t);
     await markLeak(site);
     site.app.pass(DAY_MS + HOUR_MS);
@@ -348,7 +348,7 @@ describe('ippool status --check', () => {
     assert.equal((await ippool(['status', '--check', '--ignore', 'disk_space'], { env })).stdout, '');
   });
 
-  it("status --check still reads the service's problems if it cannot check the local machine", async (t) => {
+  it('status --check reports an offline host even if its check of the local disk space cannot run', async (t) => {
     const { env, silenceHv1 } = await start(t);
     await silenceHv1();
     const { stdout } = await ippool(['status', '--check', '--ignore', 'certificate'], {

@@ -39,7 +39,7 @@ function planFile(requirement: object): string {
   return file;
 }
 
-it('ippool plan previews the cloud API calls for a file that asks for cloud subnets, and reports what --apply did', async () => {
+it('ippool plan shows the cloud API calls that would create the planned subnets, and submits them as a proposal with --apply', async () => {
   const file = planFile({ name: 'db', prefix_length: 24 });
   assert.match(
     await output('plan', file),
@@ -57,7 +57,7 @@ it('ippool plan previews the cloud API calls for a file that asks for cloud subn
   assert.match(unknown, /^Its subnets cannot be proposed: .*lap/m);
 });
 
-it('ippool plan prints only the layout on stdout', async () => {
+it('saving or applying a subnet plan prints the subnet layout on stdout, without any status messages', async () => {
   const file = planFile({ name: 'plain', prefix_length: 28, realize: false, provider: undefined });
   const layout = await output('plan', file);
   const saved = await attempt('plan', file, '--save');

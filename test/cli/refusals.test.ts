@@ -57,7 +57,7 @@ describe('exit code 2 means a wrong command line:', () => {
     it(`the invalid command line "${line}" exits with 2`, async () =>
       assert.match(await refused(line.split(' '), 2), names));
 
-  it('an actor name that is invalid in an HTTP header causes exit code 2', async () => {
+  it('the CLI exits with 2 if the name in --actor has characters that are invalid in an HTTP header', async () => {
     assert.match(await refused(['list', '--actor', 'Zoë'], 2), /--actor/);
   });
 });

@@ -5,7 +5,7 @@ import { served } from './served.ts';
 
 const { json, output } = served();
 
-it('network merge, resize, move, and restore each change a network, and the first three change nothing with --dry-run', async (t) => {
+it('the CLI can merge, resize, and move a network, each with an optional --dry-run, and can restore a deleted network', async (t) => {
   const place = async () => {
     const { vrf, cidr } = await json<Network>('network', 'show', 'reshaped');
     return `${vrf} ${cidr}`;

@@ -38,7 +38,7 @@ describe('ippool', () => {
     }
   });
 
-  it('the full help shows every setting with its default and meaning, within 120 columns', async () => {
+  it('"ippool serve --help --all" shows every server setting with its default and meaning, within 120 columns', async () => {
     for (const args of [
       ['serve', '-h', '--all'],
       ['help', 'server', '--all'],
@@ -98,7 +98,7 @@ describe('ippool refuses in one line, with exit code 2,', () => {
     ]);
   });
 
-  it('--require-existing with --memory causes a one-line error and exit code 2', async () => {
+  it('the server exits with 2 and a one-line error if told both to store nothing (--memory) and to require existing data (--require-existing)', async () => {
     await refused(['--memory', '--require-existing']).then((line) => assert.match(line, /--require-existing/));
   });
 

@@ -52,7 +52,7 @@ describe('host declare-dead', () => {
   const remedy = (server: string, deadHost?: string) =>
     unreachableRemedy('http://127.0.0.1:8080', {}, { deadHost, agent: withDefaults({ server, bindings: [] }) });
 
-  it('if the service ran on the dead host, "host declare-dead" says so, and advises recovering the service instead of logging in', async (t) => {
+  it('if "host declare-dead" cannot connect because the service ran on the dead host, the error says so and advises recovering the service', async (t) => {
     const text = await remedy(await deadUrl(t), 'localhost');
     assert.match(text, /ran on localhost/);
     assert.match(text, RECOVERY);
@@ -65,7 +65,7 @@ describe('host declare-dead', () => {
     assert.match(stderr, /ran on localhost\. Recover it first/);
   });
 
-  it('if "host declare-dead" cannot reach a service at another IP than the dead host\'s, the error does not claim that the service ran there', async () => {
+  it('if the unreachable service and the dead host have different IPs, "host declare-dead" does not claim that the service ran on that host', async () => {
     const server = 'https://192.0.2.1:8080';
     const agent = withDefaults({ server, bindings: [] });
     const text = await unreachableRemedy(server, {}, { deadHost: '192.0.2.2', agent });
@@ -73,14 +73,14 @@ describe('host declare-dead', () => {
     assert.doesNotMatch(text, /ran on/);
   });
 
-  it('if "host declare-dead" cannot connect but the agent\'s service still responds, the error advises "ippool login"', async (t) => {
+  it('if "host declare-dead" cannot connect, but the service responds at the URL in the local agent\'s settings, the error advises "ippool login"', async (t) => {
     const { url } = await listen(t);
     assert.match(await remedy(url, 'localhost'), /run ippool login https:/);
   });
 });
 
 describe('why', () => {
-  it('without the service, ippool why shows what the agent knows about a VM, by any of its names', async (t) => {
+  it('if the service is unreachable, "ippool why" shows the local agent\'s information on a VM given by name, UUID, IP, or MAC', async (t) => {
     const hv2 = await cutOffHost(t);
     await assert.rejects(hv2.start(2));
     const folder = mkdtempSync(join(tmpdir(), 'why-'));
@@ -114,7 +114,7 @@ describe('after the restore, while hv3 has the old URL', () => {
     return { ...site, hv2, done };
   }
 
-  it('after a restore, the error for a blocked allocation names the hosts whose agents must reconnect, and says how to reconnect them', async (t) => {
+  it('while a restored service refuses allocations until agents reconnect, the error names their hosts and says how to reconnect them', async (t) => {
     const { admin, hv2, done } = await start(t);
     await assert.rejects(
       admin.allocations.create({ network: 'lan', vm_id: 'a' }),
@@ -134,7 +134,7 @@ describe('after the restore, while hv3 has the old URL', () => {
     assert.match(links.find(({ link }) => link === 'agent')?.remedy ?? '', RECONNECT_FIRST);
   });
 
-  it('after a restore, the error for a blocked allocation hides the names of disconnected hosts from a token that may not list hosts', async (t) => {
+  it('while a restored service refuses allocations until agents reconnect, the error does not name their hosts to a limited token', async (t) => {
     const { admin, clientWith } = await start(t);
     const { secret } = await admin.tokens.create({ name: 'script', role: 'allocator', networks: ['lan'] });
     const error = await clientWith(secret)
