@@ -9,14 +9,14 @@ const ROWS = Array.from({ length: 50_001 }, (_, index) => `10.7.${(index + 2) >>
 const sheetOf = (...more: string[]) => ['Lab 10.7.0.0/16', 'ip,vm_id', ...ROWS, ...more].join('\n');
 
 describe('ippool import of more rows than a request holds', () => {
-  it('a large import changes nothing if rows in different batches share an address or owner', async (t) => {
+  it('an import that needs several requests changes nothing if rows in different requests have the same address or owner', async (t) => {
     const site = await startSite(t);
     const { code, stderr } = await site.tryImport(sheetOf('10.7.0.2,late', '10.7.250.1,vm-7'));
     assert.deepEqual([code, stderr.match(/line \d+(?=:)/g)], [1, ['line 50004', 'line 50005']]);
     assert.deepEqual(await site.added(), []);
   });
 
-  it('a large import changes nothing if a range overlaps a row in another batch', async (t) => {
+  it('an import that needs several requests changes nothing if an address range in one request overlaps a row in another', async (t) => {
     const site = await startSite(t);
     const text = sheetOf('10.7.250.5,inside', '10.7.0.2-4,around').replace('\n10.7.0.2,', '\n10.7.250.1-9,');
     const { code, stderr } = await site.tryImport(text);

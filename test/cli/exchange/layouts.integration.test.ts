@@ -21,7 +21,7 @@ describe('ippool import of columns that other programs use differently', () => {
     assert.match(String(await site.held('expires_at')), /,10.6.0.6 \d{4}-/);
   });
 
-  it('import drops an invalid value from a guessed column, and imports the rest of the row', async (t) => {
+  it("if import has guessed a column's meaning from its heading, an invalid value in that column is dropped and the row is still imported", async (t) => {
     const site = await startSite(t);
     const text = 'ip,vm_id,Interface,Expires,Mask,Namespace\n10.6.0.5,fir,Gi0/1,soon,DHCP,shop';
     assert.equal((await site.tryImport(text, '--strict')).code, 1);
@@ -67,7 +67,7 @@ IP,Status,Hostname
     assert.deepEqual(await site.held('hostname'), ['10.7.0.5 fir', '10.7.0.7 oak']);
   });
 
-  it("import adds the network and gateway that a heading line between a sheet's address rows names", async (t) => {
+  it('import creates a network from a section heading such as "Depot 10.8.0.0/24 (gateway 10.8.0.1)" in a spreadsheet of addresses', async (t) => {
     const site = await startSite(t);
     await site.import('Lab 10.7.0.0/24\nIP,Host\n10.7.0.5,fir\nDepot 10.8.0.0/24 (gateway 10.8.0.1.)\n10.8.0.5,oak');
     assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24', '10.8.0.0/24 10.8.0.1']);
@@ -78,12 +78,12 @@ describe('ippool import of formulas in a workbook', () => {
   const bookOf = (cell: string) =>
     workbookOf({ Lab: `<row r="1"><c r="A1" t="inlineStr"><is><t>IP</t></is></c></row><row r="2">${cell}</row>` });
 
-  it('import names a workbook row whose formula has failed', async (t) => {
+  it('import reports the row number of an Excel cell that contains the formula error #REF!', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import(bookOf('<c r="A2" t="e"><f>B9</f><v>#REF!</v></c>')), /line 2 .*"#REF!"/);
   });
 
-  it('import refuses a formula without a saved result, but accepts an empty result', async (t) => {
+  it('import refuses an Excel formula that was saved without its result, but accepts a formula whose result is an empty string', async (t) => {
     const site = await startSite(t);
     assert.match((await site.tryImport(bookOf('<c r="A2"><f>B9</f><v/></c>'))).stderr, /formula .* cell A2/);
     await site.import(bookOf('<c r="A2" t="str"><f>B9</f><v></v></c>'));
@@ -112,17 +112,25 @@ describe('ippool import of a workbook', () => {
 
 describe('ippool import recognizes', () => {
   for (const [what, text, held] of [
-    ['a table whose rows are numbered under #', '#\tHostname\tIP\tNotes\n1\tfir\t10.6.0.5\tx', '10.6.0.5 fir'],
+    ['a table with row numbers in a column named #', '#\tHostname\tIP\tNotes\n1\tfir\t10.6.0.5\tx', '10.6.0.5 fir'],
     ['a table whose header begins with #', '#ip\tnotes\thostname\n10.6.0.5\told\tfir', '10.6.0.5 fir'],
-    ['a host of dhcpd on one line', 'allow booting;\nhost fir { fixed-address 10.6.0.5; }', '10.6.0.5 fir'],
+    ['a one-line dhcpd host declaration', 'allow booting;\nhost fir { fixed-address 10.6.0.5; }', '10.6.0.5 fir'],
     [
-      "dhcpd's subnet for any interface",
+      'a dhcpd configuration that declares the subnet 0.0.0.0/0',
       'subnet 0.0.0.0 netmask 0.0.0.0 {}\nhost fir { fixed-address 10.6.0.5; }',
       '10.6.0.5 fir',
     ],
-    ['a name for dnsmasq that resembles a MAC', 'dhcp-host=52:54:00:00:07:0a,db-01-a,10.6.0.5', '10.6.0.5 db-01-a'],
-    ['a host-record of dnsmasq', 'port=53\nhost-record=fir,10.6.0.5,300', '10.6.0.5 fir'],
-    ['a host-record that repeats a dhcp-host', 'host-record=fir.lan,10.6.0.5\ndhcp-host=fir,10.6.0.5', '10.6.0.5 fir'],
+    [
+      'a dnsmasq dhcp-host line whose host name resembles a MAC',
+      'dhcp-host=52:54:00:00:07:0a,db-01-a,10.6.0.5',
+      '10.6.0.5 db-01-a',
+    ],
+    ['a dnsmasq host-record line', 'port=53\nhost-record=fir,10.6.0.5,300', '10.6.0.5 fir'],
+    [
+      'dnsmasq host-record and dhcp-host lines for the same address',
+      'host-record=fir.lan,10.6.0.5\ndhcp-host=fir,10.6.0.5',
+      '10.6.0.5 fir',
+    ],
   ] as const) {
     it(`import --strict reads the address and host name from ${what}`, async (t) => {
       const site = await startSite(t);

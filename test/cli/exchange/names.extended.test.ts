@@ -23,7 +23,7 @@ describe('aliases and PTR names', () => {
     assert.deepEqual(await site.held('aliases', 'ptr'), ['10.6.0.5 www,shop', '10.6.0.6 mx.example.org']);
   });
 
-  it("invalid aliases and PTR names do not stop the import of a table with ippool's own headings", async (t) => {
+  it('import --strict skips invalid values in the "aliases" and "ptr" columns with a warning, and still imports the row', async (t) => {
     const site = await startSite(t);
     const output = await site.import('ip,hostname,ptr,aliases\n10.6.0.5,a,yes,old_db db', '--strict');
     assert.match(output, /without aliases "old_db"[^]*without ptr "yes"/);
@@ -32,7 +32,7 @@ describe('aliases and PTR names', () => {
     assert.deepEqual(await site.held('aliases', 'ptr'), ['10.6.0.2', '10.6.0.5 db', '10.6.0.6']);
   });
 
-  it("import takes aliases from a static host's additional names, but not from comments", async (t) => {
+  it('import turns the additional names in a hosts file line or a dnsmasq host-record into DNS aliases', async (t) => {
     const site = await startSite(t);
     assert.match(await site.import('10.6.0.5 a www old_db\n10.6.0.6 b 255.255.255.0 in rack'), /"old_db"[^]*in rack"/);
     await site.import('host-record=c,shop,10.6.0.7,300');

@@ -35,7 +35,7 @@ describe('a sheet that lists the router', () => {
     assert.deepEqual(await site.held('hostname'), ['10.7.0.5 printer']);
   });
 
-  it('network update refuses an allocated address as the gateway, and prints correctly shell-quoted commands to convert it', async (t) => {
+  it('network update refuses an allocated address as the gateway, and prints working shell commands that release it and make it the gateway', async (t) => {
     const site = await startSite(t);
     const name = `--it's $(echo x) && "fw"`;
     const { id: network } = await site.client.networks.add({ cidr: '10.7.0.0/24', cooldown_seconds: 600 });
@@ -46,7 +46,7 @@ describe('a sheet that lists the router', () => {
     assert.deepEqual(await gatewayOf(site, '10.7.0.0/24'), ['10.7.0.1', `${name}: ${'é'.repeat(250)}`.slice(0, 256)]);
   });
 
-  it("import suggests a router VM at a subnet's last address as the gateway, with commands that leave other VRFs untouched", async (t) => {
+  it("if an imported router VM has a subnet's last address, import prints commands that make it the gateway in that VRF only", async (t) => {
     const site = await startSite(t);
     const { id: network } = await site.client.networks.add({ cidr: '10.7.0.0/24', vrf: 'blue' });
     await site.client.allocations.create({ network, ip: '10.7.0.254', vm_id: 'other' });
@@ -70,7 +70,7 @@ describe('a sheet that lists the router', () => {
     'is in another VRF': 'ip,vm_id,gateway,network\n10.7.0.1,fw,10.7.0.1,other',
   };
   for (const [problem, sheet] of Object.entries(ROWS)) {
-    it(`the import does not advise releasing another VM's address if the router's row ${problem}`, async (t) => {
+    it(`import does not advise releasing an existing VM's address to make it the gateway if the file's row for that address ${problem}`, async (t) => {
       const site = await startSite(t);
       const { id: network } = await site.client.networks.add({ cidr: '10.7.0.0/24' });
       if (problem.includes('VRF')) await site.client.networks.add({ cidr: '10.7.0.0/24', vrf: 'red', name: 'other' });
@@ -82,7 +82,7 @@ describe('a sheet that lists the router', () => {
     });
   }
 
-  it("import does not advise releasing the router's address after a dry run or a failed import", async (t) => {
+  it("a dry run or a failed import does not advise releasing a router's address to make it the network's gateway", async (t) => {
     const site = await startSite(t);
     const sheet = 'ip,netmask,vm_id\n10.7.0.1,/24,fw';
     const refused = await site.tryImport(`${sheet}\n10.7.0.5,/24,a\n10.7.0.5,/24,b`, '--strict');
@@ -93,7 +93,7 @@ describe('a sheet that lists the router', () => {
     }
   });
 
-  it('advice on setting a gateway includes no release command for an imported address range or a VM that is not a router', async (t) => {
+  it("when import warns that a new network has no gateway, it does not suggest releasing an ordinary VM's address to make room for one", async (t) => {
     const site = await startSite(t);
     const output = await site.import('ip,netmask,vm_id\n10.7.0.1,/24,web1\n10.8.0.1-10.8.0.4,/24,');
     assert.match(output, /no gateway for the new network 10.7.0.0\/24/);

@@ -25,7 +25,7 @@ describe('ippool reconcile --live', () => {
 });
 
 describe('ippool account import', () => {
-  it('account import reads any encoding, and names unknown columns', async (t) => {
+  it('account import reads a list of cloud accounts in UTF-8, UTF-16, or Windows-1252, and warns about unknown columns', async (t) => {
     const site = await startSite(t);
     for (const [index, save] of Object.values(SAVED).entries()) {
       const file = site.write(save(`Key\tName\tRegion\tBudget\nonprem:a${index}\tKüche\teu\t9\n`));
@@ -72,7 +72,7 @@ describe('ippool account import', () => {
 });
 
 describe('ippool allocate --from', () => {
-  it('allocate --from obeys --map, and names the rows that it skips as expired, empty, or a total', async (t) => {
+  it('allocate --from skips and reports a spreadsheet\'s expired rows, rows without a usable value, and "Total" row', async (t) => {
     const site = await startSite(t);
     const file = site.write('Guests\nServer;Status;Disks\nfir;;1\noak;expired;2\n;;(SSD)\nTotal;;3');
     const { code, stderr } = await site.run('allocate', '--from', file, '--map', 'Server=vm_id');
@@ -93,22 +93,31 @@ describe('ippool observe', () => {
     ...Object.entries(CONFIGURATIONS).map(
       ([format, text]) => [format, text, ['10.7.0.10 fir', '10.7.0.11 oak'], /dynamic range/] as const,
     ),
-    ['lengths of leases', '3600 52:54:00:00:07:0a 10.7.0.10 fir *', ['10.7.0.10 fir'], /lengths of leases/],
-    ['escapes of dhcpd', 'lease 10.7.0.10 { client-hostname "K\\303\\274che \\"2\\""; }', ['10.7.0.10 Küche "2"']],
     [
-      'leases of Kea that a spreadsheet has saved',
+      'dnsmasq leases with durations instead of expiry times',
+      '3600 52:54:00:00:07:0a 10.7.0.10 fir *',
+      ['10.7.0.10 fir'],
+      /lengths of leases/,
+    ],
+    [
+      'dhcpd leases with escape sequences in a host name',
+      'lease 10.7.0.10 { client-hostname "K\\303\\274che \\"2\\""; }',
+      ['10.7.0.10 Küche "2"'],
+    ],
+    [
+      'Kea leases saved by a spreadsheet program',
       'Leases\n"Expire";"Address";"Valid Lifetime"\n4000000000;10.7.0.10;60\n1;10.7.0.11;60',
       ['10.7.0.10'],
     ],
     [
-      'a deleted host',
+      'dhcpd leases with a deleted host entry',
       'host a { dynamic; fixed-address 10.7.0.10; }\nhost a { dynamic; deleted; }',
       [],
       /has no leases or static hosts/,
     ],
-    ['leases of libvirt', '[\n{\n"ip-address": "10.7.0.10",\n"expiry-time": 4000000000\n}\n]', ['10.7.0.10']],
+    ['libvirt leases in JSON', '[\n{\n"ip-address": "10.7.0.10",\n"expiry-time": 4000000000\n}\n]', ['10.7.0.10']],
     [
-      'phpIPAM with other headings, blanks, and line breaks',
+      'a phpIPAM export with nonstandard headings, extra spaces, and line breaks',
       'section,ip,description,subnet\nLab,10.7.0.10,"a\nb",10.7.0.0/24\nLab ,10.7.0.11,c,10.7.0.0/24',
       ['Lab/default Lab', SUBNET, 'Lab/default/10.7.0.10 a b', 'Lab/default/10.7.0.11 c'],
     ],
@@ -128,7 +137,7 @@ describe('ippool observe', () => {
     });
   }
 
-  it('ippool observe marks its report as incomplete if the DHCP configuration includes other files', async (t) => {
+  it('ippool observe marks its list of addresses as incomplete if the dhcpd configuration that it reads has an include directive', async (t) => {
     const site = await startSite(t);
     const { stdout } = await site.run('observe', '--name', 'lab', site.write('include "hosts.conf";'), '--dry-run');
     assert.match(stdout, /"complete": false/);
@@ -161,7 +170,7 @@ describe('the file of a plan', () => {
     assert.equal(readPlan(write(commented)).requirements?.length, 1);
   });
 
-  it('a plan file is refused if it is endless, too deeply nested, too large, or ambiguous', async (t) => {
+  it("a subnet plan's YAML file is refused if it has a circular alias or a duplicate key, or is too large or too deeply nested", async (t) => {
     const { write } = await startSite(t);
     const doubling = Array.from({ length: 40 }, (_, level) => `a${level + 1}: &a${level + 1} [*a${level}, *a${level}]`);
     for (const [text, message] of [

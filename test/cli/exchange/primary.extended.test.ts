@@ -24,7 +24,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(await site.held('primary'), ['10.6.0.5 true']);
   });
 
-  it('import does not mark a NIC as primary if the "Primary" column is NetBox\'s, or contains something other than yes or no', async (t) => {
+  it('import ignores the "Primary" column of a NetBox export, and a "primary" value that is not a boolean', async (t) => {
     const site = await startSite(t);
     await site.import('IP Address,Virtual Machine,Interface,Primary\n10.6.0.5/24,a,eth0,True\n');
     assert.match(await site.import('ip,vm_id,primary\n10.6.0.6,b,db1\n'), /primary/);

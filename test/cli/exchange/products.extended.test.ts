@@ -4,7 +4,7 @@ import { CONFIGURATIONS, SAVED } from '../../input/samples.ts';
 import { startSite } from './site.ts';
 
 describe('ippool import of NetBox', () => {
-  it('a NetBox import turns prefixes that contain others in their VRF into containers, in any order', async (t) => {
+  it('a NetBox import makes a prefix a container if it encloses another prefix of the same VRF, whatever the order of the rows', async (t) => {
     const site = await startSite(t);
     const rows = ['10.7.1.0/24,Active,Global,Lab (71)', '10.7.0.0/16,Active,Global,', '10.7.0.0/20,Active,Global,'];
     await site.import(['Prefix,Status,VRF,VLAN', ...rows, '10.7.0.0/17,Reserved,red,'].join('\n'));
@@ -26,7 +26,7 @@ describe('ippool import of NetBox', () => {
     assert.deepEqual(await site.added('vrf'), ['10.7.0.0/24 Caf-A', '10.7.0.0/24 second']);
   });
 
-  it("a NetBox import reads the VM from the Parent column, and imports a NIC's additional addresses without an owner", async (t) => {
+  it("if a NetBox export lists several addresses of one network on a VM's NIC, import gives the first to the VM and leaves the rest ownerless", async (t) => {
     const site = await startSite(t);
     const header = 'IP Address,VRF,Status,DNS name,Interface,Parent\n';
     await site.import(`${header}10.6.0.8/24,Global,Active,,ens3,fir\n10.6.0.9/24,Global,Active,,ens3,fir`);
@@ -34,7 +34,7 @@ describe('ippool import of NetBox', () => {
     assert.deepEqual(await site.held('vm_id', 'nic'), ['10.6.0.7', '10.6.0.8 fir ens3', '10.6.0.9']);
   });
 
-  it('a NetBox import skips a duplicate address instead of putting it into another VRF', async (t) => {
+  it('if a NetBox export lists an address twice in the same VRF, import skips the second row', async (t) => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: '10.6.0.0/24', vrf: 'red' });
     assert.match(await site.import('address,vrf\n10.6.0.9/24,red\n10.6.0.9/24,red'), /Left out line 3: .*earlier row/);
@@ -72,7 +72,7 @@ Lab,10.7.2.1,router,default,10.7.2.0/24,,Used,Yes`);
 
 describe('ippool import of static hosts', () => {
   for (const [format, text] of Object.entries(CONFIGURATIONS)) {
-    it(`import reads static hosts from a ${format} configuration, however it is saved`, async (t) => {
+    it(`import reads static DHCP hosts from a ${format} configuration, whatever the file's encoding and line endings`, async (t) => {
       const site = await startSite(t);
       const output = await site.import(text);
       const lineOf = (part: string) => text.slice(0, text.indexOf(part)).split('\n').length;

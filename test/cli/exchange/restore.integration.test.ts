@@ -19,7 +19,7 @@ async function run(...args: string[]) {
 }
 
 describe('ippool import of an export', () => {
-  it('a folder restored from an export produces byte-identical exports again', async () => {
+  it('importing an export into a new data folder and exporting that folder produces a byte-identical file', async () => {
     const { pool } = randomState(4);
     const now = Date.now();
     // What cools or has a lease in that state ended long ago.

@@ -7,30 +7,44 @@ import { startSite } from './site.ts';
 describe('ippool import of a sheet of addresses', () => {
   for (const [what, text, held, output] of [
     [
-      'IP Address as ip',
+      'the heading "IP Address" instead of "ip"',
       'IP Address,Host Name,Expires At\n10.6.0.9,fir,2035-02-01',
       ['10.6.0.9 fir 2035-02-01T00:00:00.000Z'],
     ],
     [
-      'free rows',
+      'a row marked as available, and skips that row',
       'IP Address,Status\n10.6.0.8,Used\n10.6.0.9,AVAILABLE',
       ['10.6.0.8'],
       /Left out line 3: it is available/,
     ],
-    ['an unknown status as in use', 'ip,status\n10.6.0.8,spare', ['10.6.0.8'], /line 2: the status "spare" is unknown/],
-    ['end_ip', 'ip,end_ip\n10.6.0.30,10.6.0.33', ['10.6.0.30 10.6.0.33']],
-    ['ranges', 'ip\n10.6.0.30 - 10.6.0.33\n10.6.0.40-44', ['10.6.0.30 10.6.0.33', '10.6.0.40 10.6.0.44']],
-    ['a title', 'Lab, east\nip;hostname\n10.6.0.9;fir', ['10.6.0.9 fir'], /line 1 for a title/],
-    ['facts above the header', 'Network,10.6.0.0/24\nGateway,10.6.0.1\n,\nIP,Host\n10.6.0.9,fir', ['10.6.0.9 fir']],
-    ['an inch mark', 'ip,notes\n10.6.0.9,27" screen', ['10.6.0.9 27" screen']],
-    ['line breaks', 'ip,notes\n10.6.0.9,"a\nb"', ['10.6.0.9 a b'], /Changed line 2/],
-    ['zero padding as decimal', 'ip\n010.006.000.010', ['10.6.0.10'], /leading zeros/],
-    ['a prefix length', 'ip\n10.6.0.9/24', ['10.6.0.9']],
-    ['an owner as no VM', 'ip,owner\n10.6.0.9,Sales team', ['10.6.0.9'], /columns: owner\n.*--map 'owner=vm_id'/],
-    ['cells without a heading', 'ip,,\n10.6.0.9,,old', ['10.6.0.9'], /columns: #3\n/],
-    ['dashes as nothing', 'ip,hostname,mac\n10.6.0.9,-,n/a', ['10.6.0.9']],
     [
-      'the gateway and its like',
+      'an unknown status, and treats that address as in use',
+      'ip,status\n10.6.0.8,spare',
+      ['10.6.0.8'],
+      /line 2: the status "spare" is unknown/,
+    ],
+    ['end_ip', 'ip,end_ip\n10.6.0.30,10.6.0.33', ['10.6.0.30 10.6.0.33']],
+    ['address ranges', 'ip\n10.6.0.30 - 10.6.0.33\n10.6.0.40-44', ['10.6.0.30 10.6.0.33', '10.6.0.40 10.6.0.44']],
+    ['a title line above the header', 'Lab, east\nip;hostname\n10.6.0.9;fir', ['10.6.0.9 fir'], /line 1 for a title/],
+    [
+      'Network and Gateway lines above the header',
+      'Network,10.6.0.0/24\nGateway,10.6.0.1\n,\nIP,Host\n10.6.0.9,fir',
+      ['10.6.0.9 fir'],
+    ],
+    ['an unescaped double quote inside a cell', 'ip,notes\n10.6.0.9,27" screen', ['10.6.0.9 27" screen']],
+    ['a line break inside a cell', 'ip,notes\n10.6.0.9,"a\nb"', ['10.6.0.9 a b'], /Changed line 2/],
+    ['zero-padded octets, and treats them as decimal', 'ip\n010.006.000.010', ['10.6.0.10'], /leading zeros/],
+    ['a prefix length after an address', 'ip\n10.6.0.9/24', ['10.6.0.9']],
+    [
+      'an "owner" column, and does not use it as the VM ID',
+      'ip,owner\n10.6.0.9,Sales team',
+      ['10.6.0.9'],
+      /columns: owner\n.*--map 'owner=vm_id'/,
+    ],
+    ['cells without a heading', 'ip,,\n10.6.0.9,,old', ['10.6.0.9'], /columns: #3\n/],
+    ['"-" and "n/a" in cells, and treats those cells as empty', 'ip,hostname,mac\n10.6.0.9,-,n/a', ['10.6.0.9']],
+    [
+      'the network, gateway, and broadcast addresses, and skips them',
       'ip\n10.6.0.0\n10.6.0.1\n10.6.0.9\n10.6.0.255',
       ['10.6.0.9'],
       /line 3: 10.6.0.1 is the gateway/,
@@ -42,7 +56,7 @@ describe('ippool import of a sheet of addresses', () => {
       /line 2: "Printers".*\n.*line 4: it repeats/,
     ],
     [
-      'a bad row under foreign headings',
+      "another tool's column headings, and skips a row with an invalid IP",
       'IP Address\n10.6.0.256\n10.6.0.9',
       ['10.6.0.9'],
       /Left out line 2: .*not an IP/,
@@ -109,7 +123,7 @@ describe('ippool import of a sheet of addresses', () => {
     assert.deepEqual(await site.held(), ['10.6.0.7']);
   });
 
-  it('importing a sheet gives the same result however the file is saved', async (t) => {
+  it('import reads a CSV file the same way whatever its encoding, separator, and date format', async (t) => {
     const site = await startSite(t);
     const separators = [',', ';', '\t', '|', ' ; '];
     const dates = ['2035-06-30', '30.06.2035', '6/30/2035', '30-Jun-2035', '2035/06/30'];

@@ -47,7 +47,7 @@ describe('a sheet of VMs', () => {
     assert.deepEqual((await site.client.networks.get('lab')).labels, { team: 'qa' });
   });
 
-  it('import reports once that some addresses are in no network, and creates only the networks that --add-network names', async (t) => {
+  it('import reports all addresses outside the existing networks in one message, and creates their networks only with --add-network', async (t) => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: '10.9.0.0/25' });
     const rows = 'Gateway\n10.7.0.10,10.7.0.254\n10.7.0.11,\n10.8.1.5/23,\n10.9.0.200,\nfd00::5,';
