@@ -32,7 +32,7 @@ describe('the files of ippool observe', () => {
     ['dhcpd.leases', [NAMELESS, WEB]],
     ['dhcpd6.leases', [lease('fd00::200')]],
   ] as const) {
-    it(`observe reads the active leases of a real ${name}, even after Windows has saved the file`, async () => {
+    it(`ippool observe reads the active DHCP leases from a real ${name} file, also with CRLF line endings or in UTF-16`, async () => {
       const windows = `\uFEFF${readFileSync(real(name), 'utf8').replaceAll('\n', '\r\n')}`;
       for (const file of [real(name), write('utf-8', windows), write('utf-16', Buffer.from(windows, 'utf16le'))]) {
         assert.deepEqual(await readFiles([file], NOW), { kinds: ['address'], resources });
@@ -43,14 +43,18 @@ describe('the files of ippool observe', () => {
 
   for (const [what, text, expected] of [
     ['an empty file', '', []],
-    ['dnsmasq, without an end', '0 52:54:00:00:00:01 10.0.0.1 * *\nvendorclass 10.0.0.1 61\n', ['10.0.0.1']],
     [
-      'Kea, declined and reclaimed',
+      'a dnsmasq file with a lease that never expires',
+      '0 52:54:00:00:00:01 10.0.0.1 * *\nvendorclass 10.0.0.1 61\n',
+      ['10.0.0.1'],
+    ],
+    [
+      'a Kea file with a declined and a reclaimed lease',
       `${KEA}10.0.0.1,,,9,9999999999,1,0,0,,1,{ "a": 1 }\n10.0.0.2,,,9,9999999999,1,0,0,,2,`,
       ['10.0.0.1'],
     ],
     [
-      'dhcpd, with other times and states',
+      'a dhcpd file with infinite, abandoned, expired, and backup leases',
       `failover peer "a" state { my state normal; }
        lease 10.0.0.1 { ends never; uid "}#\\";"; on expiry { set a = "b"; } }
        lease 10.0.0.2 { ends epoch 9999999999; # a comment
@@ -64,7 +68,7 @@ describe('the files of ippool observe', () => {
     });
   }
 
-  it("observe also reads the leases that Kea's cleanup has moved to a second file, whether or not that file is given", async () => {
+  it("given the Kea DHCP server's lease file kea.csv, ippool observe also reads the older leases in kea.csv.2", async () => {
     const older = write('kea.csv.2', readFileSync(real('kea-leases4.csv')));
     const current = write('kea.csv', `${KEA}10.1.0.151,,,0,1,1,0,0,,0,\n`);
     assert.deepEqual(await idsIn(current), ['10.1.0.150']);
@@ -82,7 +86,7 @@ describe('the files of ippool observe', () => {
     assert.deepEqual((await readFiles([file], NOW)).resources, [lease('10.0.0.1'), lease('10.0.0.2')]);
   });
 
-  it("observe keeps a lease from one DHCP server's file although another server's file lists that address as free", async () => {
+  it('given the lease files of two DHCP servers, ippool observe reports an address as in use if one file has it leased and the other as free', async () => {
     const released = write('other', 'lease 10.1.0.150 { binding state free; }');
     assert.deepEqual(await idsIn(real('dhcpd.leases'), released), ['10.1.0.151', '10.1.0.150']);
   });
