@@ -150,7 +150,7 @@ const MOVES: readonly Situation[] = [
     changes: [IP, SECOND],
   },
   {
-    title: 'a guest is entered for another host',
+    title: 'a guest starts on one host but is recorded on another',
     advice: ['service/hosts/linking.ts: vm move'],
     make: async ({ hv1, hv2, run }) => {
       await run(`vm set vm1 ${NICS} --host hv2`);
@@ -162,7 +162,7 @@ const MOVES: readonly Situation[] = [
     changes: [IP, SECOND],
   },
   {
-    title: 'a host may not take a VM',
+    title: 'a host may not start a VM that is recorded on a host without an agent',
     advice: ['service/hosts/situation.ts: vm move'],
     make: async ({ hv1, run }) => {
       await run(`vm set vm1 ${NICS} --host old`);
@@ -182,7 +182,7 @@ const MOVES: readonly Situation[] = [
     changes: [IP],
   },
   {
-    title: 'setup finds a guest that is entered for another host',
+    title: 'setup finds a local guest that is recorded on another host',
     advice: ['cli/setup/addresses.ts: vm move'],
     make: async (site) => {
       const { run } = site;
@@ -254,7 +254,7 @@ const REPLACEMENTS: readonly Situation[] = [
     changes: ['10.1.0.50'],
   },
   {
-    title: 'a wish for an address is refused',
+    title: 'a VM is refused its preferred address',
     advice: ['pool/decide/choice/wish.ts: vm set'],
     make: async ({ admin, office, run }) => {
       await run('network update office --sticky 1h');
@@ -294,7 +294,7 @@ const REPLACEMENTS: readonly Situation[] = [
     changes: [IP, FREE],
   },
   {
-    title: "an entry without a MAC should replace its guest's address",
+    title: "an address allocated under a guest's name should replace the guest's current address",
     advice: ['service/why/namesakes.ts: vm delete', 'service/why/namesakes.ts: vm set'],
     make: async (site) => {
       const { hv1, run } = site;
@@ -305,7 +305,7 @@ const REPLACEMENTS: readonly Situation[] = [
     changes: [IP, FREE],
   },
   {
-    title: 'an entry without a MAC should be added to its guest',
+    title: "an address allocated under a guest's name should become the guest's second address",
     advice: ['service/why/namesakes.ts: allocation claim'],
     make: async (site) => {
       const { hv1, run } = site;
@@ -325,7 +325,7 @@ const REPLACEMENTS: readonly Situation[] = [
     changes: [FREE],
   },
   {
-    title: "an address is entered for a VM's MAC",
+    title: "an ownerless address is allocated with a VM's MAC",
     advice: [
       'service/allocations/new-allocation.ts: release',
       'service/allocations/new-allocation.ts: allocation claim',
@@ -379,7 +379,7 @@ const RELEASES: readonly Situation[] = [
     changes: [IP, SECOND],
   },
   {
-    title: "a guest's MAC has a second entry",
+    title: "the MAC of a guest's new NIC is recorded for another VM",
     advice: ['service/hosts/linking.ts: release'],
     make: async ({ vrf, office, hv1, run }) => {
       await hv1.boot(UUID);
@@ -468,7 +468,7 @@ const DELETIONS: readonly Situation[] = [
     changes: [IP],
   },
   {
-    title: 'a deleted VM has left a former address',
+    title: "a deleted VM's previous address is still reserved",
     advice: ['health-checks/former-addresses.ts: reservation delete'],
     make: async (site) => {
       const { run } = site;
@@ -492,7 +492,7 @@ const DELETIONS: readonly Situation[] = [
     changes: [FREE],
   },
   {
-    title: 'an address is disputed',
+    title: 'two VMs have claimed the same address',
     advice: ['pool/reservation/disputes.ts: reservation delete'],
     make: async (site) => {
       const { app, vrf, office, run } = site;
@@ -549,7 +549,7 @@ const DELETIONS: readonly Situation[] = [
     changes: ['old'],
   },
   {
-    title: 'an update names another VRF',
+    title: 'a network update tries to change the VRF',
     advice: ['pool/decide/network.ts: network move'],
     make: async ({ admin, vrf, run }) => {
       await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
@@ -611,19 +611,19 @@ const HOSTS: readonly Situation[] = [
     changes: ['hv1', 'token hv1'],
   },
   {
-    title: 'a new machine joins under a known name',
+    title: "a new machine joins under an existing host's name",
     advice: ['service/hosts/joins.ts: host replace'],
     make: (site) => joining(site, ['dmi:99999999']),
     changes: [],
   },
   {
-    title: 'a machine without fingerprints joins under a known name',
+    title: "a machine without hardware IDs joins under an existing host's name",
     advice: ['service/hosts/joins.ts: host declare-dead'],
     make: (site) => joining(site, []),
     changes: ['hv1'],
   },
   {
-    title: 'why finds a host offline',
+    title: '"ippool why" finds a host offline',
     advice: ['service/why/delivery.ts: host declare-dead'],
     make: async (site) => {
       const { app, hv1 } = site;
@@ -644,7 +644,7 @@ const HOSTS: readonly Situation[] = [
     changes: ['hv1'],
   },
   {
-    title: 'a host is awaited after a restore',
+    title: 'a restored service is waiting for a host to reconnect',
     advice: ['api/wording/reconnect-words.ts: host declare-dead'],
     make: async ({ app, hv1, printedBy, restore }) => {
       await hv1.boot();
@@ -668,7 +668,7 @@ const HOSTS: readonly Situation[] = [
     changes: [],
   },
   {
-    title: 'a new machine is refused',
+    title: "a new machine is refused for using an existing host's name",
     advice: ['service/hosts/identity.ts: host replace'],
     make: async ({ app, hv1, agentOf }) => {
       await hv1.boot();
