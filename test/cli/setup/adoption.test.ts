@@ -9,14 +9,14 @@ const xmlOf = (outer: string, dhcp = '') => `<network><name>lab</name><bridge na
 const adopt = (stored: string, more = {}) => adoptedSegment({ name: 'lab', stored, isPersistent: true, ...more }, {});
 
 describe('adoptedSegment', () => {
-  it('taking over a routed libvirt network uses its DHCP range for allocation, and the host as gateway', () => {
+  it("when setup converts a routed libvirt network to ippool, the DHCP range becomes the allocation range and the host's IP the gateway", () => {
     const { is_local, networks } = adopt(xmlOf('<forward mode="route"/><domain name="lab.test"/>'));
     const ranges = ['10.0.0.100-10.0.0.199'];
     const network = { cidr: '10.0.0.0/24', name: 'libvirt-lab', gateway: '10.0.0.1', ranges, domain: 'lab.test' };
     assert.deepEqual([is_local, networks], [false, [network]]);
   });
 
-  it("taking over an isolated libvirt network sets no gateway, and excludes the host's own IP", () => {
+  it("when setup converts an isolated libvirt network to ippool, it sets no gateway and excludes the host's own IP from allocation", () => {
     const { is_local, networks } = adopt(xmlOf(''));
     assert.deepEqual([is_local, networks[0]?.gateway, networks[0]?.excluded], [true, 'none', ['10.0.0.1']]);
   });
@@ -29,13 +29,13 @@ describe('adoptedSegment', () => {
     [xmlOf(''), { live: xmlOf('').replace('"24"', '"16"') }, /edited/],
   ] as const;
   for (const [xml, more, message] of refusals) {
-    it(`setup refuses to take over an unsupported libvirt network, with an error that matches ${message.source}`, () =>
+    it(`setup refuses to convert an unsupported libvirt network to ippool, with an error that matches ${message.source}`, () =>
       assert.throws(() => adopt(xml, more), { message }));
   }
 });
 
 describe('usedAddresses', () => {
-  it("taking over a libvirt network keeps each VM's leased or static address, and reserves the addresses of other clients", () => {
+  it('when setup converts a libvirt network to ippool, each VM keeps its address, and the addresses of other DHCP clients are reserved', () => {
     const xml = xmlOf('', [1, 2, 9].map((number) => `<host mac="${mac(number)}" ip="10.0.0.1${number}"/>`).join(''));
     const leases = [1, 2, 3, 4, 8].map((number) => {
       return {

@@ -48,7 +48,7 @@ async function start(t: TestContext) {
 }
 
 describe('adoption on a bridge', () => {
-  it("setup on a bridge finds existing VMs' addresses in leases, the neighbor table, guest agents, and ipconfig, and keeps them", async (t) => {
+  it("setup on a bridge lets existing VMs keep the addresses that it finds in DHCP leases, the ARP table, guest agents, or Proxmox's ipconfig", async (t) => {
     const site = await start(t);
     await site.import(`VM,IP,MAC\nshop,${ip(11)},${mac(1)}`);
     const stopped = { isRunning: false };
@@ -82,7 +82,7 @@ describe('adoption on a bridge', () => {
     await assert.rejects(site.allocate('c'), { code: 'pool_exhausted' });
   });
 
-  it('setup adds the MACs of local guests to imported VM records, and requires --match-names if only the names match', async (t) => {
+  it("setup adds a guest's MAC to the imported VM record with the same IP, but requires --match-names to match a record by name alone", async (t) => {
     const site = await start(t);
     await site.import(`VM,IP\nvm1,${ip(11)}\nVM2.example.com,${ip(12)}\n,${ip(13)}`);
     const vms = [vm(1, { macs: [mac(1), mac(9)] }), vm(2), vm(3)];
@@ -102,7 +102,7 @@ describe('adoption on a bridge', () => {
     assert.equal((await site.held('mac'))[1], `${ip(12)} ${mac(2)}`);
   });
 
-  it("setup on a bridge reserves the DHCP leases of other hosts' VMs until setup runs on those hosts", async (t) => {
+  it("setup on a bridge reserves an address that is leased to an unknown MAC, and a later setup on that VM's host allocates it to the VM", async (t) => {
     const site = await start(t);
     const leases = site.write(lease(2, 100) + lease(3, 101));
     // vm3 has migrated, and left its definition behind.
@@ -124,7 +124,7 @@ describe('adoption on a bridge', () => {
     assert.equal(await site.allocate('uuid-1'), ip(102));
   });
 
-  it('setup suggests "vm move" if ippool has a stopped local VM on record for another host and the VM is not seen on the network', async (t) => {
+  it('setup suggests "vm move" for a stopped local VM that ippool has assigned to another host, unless the VM\'s MAC is active on the LAN', async (t) => {
     const site = await start(t);
     await site.import(`VM,IP,MAC,Hypervisor\nshop,${ip(11)},${mac(1)},HV2`);
     const notes = async (host: string, neighbors = []) =>
@@ -173,7 +173,7 @@ describe('adoption on a bridge', () => {
     assert.equal((await site.held()).length, 3);
   });
 
-  it("setup can record existing VMs with a host's token, but asks for an admin token to take over an imported VM", async (t) => {
+  it("setup can register a host's existing VMs with a non-admin token, but asks for an admin token to change a VM that an admin entered", async (t) => {
     const site = await start(t);
     const token = 'a'.repeat(40);
     const service = await startService({ memory: true, network: '10.6.0.0/24', 'admin-token-file': site.write(token) });
@@ -202,7 +202,7 @@ describe('adoption on a bridge', () => {
     await assert.rejects(site.adopt([vm(3)], [seen(3, 102)], {}, { client }), /IPPOOL_TOKEN/);
   });
 
-  it("setup takes from a QEMU guest agent only the permanent addresses of the guest's own NICs", () => {
+  it("when setup asks a QEMU guest agent for a VM's addresses, it ignores autoconfigured IPv6 addresses and interfaces with unknown MACs", () => {
     const reported = [
       ...[seen(1, 11), seen(2, 12), { mac: mac(1), ip: 'none' }],
       ...[64, 128].map((prefixLength) => ({ mac: mac(1), ip: `FD00::${prefixLength}`, prefixLength })),
@@ -215,7 +215,7 @@ describe('adoption on a bridge', () => {
 });
 
 describe('adoption of a libvirt network', () => {
-  it("setup accepts a local VM's already imported address unchanged, but fails if the import placed the VM on another host", async (t) => {
+  it('setup leaves the imported address of a local VM unchanged, but fails if the imported record names a different hypervisor', async (t) => {
     const site = await start(t);
     const rows = [`shop,${ip(11)},${mac(1)},hv1`, `,${ip(12)},${mac(2)},`];
     await site.import(`VM,IP,MAC,Hypervisor\n${rows.join('\n')}`);
@@ -227,7 +227,7 @@ describe('adoption of a libvirt network', () => {
     await assert.rejects(stepsOn('hv2'), /ippool vm move shop --to hv2 --force/);
   });
 
-  it("taking over a libvirt network keeps a VM's static address that is outside the DHCP range", async (t) => {
+  it('when setup converts a libvirt network to ippool, a VM keeps a static address that is outside the DHCP range', async (t) => {
     const { client, held, allocate } = await start(t);
     await client.networks.update('default', { ranges: [RANGE] });
     const used = [{ ip: ip(20), vm: { id: 'uuid-1', name: 'vm1', mac: mac(1) } }];

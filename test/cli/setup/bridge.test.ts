@@ -16,7 +16,7 @@ function servedBy(network: object, flags = {}, ip = '10.255.0.1', subnet = '10.2
 }
 
 describe('bridgeSegment with a routed network', () => {
-  it("setup serves a routed network on a bridge if the bridge's IP is that network's gateway", () => {
+  it("setup on a bridge selects an existing routed network whose gateway is the bridge's own IP", () => {
     assert.deepEqual(servedBy(PUBLIC), [PUBLIC.cidr]);
     assert.deepEqual(servedBy({ ...PUBLIC, vrf: 'provider' }, { vrf: 'provider' }), [PUBLIC.cidr]);
     const inside = { ...PUBLIC, gateway: '203.0.113.1', gateway_on_link: undefined, point_to_point: true };
@@ -24,12 +24,12 @@ describe('bridgeSegment with a routed network', () => {
       assert.deepEqual(servedBy(inside, {}, inside.gateway, subnet), [PUBLIC.cidr]);
   });
 
-  it('setup does not serve a routed network on a bridge if the network has another gateway or VRF', () => {
+  it("setup on a bridge does not select a routed network whose gateway is not the bridge's IP, or whose VRF was not requested", () => {
     for (const other of [{ gateway: '10.255.0.2' }, { vrf: 'provider' }])
       assert.throws(() => servedBy({ ...PUBLIC, ...other }), /--range is missing/);
   });
 
-  it("setup on a bridge refuses a --range that differs from a routed network's ranges, and a network that dnsmasq cannot serve", () => {
+  it("setup on a bridge refuses an existing routed network if --range differs from the network's ranges, or if its CIDR is 0.0.0.0/0", () => {
     assert.throws(() => servedBy(PUBLIC, { range: '203.0.113.8' }), /--range differs/);
     assert.throws(() => servedBy({ ...PUBLIC, cidr: '0.0.0.0/0' }), /dnsmasq cannot serve/);
   });

@@ -61,7 +61,7 @@ function useHostFiles(t: TestContext, files: Record<string, string>): void {
 }
 
 describe('the DNS domain of a setup', () => {
-  it('setup turns on --dedicated-domain by default only when it creates a network with the DNS domain vm.internal', () => {
+  it('by default, setup treats a DNS domain as used only by VMs when it creates a network with vm.internal, but not with a custom domain', () => {
     const create = (flags: object) =>
       newNetworkSegment(new Input(flags, []), { onHost: [], inService: [], bridges: [] }).dedicated_domain;
     assert.deepEqual([create({}), create({ domain: 'example.com' })], ['vm.internal', undefined]);
@@ -84,7 +84,7 @@ describe('the DNS domain of a setup', () => {
     assert.match(plan(DEDICATED, { domain: 'a.test', ...FLAG }, network('com'))[2], /a\.test instead of com$/);
   });
 
-  it("the first setup with --dedicated-domain sets an existing network's missing DNS domain, but refuses to replace a different domain", () => {
+  it('the first setup with a VM-only DNS domain (--dedicated-domain) sets it on a network without a domain, and refuses a network with a different one', () => {
     const first = (flags: object, existing: object) => plan(bridge('a.test'), flags, existing, { recorded: [] });
     const flags = { domain: 'a.test', ...FLAG };
     for (const given of [flags, FLAG])
@@ -100,7 +100,7 @@ describe('the DNS domain of a setup', () => {
     );
   });
 
-  it("the first setup without --dedicated-domain leaves an existing network's DNS domain unchanged, even if --domain differs", () => {
+  it("a host's first setup with --domain alone does not change the DNS domain of a network that already exists in the service", () => {
     const nat = { ...DEDICATED, libvirt_network: 'ippool' };
     const first = (segment: object, existing: object) =>
       plan(segment, { domain: 'a.test' }, existing, { recorded: [] });
@@ -110,20 +110,20 @@ describe('the DNS domain of a setup', () => {
     assert.deepEqual(first(nat, network('a.test')), ['a.test', 'a.test', '']);
   });
 
-  it("setup --dedicated-domain marks a NAT network's saved DNS domain as containing only VMs, without needing --domain again", () => {
+  it("repeating setup with just --dedicated-domain marks a NAT network's current DNS domain as used only by VMs", () => {
     const selected = { libvirt_network: 'ippool' };
     const result = plan(bridge('vm.internal', selected), FLAG, network('vm.internal'), { selected });
     assert.deepEqual(result, ['vm.internal', 'vm.internal', '']);
   });
 
-  it('setup turns off the --dedicated-domain setting when the DNS domain changes or --no-dedicated-domain is given', () => {
+  it('setup stops treating a DNS domain as used only by VMs when --domain changes or --no-dedicated-domain is given', () => {
     const [, dedicated, text] = plan(DEDICATED, { domain: 'b.test' }, network('a.test'));
     assert.equal(dedicated, undefined);
     assert.match(text, /repeat this command with --dedicated-domain\.$/);
     assert.deepEqual(plan(DEDICATED, { 'dedicated-domain': false }, network('a.test')), ['a.test', undefined, '']);
   });
 
-  it('setup rejects a --domain that is not a DNS name, and --dedicated-domain without a DNS domain', () => {
+  it('setup rejects a --domain that is not a DNS name, and the flag --dedicated-domain if no DNS domain is set', () => {
     assert.throws(() => plan(bridge(), { domain: 'a/b' }, network()), /--domain must be a DNS name/);
     assert.throws(() => plan(bridge(), FLAG, network()), /--dedicated-domain needs --domain/);
   });
@@ -139,7 +139,7 @@ describe('the DNS domain of a setup', () => {
     assert.equal(change({ domain: 'b.test' }, { bridge: 'br0' })[0], 'b.test');
   });
 
-  it("setup of a new bridge inherits --dedicated-domain from the service if the network's DNS domain is marked as containing only VMs", () => {
+  it("if the service records that a network's DNS domain is used only by VMs, setup of a new bridge for that network inherits the setting", () => {
     const [marked, isNew] = [network('a.test', 'a.test'), { recorded: [] }];
     assert.deepEqual(plan(bridge(), {}, marked, isNew).slice(0, 2), ['a.test', 'a.test']);
     for (const [, dedicated] of [
@@ -178,7 +178,7 @@ describe('the repair of a DNS domain', () => {
     assert.deepEqual(await defined('a.test', 'a.test', 'b.test', nat('b.test', { former_dhcp: {} })), []);
   });
 
-  it("a repeated setup mentions systemd-resolved only if systemd-resolved has not accepted the VMs' DNS domain", async () => {
+  it("a repeated setup warns if systemd-resolved has not accepted the VMs' DNS domain, and prints no warning otherwise", async () => {
     const segment = nat('a.test', {
       dedicated_domain: 'a.test',
       networks: [{ cidr: '10.1.0.0/24', gateway: 'first' }],
@@ -190,11 +190,11 @@ describe('the repair of a DNS domain', () => {
   });
 
   for (const [outcome, situation, segment, config] of [
-    ['does not ask', 'without a dedicated DNS domain', bridge(), ''],
-    ['asks', 'with a dedicated DNS domain', DEDICATED, 'local=/a.test/\n'],
-    ['asks', 'whose DNS domain stops being dedicated', bridge('a.test'), 'local=/a.test/\n'],
+    ['does not ask', 'without a VM-only DNS domain', bridge(), ''],
+    ['asks', 'with a VM-only DNS domain', DEDICATED, 'local=/a.test/\n'],
+    ['asks', 'whose DNS domain is no longer only for VMs', bridge('a.test'), 'local=/a.test/\n'],
   ] as const)
-    it(`without systemd, setup ${outcome} for a restart of an outdated dnsmasq on a bridge ${situation}`, async (t) => {
+    it(`without systemd, setup ${outcome} the user to restart a dnsmasq with outdated settings on a bridge ${situation}`, async (t) => {
       useHostFiles(t, { ...DNSMASQ_PROCESS, [`${FOLDER}/pid`]: '42', [`${FOLDER}/ippool.conf`]: config });
       const steps = await dnsmasqSteps(segment, {});
       assert.deepEqual(steps, outcome === 'asks' ? [{ text: 'Restart the dnsmasq on br0' }] : []);

@@ -20,7 +20,7 @@ describe('the port filter that setup chooses where none can work', () => {
       for (const flag of ['report', 'enforce']) await assert.rejects(choose(nft, flag), cause);
     });
 
-  it("setup keeps a bridge's existing setting for filtering VM ports, even if filtering cannot work on the host", async () => {
+  it("repeating setup keeps a bridge's traffic filter setting (--filter), even if the host cannot filter traffic", async () => {
     for (const setting of [{}, { filter: 'enforce' }])
       assert.deepEqual(await choose(undefined, undefined, [{ bridge: 'br0', ...setting }]), setting);
   });

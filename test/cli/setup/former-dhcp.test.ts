@@ -16,16 +16,16 @@ const SEGMENT: SetupSegment = {
 
 describe('the DHCP that an adopted network gets back', () => {
   const CASES = [
-    ['a new static host', ip('10.0.0.1', 24, host(2, 12)), '10.0.0.100-10.0.0.199', '10.0.0.12,10.0.0.11'],
-    ['a new address for a former host', ip('10.0.0.1', 24, host(1, 12)), '10.0.0.100-10.0.0.199', '10.0.0.12'],
-    ['a new range', ip('10.0.0.1', 24, range(20, 29)), '10.0.0.20-10.0.0.29', '10.0.0.11'],
-    ['another gateway', ip('10.9.0.1', 24) + ip('10.0.0.254', 24), '10.0.0.100-10.0.0.199', '10.0.0.11'],
-    ['a smaller subnet', ip('10.0.0.1', 25), '10.0.0.100-10.0.0.126', '10.0.0.11'],
-    ['another, large subnet', ip('172.16.0.1', 12), '172.16.0.100-172.16.0.199', ''],
-    ['the removal of IPv4', ip('fd00::1', 64), '', ''],
+    ['added a static host', ip('10.0.0.1', 24, host(2, 12)), '10.0.0.100-10.0.0.199', '10.0.0.12,10.0.0.11'],
+    ["changed a static host's address", ip('10.0.0.1', 24, host(1, 12)), '10.0.0.100-10.0.0.199', '10.0.0.12'],
+    ['added a DHCP range', ip('10.0.0.1', 24, range(20, 29)), '10.0.0.20-10.0.0.29', '10.0.0.11'],
+    ['changed the gateway', ip('10.9.0.1', 24) + ip('10.0.0.254', 24), '10.0.0.100-10.0.0.199', '10.0.0.11'],
+    ['shrunk the subnet', ip('10.0.0.1', 25), '10.0.0.100-10.0.0.126', '10.0.0.11'],
+    ['replaced the subnet with a /12', ip('172.16.0.1', 12), '172.16.0.100-172.16.0.199', ''],
+    ['removed the IPv4 subnet', ip('fd00::1', 64), '', ''],
   ] as const;
   for (const [edit, ips, ranges, hosts] of CASES) {
-    it(`undoing setup gives a libvirt network a valid DHCP configuration again after ${edit}, and is idempotent`, () => {
+    it(`undoing setup restores a valid DHCP configuration to a libvirt network after the user has ${edit}`, () => {
       const xml = unboundXml(`<network><name>lab</name><uuid>a</uuid>${ips}</network>`, SEGMENT);
       assert.equal(networkFactsOf(xml).ranges.join(), ranges);
       assert.equal(

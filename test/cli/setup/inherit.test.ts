@@ -91,7 +91,7 @@ describe('a host that joins', () => {
       assert.match(notes.join('\n'), note);
     });
 
-  it('a joining Proxmox node copies --all-guests from the other nodes, unless it is already set up or was given the flag', () => {
+  it('the first setup of a Proxmox node inherits the flag --all-guests from the other nodes, unless --no-all-guests is given', () => {
     const others = [other('report', { all_guests: false }), other('report', { all_guests: true })];
     assert.equal(inheritsAllGuests(joining(others)), true);
     assert.equal(inheritsAllGuests(joining(others.slice(0, 1))), false);

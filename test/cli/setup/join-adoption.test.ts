@@ -45,18 +45,18 @@ async function start(t: TestContext) {
 }
 
 describe('adoption on a host that joins', () => {
-  it("setup finds a VM's IP by probing, and falls back on the neighbor table for a VM that does not reply", async (t) => {
+  it("setup finds existing VMs' IPs by scanning the subnet, and uses the host's ARP table for a VM that does not reply", async (t) => {
     const { adopt } = await start(t);
     const { steps } = await adopt([vm(1), vm(2)], [seen(1, 2)], [seen(1, 5), seen(2, 3)]);
     assert.deepEqual(steps, ['Allocate 10.9.0.2 to vm1, which has it', 'Allocate 10.9.0.3 to vm2, which has it']);
   });
 
-  it('setup on a joining host does not probe the network if no VM is running', async (t) => {
+  it('when a hypervisor without running VMs joins the service, setup does not scan the subnet for IPs in use', async (t) => {
     const { adopt } = await start(t);
     assert.equal((await adopt([vm(1, { isRunning: false })], [])).sweeps, 0);
   });
 
-  it('if setup cannot probe the network, it stops only if the address of a running VM remains unknown', async (t) => {
+  it("if the subnet is too large to scan for existing VMs' addresses, setup fails only if the address of a running VM is unknown", async (t) => {
     const { adopt } = await start(t);
     const obstacle = await sweepUnasked({ ...SEGMENT, networks: [{ cidr: '10.9.0.0/16' }] });
     await assert.rejects(
@@ -66,7 +66,7 @@ describe('adoption on a host that joins', () => {
     assert.equal((await adopt([vm(1), vm(2, { isRunning: false })], obstacle, [seen(1, 2)])).steps.length, 1);
   });
 
-  it('setup on a joining host recognizes leftover definitions of VMs that now run on other hosts', async (t) => {
+  it('when a hypervisor joins the service, setup allocates nothing for stopped local copies of VMs that belong to another host', async (t) => {
     const { admin, adopt } = await start(t);
     for (const [number, vm_id] of ['uuid-2', 'vm3', 'other'].map((id, index) => [index + 2, id]))
       await admin.allocations.create({ network: 'lan', ...seen(number, number), vm_id, host: 'hv1' });

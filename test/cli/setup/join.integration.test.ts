@@ -48,7 +48,7 @@ async function start(t: TestContext, { ca, cert, key }: Certificates, settings =
 }
 
 describe('joining', () => {
-  it("a joining host gets the service's private CA, and a clone of that host is refused when it reuses the join secret", async (t) => {
+  it('after a hypervisor has used its one-time secret to join the service, a clone of that machine is refused with the same secret', async (t) => {
     const files = makeCertificates(folderFor(t));
     const { open, secret, keyPath } = await start(t, files);
     const joining = await open(secret);
@@ -59,7 +59,7 @@ describe('joining', () => {
     await assert.rejects(open(secret, { machine: ['dmi:22222222'] }), /already been used/);
   });
 
-  it('a joining host does not send its join secret to a server that presents the right CA but is not signed by it', async (t) => {
+  it('a new hypervisor does not send its join secret to a server whose certificate is not signed by the expected CA, even if the chain includes that CA', async (t) => {
     const [files, other] = [makeCertificates(folderFor(t)), makeCertificates(folderFor(t))];
     for (const { cert } of [files, other]) appendFileSync(cert, readFileSync(files.ca));
     const { url, open, secret } = await start(t, files, { 'tls-client-ca': files.ca });
@@ -79,7 +79,7 @@ describe('joining', () => {
     assert.equal(handle.mock.callCount(), 0);
   });
 
-  it('only one of two machines can join with one secret, even through different cluster nodes', async (t) => {
+  it('if two hypervisors use the same one-time join secret concurrently on different cluster nodes, only one succeeds', async (t) => {
     const [files, etcd] = [makeCertificates(folderFor(t)), await startEtcd()];
     const node = (id: string) => ({ memory: false, etcd: etcd.endpoints.join(), 'node-id': id });
     const other = await startService({ ...node('a'), 'tls-cert': files.cert, 'tls-key': files.key });
@@ -94,7 +94,7 @@ describe('joining', () => {
     assert.deepEqual(results.map(({ reason }) => reason?.details.reason).sort(), ['used', undefined]);
   });
 
-  it('a joining host trusts the root above an intermediate CA, whether it is private or public', async (t) => {
+  it('a new hypervisor can verify a service whose certificate comes from an intermediate CA, with a private or a public root CA', async (t) => {
     const files = makeChain(folderFor(t));
     appendFileSync(files.cert, readFileSync(files.intermediate));
     const { url, open, secret } = await start(t, files);
@@ -110,26 +110,30 @@ describe('joining', () => {
     assert.deepEqual(JSON.parse(stdout), { server: url, servers: [url] });
   });
 
-  it('a host can join through a proxy that has a path prefix and another CA', { skip: missingNginx() }, async (t) => {
-    const { url, add, open } = await start(t, makeCertificates(folderFor(t)));
-    const [{ ca, cert, key }, address] = [makeCertificates(folderFor(t)), `127.0.0.1:${await freePort()}`];
-    const site = `server { listen ${address} ssl; ssl_certificate ${cert}; ssl_certificate_key ${key};
+  it(
+    'a hypervisor can join the service through a reverse proxy that has a path prefix and uses a different CA than the service',
+    { skip: missingNginx() },
+    async (t) => {
+      const { url, add, open } = await start(t, makeCertificates(folderFor(t)));
+      const [{ ca, cert, key }, address] = [makeCertificates(folderFor(t)), `127.0.0.1:${await freePort()}`];
+      const site = `server { listen ${address} ssl; ssl_certificate ${cert}; ssl_certificate_key ${key};
       location /ippool/ { proxy_pass ${url}/; proxy_set_header Host $http_host; } }`;
-    t.after((await startNginx(site, `http://${address}`)).stop);
-    const proxy = `https://${address}/ippool`;
-    const secretFor = async (flags: string) =>
-      parseJoinSecret((await add(`hv2 -n default -q --url ${proxy}/${flags}`)).stdout.trim());
+      t.after((await startNginx(site, `http://${address}`)).stop);
+      const proxy = `https://${address}/ippool`;
+      const secretFor = async (flags: string) =>
+        parseJoinSecret((await add(`hv2 -n default -q --url ${proxy}/${flags}`)).stdout.trim());
 
-    const direct = await secretFor('');
-    await assert.rejects(open(direct), /was not sent.*--cacert/);
-    await open(direct, { tls: { ca: readFileSync(ca) } });
-    const joining = await open(await secretFor(` --server ${proxy} --cacert ${ca}`));
-    assert.deepEqual(joining.location.servers, [proxy]);
-    for (const step of [...joining.firstSteps(), ...joining.lastSteps()]) await step.run();
-  });
+      const direct = await secretFor('');
+      await assert.rejects(open(direct), /was not sent.*--cacert/);
+      await open(direct, { tls: { ca: readFileSync(ca) } });
+      const joining = await open(await secretFor(` --server ${proxy} --cacert ${ca}`));
+      assert.deepEqual(joining.location.servers, [proxy]);
+      for (const step of [...joining.firstSteps(), ...joining.lastSteps()]) await step.run();
+    },
+  );
 
   it(
-    'in a PostgreSQL cluster with --tls-auto, "host add" puts every node\'s URL into the join secret, and reports nodes with different CAs',
+    'in a PostgreSQL cluster, "host add" puts every node\'s URL into a new hypervisor\'s join secret, and reports nodes whose CAs differ',
     { skip: missingPostgres() },
     async (t) => {
       const [postgres, shared] = [await Postgres.start(), folderFor(t)];
@@ -165,7 +169,7 @@ describe('joining', () => {
     },
   );
 
-  it("for a node that listens on a wildcard address, a join secret contains the node's unique URLs, or else a URL built from the node ID", async (t) => {
+  it("a new hypervisor's join secret lists a node-specific URL, not the wildcard address, for a cluster node that listens on 0.0.0.0 or [::]", async (t) => {
     const membership = new FakeMembership([]);
     const nodes = [
       { node: 'a', url: 'https://a.test:8080' },
@@ -184,7 +188,7 @@ describe('joining', () => {
     await assert.rejects(admin.hosts.add('hv2', { networks: ['lan'] }), /node 4 .*--advertise-url/);
   });
 
-  it("in a join secret, the service's addresses inside the joining host's networks come before its other addresses", async (t) => {
+  it("if the server has many addresses, a new hypervisor's join secret lists the address in that hypervisor's network first", async (t) => {
     const others = Array.from({ length: 9 }, (_, index) => `IP:172.${17 + index}.0.1`);
     const names = ['DNS:hv1', 'IP:127.0.0.1', ...others, 'IP:172.16.0.11'].join();
     const { secret } = await start(t, makeCertificates(folderFor(t), { names }));
@@ -193,7 +197,7 @@ describe('joining', () => {
   });
 
   it(
-    'a host can join a 0.3.0 service, which stores no settings of other hosts to inherit',
+    'a hypervisor can join a server of release 0.3.0, and then inherits no settings from other hypervisors',
     { skip: missingProgram(earlier) },
     async (t) => {
       const server = await startServer({
@@ -210,7 +214,7 @@ describe('joining', () => {
     },
   );
 
-  it('host add and --join explain invalid input, and a failed host add keeps the previous join secret valid', async (t) => {
+  it('"host add" explains invalid arguments, and keeps the host\'s previously issued join secret valid', async (t) => {
     const { add, open, secret } = await start(t, makeCertificates(folderFor(t)));
     for (const [words, message] of [
       ['hv2', /--network/],

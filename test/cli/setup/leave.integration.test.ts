@@ -15,7 +15,7 @@ describe('a node without a quorum', { skip }, () => {
     ['libvirt', 'server'],
     ['server', 'libvirt'],
   ])
-    it(`a node without a quorum can still be uninstalled by force, by undoing setup ${order.join(' and then setup ')}`, async (t) => {
+    it(`a cluster node that has lost quorum can be uninstalled by passing --undo --force to setup ${order.join(' and then setup ')}`, async (t) => {
       const host = await Hypervisor.make('hv1', ['journalctl']);
       t.after(() => host.stop());
       // A second voting member that never starts takes the quorum.

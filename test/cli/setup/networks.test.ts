@@ -39,7 +39,7 @@ describe('placeSegment', () => {
     });
   }
 
-  it('setup refuses to use a network that is local to another host, even if the user chooses its VRF', () => {
+  it("setup refuses to use another hypervisor's private NAT network, even if the user names that network's VRF", () => {
     for (const segment of [NAT, SHARED]) {
       assert.throws(() => placeSegment(segment, { ...SITE, networks: [OF_HV1], vrf: 'default' }), {
         code: 'precondition_failed',
@@ -48,7 +48,7 @@ describe('placeSegment', () => {
     }
   });
 
-  it("setup omits a network's name if the name is already taken", () => {
+  it('setup creates a network without a name if another network already has the intended name', () => {
     const networks = [network({ cidr: '10.0.0.0/24', name: 'nat' })];
     assert.equal(placeSegment(NAT, { ...SITE, networks }).networks[0]?.name, undefined);
   });

@@ -72,7 +72,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     discard(folder);
   });
 
-  it("a cluster recovery restores the local node's data if it is newer than the backup, and choosing between them changes no file", async () => {
+  it("a cluster recovery chooses the local node's data instead of the backup if the node's data is newer", async () => {
     const files = readdirSync(data);
     const { chosen, notes } = await choose();
     assert.equal(chosen.summary.allocations, 2);
@@ -81,7 +81,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     assert.deepEqual(readdirSync(data), files);
   });
 
-  it('a cluster recovery is refused while a node of the old cluster still runs, even one that is known only from saved files', async () => {
+  it('a cluster recovery is refused while any cluster node listed in the backup or in the local data folder is still running', async () => {
     await stop(1);
     // With another port of its own, the service does not take the loopback addresses for itself.
     const settings = { unit: { isActive: async () => false }, users: { port: 1 } };
@@ -104,7 +104,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     assert.equal((await openBackup(path)).summary.allocations, 2);
   });
 
-  it("a cluster recovery falls back on the backup if the local node's data is unreadable even after the node has stopped", async () => {
+  it("a cluster recovery falls back on the backup if the local node's etcd database is corrupt", async () => {
     const database = join(data, 'etcd/member/snap/db');
     const sound = readFileSync(database);
     writeFileSync(database, Buffer.alloc(sound.length, 'damage'));
@@ -116,20 +116,20 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     await assert.rejects(run(source), /readable now/);
   });
 
-  it("a cluster recovery stops if etcd is missing and the node's data cannot be read, unless the user names a backup file", async () => {
+  it("a cluster recovery fails if the etcd program that reads the node's data is missing, unless the user names a specific backup file", async () => {
     const service = { config, binary: join(folder, 'missing') };
     await assert.rejects(chooseSource(backup, ca, service), /etcd cannot be run.*name the backup's file/);
     assert.equal((await chooseSource(await openBackup(backup.file), ca, service)).chosen.file, backup.file);
   });
 
-  it("a repeated cluster recovery uses the saved copy of the node's data after etcd's folder has been moved away", async () => {
+  it("if a cluster recovery is repeated after etcd's folder was moved aside, it uses the copy of the data that the first attempt saved", async () => {
     await run(await choose());
     renameSync(join(data, 'etcd'), join(data, 'former-node'));
     const { chosen, steps } = await choose();
     assert.deepEqual([chosen.summary.allocations, steps], [2, []]);
   });
 
-  it("a cluster recovery decides whether a backup is newer than the node's data by log position, or by time for a single server's backup", async () => {
+  it("to find the newer data, a cluster recovery compares the node with a cluster's backup by log position, and with a single server's backup by time", async () => {
     const head = { ...backup.head, position: formatPosition(POSITION_GAP) };
     for (const [changes, allocations] of [
       [{ head }, 1],
@@ -140,7 +140,7 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
       assert.equal((await choose(changes)).chosen.summary.allocations, allocations, JSON.stringify(changes));
   });
 
-  it("a cluster recovery uses the backup if the node's data is from before another recovery, or belongs to another CA", async () => {
+  it("a cluster recovery prefers the backup to the node's data if the node missed an earlier recovery, or if their CAs differ", async () => {
     const { certificate } = await openAuthority(join(folder, 'other'));
     assert.equal((await choose({ rank: 1 })).chosen.file, backup.file);
     assert.equal((await choose({}, certificate)).chosen.file, backup.file);

@@ -15,22 +15,22 @@ const OF_NODE = { ...OF_HOST, password: 'c' };
 const given = (join: string) => new Input({ join }, []);
 
 describe("a new node's secret on the command line", () => {
-  it('a new node finds its join secret even if the user pastes the whole command that cluster invite printed', () => {
+  it('"setup server --join" extracts the secret if the user pastes the whole command that "cluster invite" printed', () => {
     assert.deepEqual(nodeSecretIn(given(`ippool setup server --join ${formatNodeSecret(OF_NODE)}\n`)), OF_NODE);
   });
 
-  it("a node's join secret is refused if it is truncated or names no valid node", () => {
+  it('"setup server --join" refuses a secret that is truncated or contains no valid node name', () => {
     const wrong = [{ ...OF_NODE, host: '../x' }, OF_HOST].map(formatNodeSecret);
     for (const text of ['', formatNodeSecret(OF_NODE).slice(0, -9), ...wrong])
       assert.throws(() => nodeSecretIn(given(text)), { code: 'usage', message: /--join needs one complete secret/ });
   });
 
-  it("a cluster node's join secret is not accepted as a hypervisor's, nor the reverse, and the error names the right command", () => {
+  it('setup rejects a secret from "host add" where one from "cluster invite" is needed, and vice versa, and names the right command', () => {
     assert.throws(() => nodeSecretIn(given(formatJoinSecret(OF_HOST))), /hypervisor's secret.*cluster invite/);
     assert.throws(() => readJoinSecret(given(formatNodeSecret(OF_NODE))), /node's secret.*host add/);
   });
 
-  it('no join secret is created for an invalid node name', async () => {
+  it('"cluster invite" rejects an invalid node name with exit code 2', async () => {
     for (const name of ['hv 2', '2', 'hv2;id']) {
       const { code, stderr } = await ippool(['cluster', 'invite', name]);
       assert.equal(code, 2);
@@ -52,14 +52,14 @@ describe("the version of a new node's etcd", () => {
     assert.match(compare('3.5.16', '3.5.16', '3.4.23').join(), /node hv2 has 3\.4\.23.*upgrade/);
   });
 
-  it('joining a cluster that mixes etcd 3.5 and 3.6 names the 3.5 patch release that is required', () => {
+  it('if a joining node would mix etcd 3.6 with an early 3.5 release in one cluster, setup says that 3.5.26 or later is needed', () => {
     assert.throws(() => compare('3.6.1', '3.5.26', '3.5.16'), /Node hv2 has etcd 3\.5\.16.*3\.5\.26 or later/);
     assert.throws(() => compare('3.5.19', '3.5.26', '3.6.1'), /This machine has etcd 3\.5\.19.*3\.5\.26 or later/);
     assert.match(compare('3.6.1', '3.5.20').join(), /Node hv1 has etcd 3\.5\.20.*3\.5\.26 or later/);
     assert.match(compare('3.6.1', '3.5.26').join(), /That works/);
   });
 
-  it("a new node's etcd is refused if its version is older, too new, or cannot be compared", () => {
+  it("setup refuses to add a node if its etcd minor version is older than the cluster's or two ahead, or if the cluster's version is unknown", () => {
     assert.throws(
       () => compare('3.4.23', '3.5.16'),
       /has etcd 3\.4\.23, and node hv1 has 3\.5\.16.*Install etcd 3\.5 here/,
@@ -90,13 +90,13 @@ describe('the steps of a join', () => {
   const UNDONE = 'The cluster has the same nodes as before. To try again, repeat the command';
   const fail = (message: string) => () => Promise.reject(new Error(message));
 
-  it("a node's steps to join a cluster are rolled back if one fails, and not otherwise", async () => {
+  it('when setup adds a node to a cluster, it rolls back its changes only if a step fails', async () => {
     assert.deepEqual(await outcomeOf(() => undefined), ['enabled']);
     assert.deepEqual(await outcomeOf(fail('No start.')), ['undone', `No start. ${UNDONE}`]);
     assert.deepEqual(await outcomeOf(fail('No start'), fail('Still listed')), ['undone', 'No start. Still listed']);
   });
 
-  it("a node's steps to join a cluster are rolled back after a signal, even if the current step hangs", async () => {
+  it('if a signal interrupts setup while it adds a node to a cluster, setup rolls back its changes, even if the current step hangs', async () => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
       for (const rest of [() => undefined, fail('Killed'), () => new Promise(() => undefined)])
         assert.deepEqual(await outcomeOf((signals) => signals.emit(signal) && rest()), [

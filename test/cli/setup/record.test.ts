@@ -23,7 +23,7 @@ describe('setup.json', () => {
     assert.deepEqual(JSON.parse(recordText(readRecord(path))), JSON.parse(readFileSync(path, 'utf8')));
   });
 
-  it('a version 3 setup.json keeps every field when rewritten, and version 3 is used only if keep_dhcp or vlan is set', () => {
+  it('setup keeps every field when it rewrites a setup.json of format version 3, which it uses only if keep_dhcp or vlan is set', () => {
     const path = fileURLToPath(new URL('fixture-v3/setup.json', import.meta.url));
     const record = readRecord(path);
     assert.deepEqual(JSON.parse(recordText(record)), JSON.parse(readFileSync(path, 'utf8')));
@@ -31,7 +31,7 @@ describe('setup.json', () => {
     assert.deepEqual(versions, [1, 3, 3]);
   });
 
-  it('a version 4 setup.json keeps every field when rewritten, and version 4 is used only with --dedicated-domain', () => {
+  it('setup keeps every field when it rewrites a setup.json of format version 4, which it uses only if dedicated_domain is set', () => {
     const path = fileURLToPath(new URL('fixture-v4/setup.json', import.meta.url));
     const record = readRecord(path);
     assert.deepEqual(JSON.parse(recordText(record)), JSON.parse(readFileSync(path, 'utf8')));
@@ -39,7 +39,7 @@ describe('setup.json', () => {
     assert.deepEqual(versions, [4, 1, 4]);
   });
 
-  it('a damaged or newer setup.json is refused', (t) => {
+  it('setup refuses its state file setup.json if the file is damaged or has a newer format version than this release supports', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-record-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const read = (text: string) => () => {

@@ -37,7 +37,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
   });
   after(() => Promise.all([server?.stop(), hv2?.stop()]));
 
-  it('setup server --restore refuses while the old service answers, even with --force', async () => {
+  it('"setup server --restore" refuses to run while the server that made the backup is reachable, even with --force', async () => {
     const untouched = await hv2.run(STATE);
     await assertFails(hv2, `${RESTORE} copies --force`, /still answers at https:\/\/10\.1\.0\.11:9000/);
     await assertFails(server, `${RESTORE} copies`, /is running on this machine/);
@@ -91,7 +91,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await assertFails(hv2, `IPPOOL_TOKEN=${secret} ${reconnect}`, /Set IPPOOL_TOKEN to an admin token/);
   });
 
-  it('a repeated setup server --restore never overwrites newer data', async () => {
+  it('repeating "setup server --restore" does not overwrite allocations that were made after the first restore', async () => {
     for (const folder of ['copies', '/var/lib/ippool-backups']) {
       const { steps, awaited_hosts } = JSON.parse(await server.run(`${RESTORE} ${folder} --json`));
       assert.deepEqual([steps, awaited_hosts], [[], []], folder);
@@ -104,7 +104,7 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     assert.match(await server.run('ippool list --network lan'), /10\.1\.0\.102/);
   });
 
-  it('setup server --restore refuses to resume if the old service has returned', async () => {
+  it('a repeated "setup server --restore" refuses to continue if the server that made the backup has come back online', async () => {
     await server.run('systemctl stop ippool');
     await hv2.run(`ip address add 10.1.0.11/24 dev br0; ippool restore copies --db old; cp -r copies/tls old`);
     await hv2.machine.start(

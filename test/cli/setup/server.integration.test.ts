@@ -45,7 +45,7 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
     await host.run('rmdir /etc/ippool/.admin.token.tmp; curl -f http://127.0.0.1:8080/api/v1/networks');
   });
 
-  it('if the service fails to start with the settings from setup server, it keeps running on loopback and VMs still start', async () => {
+  it('if "setup server" fails because the CA cannot be written, the service keeps listening on 127.0.0.1 and VMs can start', async () => {
     await host.run('touch /var/lib/ippool/tls');
     await assertFails(host, SETUP, /Cannot write the CA/);
     assert.equal(await listenerOf(host), '127.0.0.1:8080');
@@ -81,7 +81,7 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
     await startNewVm(host, 5);
   });
 
-  it('undoing setup server needs --force while another host is online, and keeps secrets and backups', async () => {
+  it('"setup server --undo" requires --force while a remote hypervisor uses the service, and keeps secrets and backups', async () => {
     await host.run(`jq '.host = "hv2" | .socket = "/run/hv2.sock" | .state_dir = "/var/lib/hv2" | .token_file = "/etc/ippool/admin.token"
       | .bindings = [{dnsmasq: "/var/lib/hv2-dnsmasq"}]' /etc/ippool/agent.json > hv2.json`);
     await host.machine.start('ippool agent --config hv2.json', 'hv2.log');
@@ -138,7 +138,7 @@ describe('ippool setup server before setup libvirt', { skip }, () => {
     assert.match(await host.run(SETUP), /^Nothing to do/);
   });
 
-  it('undoing setup server returns a stopped service to loopback, without starting it', async () => {
+  it('"setup server --undo" configures a stopped service to listen only on 127.0.0.1, and does not start it', async () => {
     await host.run(`systemctl stop ippool; ${SETUP} --undo`);
     assert.equal(await listenerOf(host, 9000), undefined);
     await host.run('systemctl start ippool; ippool stats');
