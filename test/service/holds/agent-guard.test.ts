@@ -99,7 +99,7 @@ describe('a lease that an agent serves', () => {
     assert.deepEqual(holds(), [[IP, 'web', 'hv1']]);
   });
 
-  it('in a cluster, a VM whose agent-served lease has expired gets the same address again, with epoch 0', async (t) => {
+  it('in a cluster, a VM on a host with an agent gets the same address again after its lease has expired', async (t) => {
     const pool = new AddressSpace();
     const reducers = reducersOf(pool);
     const store = logStore(t, new MemoryEngine(new Shelf()), { node: 'n1', reducers });
@@ -110,7 +110,7 @@ describe('a lease that an agent serves', () => {
     assert.equal(pool.ofVm('web')[0]?.allocation.attributes.epoch, 0);
   });
 
-  it('shortening a lease that an agent serves puts a hold on the address only if a cluster node runs an older release', async () => {
+  it('shortening a lease that an agent serves by DHCP also reserves the address, but only if a cluster node runs an older version', async () => {
     for (const [store, expected] of [
       [new MemoryStore(), []],
       [withEarlierNode(), [[IP, 'web', 'hv1']]],
@@ -124,7 +124,7 @@ describe('a lease that an agent serves', () => {
 });
 
 describe('an address that names no host', () => {
-  it("a released address with no recorded host is held for the hosts that serve the VM's other addresses", async () => {
+  it("when an allocation that names no host is released, its address is held until the hosts of the VM's other allocations confirm", async () => {
     const { give, repeat, release, holds } = await start();
     await give(PLACED);
     await repeat({ ...PLACED, host: 'hv2', migrating: true });
@@ -132,7 +132,7 @@ describe('an address that names no host', () => {
     assert.deepEqual(holds(), [[SECOND, 'web', 'hv1', 'hv2']]);
   });
 
-  it("a released address with no recorded host is held for its VM's host, even if the VM's other address was released first", async () => {
+  it("when an allocation that names no host is released, its address is held even if the VM's only allocation with a host was released first", async () => {
     const { give, release, holds } = await start();
     const [placed, hostless] = [await give(PLACED), await give(HOSTLESS)];
     await release(placed);
@@ -143,7 +143,7 @@ describe('an address that names no host', () => {
     ]);
   });
 
-  it("when a VM is deleted, its address with no recorded host gets a single hold that lists all of the VM's hosts", async () => {
+  it("when a VM is deleted, an address whose allocation names no host is held until all of the VM's hosts confirm that it is unused", async () => {
     const { give, remove, holds } = await start();
     await give(PLACED);
     await give(HOSTLESS);
@@ -156,7 +156,7 @@ describe('an address that names no host', () => {
     ]);
   });
 
-  it('an address with no recorded host cannot be reassigned, even with force, while an agent serves its VM', async () => {
+  it('an address of a VM that an agent serves cannot be reassigned to another VM by force, even if the allocation names no host', async () => {
     const { give, patch } = await start();
     await give(PLACED);
     const { id } = await give(HOSTLESS);
@@ -177,10 +177,10 @@ describe('an address that names no host', () => {
   });
 
   for (const [title, first, inFlight] of [
-    ['if it is released just as the VM is assigned to that host', HOSTLESS, PLACED],
-    ['if it is allocated just as the last address on that host is released', PLACED, HOSTLESS],
+    ['if it is released just as the VM is assigned to a host', HOSTLESS, PLACED],
+    ["if it was allocated just as the VM's only allocation with a host was released", PLACED, HOSTLESS],
   ] as const) {
-    it(`an address with no recorded host is held for its VM's host ${title}`, async () => {
+    it(`an address whose allocation names no host is held after its release, even ${title}`, async () => {
       const { ask, durable, reducers, allocations, network, store } = await startService(LAN.cidr, LAN);
       for (const report of REPORTS) reducers.apply(report);
       const allocate = ({ vm_id, nic, mac, host }: typeof HOSTLESS & { host?: string }) =>
@@ -224,7 +224,7 @@ describe('an address inside the reservation of a user', () => {
     return { ...site, reservation };
   }
 
-  it('a released address that a guest may still use is refused even to the owner of a reservation around it', async () => {
+  it('a held address is refused to another VM, even if the address lies in a range that is reserved for that VM', async () => {
     const { give, refusal, confirm } = await startInsideOther();
     assert.equal(await refusal({ vm_id: 'db', ip: SECOND }), 'address_reserved');
     assert.equal(await refusal({ vm_id: 'db', ip: IP, count: 2 }), 'address_reserved');
@@ -282,7 +282,7 @@ describe('a served address that is cut loose', () => {
     ['left without a MAC', { mac: null }],
     ['given another MAC', { mac: OTHER_MAC }],
   ] as const) {
-    it(`an address that an agent serves is held for the original guest when the allocation is ${title}`, async () => {
+    it(`a VM's address is held for the guest that may still use it when the allocation is ${title}`, async () => {
       const { give, change, holds } = await start();
       await change(await give(PLACED), body);
       assert.deepEqual(holds(), [[IP, 'web', 'hv1']]);
@@ -306,14 +306,14 @@ describe('a served address that is cut loose', () => {
     assert.equal(await refusal(takeover), undefined);
   });
 
-  it('a released address that an agent served goes to another NIC of the same VM on request, even during its cool-down', async () => {
+  it('a VM can request its released address for a different NIC during the cool-down, while other VMs are refused', async () => {
     const { give, release, refusal } = await start({ cooldown_seconds: 60 });
     await release(await give(PLACED));
     assert.equal(await refusal({ vm_id: 'db', ip: IP }), 'address_taken');
     assert.equal((await give({ ...PLACED, nic: 'eth7', ip: IP })).ip, IP);
   });
 
-  it('an address that an agent serves is not released and given to another VM in one commit', async () => {
+  it('a single transaction cannot both release an address that an agent serves by DHCP and allocate it to another VM', async () => {
     const { give, pool } = await start();
     await give(PLACED);
     const hosts = new HostTable();

@@ -32,7 +32,7 @@ async function setUp(...options: Parameters<typeof startSite>) {
 }
 
 describe('a served network that grows', () => {
-  it('enlarging a network reserves the added addresses until all agents serve them, and keeps the old broadcast address reserved', async (t) => {
+  it("enlarging a network keeps the added addresses reserved until every host's agent serves the larger CIDR", async (t) => {
     const { admin, register, resize, reserved, allocate } = await setUp(t);
     const [hv1, hv2] = [await register(1), await register(2)];
     const preview = await resize(LARGE, true);
@@ -145,7 +145,7 @@ describe('a served network that grows', () => {
     assert.match(ofMerge, /^fd09::\/62: Guests get no address by DHCP.*$/);
   });
 
-  it("enlarging an agent-served network advises extending its allocation ranges, and leaves a user's reservation intact", async (t) => {
+  it('the response to enlarging a network advises the user to extend the ranges from which the network allocates', async (t) => {
     const { admin, register, resize, reserved } = await setUp(t);
     await register(1);
     await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.4'] });
@@ -164,7 +164,7 @@ describe('a served network that grows', () => {
     assert.deepEqual(await reserved(), [END]);
   });
 
-  it("enlarging a network with gateway_on_link still needs a new netmask on the hosts' bridges", async (t) => {
+  it("the IPs added by enlarging a network stay reserved until the hosts' bridges have the new netmask, even with gateway_on_link set", async (t) => {
     const { admin, register, reserved } = await setUp(t);
     const hv1 = await register(1);
     await admin.networks.update('lan', { gateway_on_link: true, cidr: LARGE });
@@ -172,7 +172,7 @@ describe('a served network that grows', () => {
     assert.deepEqual(await reserved(), [END, ADDED]);
   });
 
-  it("an agent configured with a network's former, smaller CIDR finds the network only if the enlargement is on record", async (t) => {
+  it("an agent configured with a network's CIDR from before an enlargement finds the network once the agent reports serving the new CIDR", async (t) => {
     const { register, resize } = await setUp(t);
     await resize(LARGE);
     const [hv1, hv2] = [await register(1, { networks: [SMALL] }), await register(2, { networks: [SMALL] })];
@@ -211,7 +211,7 @@ describe('a served network that grows', () => {
     assert.doesNotMatch(JSON.stringify(growth), /hv1/);
   });
 
-  it('merging agent-served networks excludes the former network and broadcast IPs, and warns if a host serves only one part', async (t) => {
+  it('merging two networks that agents serve excludes the former broadcast and network IPs at their boundary from allocation', async (t) => {
     const { admin, register, warningsOf } = await setUp(t);
     const settings = { gateway: 'none', strategy: 'lowest', sticky_seconds: 0, unique_mac: true } as const;
     await admin.networks.add({ name: 'beside', cidr: '10.9.0.8/29', ...settings });
@@ -227,8 +227,8 @@ describe('a served network that grows', () => {
   });
 
   for (const [how, options] of [
-    ['at once', {}],
-    ['in parts', { atOnce: 3 }],
+    ['in one transaction', {}],
+    ['in several transactions', { atOnce: 3 }],
   ] as const) {
     it(`an import that enlarges an agent-served network ${how} gives a warning`, async (t) => {
       const [source, target] = [await setUp(t), await setUp(t, options)];

@@ -43,7 +43,7 @@ for (const limited of ['token', 'tenant', 'network', 'pool']) {
       await replace(14);
     });
 
-    it('released addresses that a guest may still use count against a quota, which never refuses a running guest its own address', async (t) => {
+    it('held addresses count against a quota, but a full quota does not keep an agent from registering a guest that is already running', async (t) => {
       const { hv1, caller } = await start(t, limited);
       const create = (vm: number) =>
         caller.allocations.create({ network: 'lan', vm_id: `vm${vm}`, mac: macOf(vm), host: 'hv1' });

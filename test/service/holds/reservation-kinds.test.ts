@@ -24,7 +24,7 @@ const kindsIn = async ({ networks }: Client) => (await networks.reservations('la
 
 describe('the kind of a reservation', () => {
   for (const [kind, wording] of Object.entries(WORDINGS)) {
-    it(`a user's reservation does not become an internal "${kind}" reservation by copying that kind's reason text`, async (t) => {
+    it(`a user's reservation is not mistaken for ippool's own "${kind}" reservation just because it has the same "reason" text`, async (t) => {
       const { app, admin, register } = await startSite(t, { keepDeletedMs: 60_000 });
       const { id, network_id } = await admin.networks.reserve('lan', { range, ...wording });
       await admin.networks.split('lan', { prefix_length: 30, gateway: 'first' });
@@ -60,7 +60,7 @@ describe('the kind of a reservation', () => {
     });
   }
 
-  it('a user\'s reservation is exported without a "kind" field, and cannot be imported as an internal kind such as "hold"', async (t) => {
+  it('an import refuses a user\'s reservation that was edited to have an internal kind, such as "hold"', async (t) => {
     const { admin } = await startSite(t);
     const { id } = await admin.networks.reserve('lan', { range, reason: 'printer' });
     const exported = await json(admin.export());
@@ -90,7 +90,7 @@ describe('the kind of a reservation', () => {
     }
   });
 
-  it("while a cluster node runs an older release, the reason text decides whether a reservation is a user's or an internal one", async (t) => {
+  it('while a cluster node runs an older version, the service tells its own reservations from users\' reservations by their "reason" text', async (t) => {
     const { admin } = await startSite(t, { store: Object.assign(new MemoryStore(), { sharedFormat: 9 }) });
     const { hold, added_range, former_end, ...accepted } = WORDINGS;
     for (const wording of [hold, added_range, former_end])

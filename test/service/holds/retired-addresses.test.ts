@@ -80,7 +80,7 @@ describe('a former gateway', () => {
     assert.deepEqual(await fill('10.8.0.8/29'), [11, 12, 13]);
   });
 
-  it("removing a network's gateway does not keep VMs from allocating in a pool that covers all other addresses", async (t) => {
+  it("after a network's gateway is removed, VMs still get addresses from a pool that spans the rest of the network", async (t) => {
     const { networks, allocate } = await setUp(t);
     await networks.update('lan', { pools: [{ name: 'all', range: '10.9.0.2-10.9.0.6' }] });
     await allocate('a');
