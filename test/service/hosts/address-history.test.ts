@@ -13,7 +13,7 @@ async function start(t: TestContext) {
 }
 
 describe('whether a VM has kept all its addresses', () => {
-  it('the service stops reporting that a VM has kept all its addresses once one of them has been freed for other VMs', async (t) => {
+  it("an agent's query whether a VM still has every address it ever had returns false once one of those addresses is freed", async (t) => {
     const { admin, hv1, hasKeptAll } = await start(t);
     await hv1.declare(1);
     assert.equal((await hv1.get(1)).kept_all_addresses, undefined);
@@ -24,7 +24,7 @@ describe('whether a VM has kept all its addresses', () => {
     assert.equal(await hasKeptAll(), false);
   });
 
-  it("a host is not told that a user-entered VM has kept all its addresses until the VM's libvirt domain has started", async (t) => {
+  it("an agent's query whether a VM still has every address it ever had returns false if the VM has never started", async (t) => {
     const { admin, hosts, hasKeptAll } = await start(t);
     await admin.vms.set('vm1', { host: 'hv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     assert.equal(await hasKeptAll(), false);
@@ -32,13 +32,13 @@ describe('whether a VM has kept all its addresses', () => {
     assert.equal(await hasKeptAll(UUID), true);
   });
 
-  it("a host that asks about another host's VM is never told that the VM has kept all its addresses", async (t) => {
+  it("an agent's query whether a VM still has every address it ever had returns false for another host's VM", async (t) => {
     const { register, hasKeptAll } = await start(t);
     await (await register(2)).declare(1);
     assert.equal(await hasKeptAll(), false);
   });
 
-  it("the field kept_all_addresses is false if the history does not reach back to the VM's allocation", async (t) => {
+  it("an agent's query whether a VM still has every address it ever had returns false if the VM's history is incomplete", async (t) => {
     const [earlier, { app, hv1, hasKeptAll }] = [await start(t), await start(t)];
     await earlier.hv1.declare(1);
     for (const event of earlier.app.reducers.snapshot().events)

@@ -76,7 +76,7 @@ describe('the epoch of a VM', () => {
     assert.equal((await hv1.get(1)).epoch, epoch);
   });
 
-  it('an agent can register a running VM again with its held address, but a later request with an older epoch is refused', async (t) => {
+  it("an agent that re-registers a running guest gets the guest's held address back, unless the request's epoch is outdated", async (t) => {
     const { hv1, epoch } = await start(t);
     const recovery = { reason: 'recover' as const, nics: [{ ...nicOf(1), ips: ['10.9.0.2'] }] };
     await hv1.release(1, epoch, macOf(1));
@@ -88,7 +88,7 @@ describe('the epoch of a VM', () => {
 });
 
 describe('the claim of a running guest', () => {
-  it("a host's claim to be running another host's VM is refused if the claim is outdated or invalid, or the VM is deleted", async (t) => {
+  it("a host's report that it now runs another host's VM is refused if the report is outdated or invalid", async (t) => {
     const { app, admin, register } = await startSite(t);
     const [hv1, hv2] = [await register(1), await register(2)];
     const { epoch } = await hv1.declare(1);

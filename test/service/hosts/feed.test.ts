@@ -75,7 +75,7 @@ describe('an agent that connects again', () => {
     assert.deepEqual((await resume(site, digests)).sent, { names: [], vms: ['own'], stale: [] });
   });
 
-  it('a reconnecting agent is sent only the groups of DNS names that have changed, and learns which groups to discard', async (t) => {
+  it('a reconnecting agent is sent only the parts of the DNS name list that have changed, and is told which parts to discard', async (t) => {
     const site = await start(t);
     const { digests } = await resume(site, []);
     await site.declare('b', 71, { hostname: 'renamed', host: 'hv1' });
@@ -88,7 +88,7 @@ describe('an agent that connects again', () => {
     });
   });
 
-  it('an agent that reconnects to a restored service gets the changed DNS names, even if the event position is the same as before', async (t) => {
+  it("an agent that reconnects after a backup restore gets the changed DNS names, even if the server's event counter has the same value as before", async (t) => {
     const [before, restored] = [await start(t), await start(t)];
     await before.declare('lost', 200);
     await restored.declare('new', 200);
@@ -120,7 +120,7 @@ describe('the feeds of hosts', () => {
     });
   });
 
-  it("an agent's update stream survives a change of a network's description, tags, or labels, but ends on other network edits", async (t) => {
+  it("the server closes an agent's update stream when a network is edited, unless only the description, tags, or labels change", async (t) => {
     const { admin, follow, declare } = await start(t);
     const feed = await follow('hv2');
     await admin.networks.update('big', { description: 'new', tags: ['x'], labels: { a: 'b' } });
@@ -170,7 +170,7 @@ describe('the feeds of hosts', () => {
     assert.deepEqual(slow.messages, quick.messages);
   });
 
-  it('agents are sent no DNS names while a large commit is partly applied', async (t) => {
+  it('the server delays DNS name updates to agents until a large transaction has been applied completely', async (t) => {
     const { follow, declare } = await start(t);
     const feed = await follow('hv2');
     t.mock.timers.enable({ apis: ['setTimeout'] });
@@ -209,7 +209,7 @@ describe('the feeds of hosts', () => {
     );
   });
 
-  it("after a network edit, the agents' update streams end one after another, and deliver changes until then", async (t) => {
+  it("after a network is edited, the server closes the agents' update streams one at a time instead of all at once", async (t) => {
     const { admin, follow, declare } = await start(t);
     const feeds = [await follow('hv1'), await follow('hv2')];
     t.mock.timers.enable({ apis: ['setTimeout'] });
@@ -234,7 +234,7 @@ describe('the feeds of hosts', () => {
     assert.deepEqual((await resume(site, [])).sent.vms, []);
   });
 
-  it("an agent's update stream ends when too much data is waiting for the agent", async (t) => {
+  it("the server closes an agent's update stream when the agent leaves too much data unread", async (t) => {
     const { follow, declare } = await start(t);
     const noted = t.mock.method(Reader.prototype, 'noteNames');
     const slow = await follow('hv2');
@@ -264,7 +264,7 @@ describe('the feeds of hosts', () => {
     await declared;
   });
 
-  it('with many hosts, the DNS name changes of 1.5 s are sent to each agent in one message', async (t) => {
+  it('with 600 hosts, DNS name changes are batched for 1.5 seconds and sent to each agent in one message', async (t) => {
     const { follow, declare, addHosts } = await start(t);
     const feeds = await Promise.all(addHosts(600).map(follow));
     t.mock.timers.enable({ apis: ['setTimeout'] });

@@ -135,7 +135,7 @@ describe('a hold that its host lets go', () => {
       assert.deepEqual(await holds(), ['10.9.0.2 hv2']);
     });
 
-    it("a deleted VM's held address is freed once both hosts confirm that it is unused, even if the guest still uses another address", async (t) => {
+    it('one held address of a deleted VM is freed when its hosts confirm that it is unused, although the guest still uses a second address', async (t) => {
       const { hv1, hv2, holds } = await deleted(t);
       for (const agent of [hv1, hv2]) {
         const { held } = await agent.get(1);
@@ -173,7 +173,7 @@ describe('an address that a user returns to a VM during its migration', () => {
     ['the source host has died', { host: 'hv1' }],
     ['the allocation has no recorded host', {}],
   ] as const) {
-    it(`an address given to a migrating VM is held for the target host after its release, even if ${name}`, async (t) => {
+    it(`if a VM is deleted, recreated, and deleted again while migrating, its addresses stay held for the target host, even if ${name}`, async (t) => {
       const { admin, hv1, hv2, holds } = await start(t);
       await hv2.declare(1, { reason: 'migrate' });
       await admin.vms.delete('vm1');

@@ -32,7 +32,7 @@ async function start(t: TestContext) {
 }
 
 describe('hosts', () => {
-  it('a VM that an agent starts gets the address that fixed_macs assigns to its MAC, and a restart keeps its primary NIC', async (t) => {
+  it("a starting VM gets the address that the network's fixed_macs setting assigns to its MAC", async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.networks.update('lan', { fixed_macs: { '10.9.0.3': macOf(3) } });
     assert.deepEqual([await hv1.declare(2), await hv1.declare(3)], ['10.9.0.4', '10.9.0.3']);
@@ -58,7 +58,7 @@ describe('hosts', () => {
     assert.deepEqual(await admin.networks.reservations('lan'), []);
   });
 
-  it('a user cannot unblock a released address that a guest may still use, unless the host has stopped serving the network', async (t) => {
+  it("a user cannot free a held address by deleting its reservation, unless the guest's host has stopped serving the network", async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.vms.delete('vm1');
     const [id = ''] = await hv1.held('vm1');
@@ -80,7 +80,7 @@ describe('hosts', () => {
     await assert.rejects(admin.networks.reserve('lan', withField), { details: { field: 'held_for' } });
   });
 
-  it("the hosts of a held address are stored both in a field and, for older releases, in the reservation's reason text", async (t) => {
+  it('the record of a held address also names the hosts that must confirm in its "reason" text, which older versions read', async (t) => {
     const { app, admin, hv2 } = await start(t);
     await hv2.declare(1, { reason: 'migrate' });
     await admin.vms.delete('vm1');
@@ -105,7 +105,7 @@ describe('hosts', () => {
     await assert.rejects(next.admin.networks.unreserve('lan', held?.id ?? ''), { code: 'address_reserved' });
   });
 
-  it('an import is refused if it would forge or replace the block on a released address that a guest may still use', async (t) => {
+  it('an import of an edited export can neither forge a held address nor change the VM for which an address is held', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.vms.delete('vm1');
     const before = await admin.networks.reservations('lan');
@@ -121,7 +121,7 @@ describe('hosts', () => {
     assert.equal((await hv1.held('vm1')).length, 1);
   });
 
-  it('a dry run also refuses to reassign an address that an agent serves, or to allocate before all hosts report after a restore', async (t) => {
+  it('a dry run is refused like the real request if it would give a VM an address that another guest may be using', async (t) => {
     const { app, admin } = await start(t);
     const id = (await admin.vms.get('vm1')).nics[0]?.addresses[0]?.allocation_id ?? '';
     const handOver = { vm_id: 'other', mac: macOf(7), force: true };
@@ -172,7 +172,7 @@ describe('hosts', () => {
     assert.match(problems.join(), /--unique-mac/);
   });
 
-  it('a host token cannot act for another host, and can take over a VM only if an agent manages the VM and the MAC matches', async (t) => {
+  it("a host token can force another host's VM to start on its own host only if that other host has an agent", async (t) => {
     const { admin, hv2, placeOf } = await start(t);
     await assert.rejects(hv2.hosts.releaseVm('hv1', 'vm1'), { code: 'forbidden' });
     await assert.rejects(hv2.hosts.declareDead('hv2', { force: true }), { code: 'forbidden' });

@@ -61,7 +61,7 @@ describe('the identity of a host', () => {
     await assert.rejects(clone.report(), CONFLICT);
   });
 
-  it("replacing a host lets the previously refused machine use the host's name, and refuses the former machine", async (t) => {
+  it("after an administrator replaces a host's machine, the service accepts the new machine's agent and refuses the old machine's agent", async (t) => {
     const { app, admin, hv1, clone } = await start(t);
     await assert.rejects(admin.hosts.replace('hv1'), { code: 'invalid_request', message: /start the agent/ });
     await assert.rejects(clone.report(), CONFLICT);
@@ -95,7 +95,7 @@ describe('the identity of a host', () => {
     assert.equal((await hv1.report()).status, 'online');
   });
 
-  it("an agent's request succeeds if it was stored just before another machine replaced the host", async (t) => {
+  it("an agent's request succeeds if its change was stored just before the host's name was reassigned to another machine", async (t) => {
     const { app, hv1 } = await start(t);
     const report = [...app.reducers.snapshot().events].find(({ type }) => type === 'host_reported');
     const apply = app.reducers.apply.bind(app.reducers);

@@ -44,7 +44,7 @@ describe('a hold whose MAC another domain has', () => {
       await allocate();
     });
 
-    it(`when hv1 is declared dead, its hold on an address passes to a guest with the same MAC only on a live host: guest on ${host}`, async (t) => {
+    it(`after host hv1 dies, its held address stays held only if a guest with the former owner's MAC is on a live host (guest on ${host})`, async (t) => {
       const { admin, boot, holds } = await start(t);
       await boot(host);
       await admin.hosts.declareDead('hv1', { force: true });
@@ -52,7 +52,7 @@ describe('a hold whose MAC another domain has', () => {
     });
   }
 
-  it('the hold on an address passes to another VM with the same MAC, even a deleted VM whose guest may still be running', async (t) => {
+  it("a released address stays held while the guest of a second deleted VM may still be running with the former owner's MAC", async (t) => {
     const { admin, boot, enter, confirm, ownerOn, holds } = await start(t, { id: uuidOf(2) });
     await boot('hv2');
     await admin.vms.delete(DOMAIN);
@@ -67,7 +67,7 @@ describe('a hold whose MAC another domain has', () => {
     [{}, DOMAIN],
     [{ unserved: [] }, undefined],
   ] as const) {
-    it(`the hold on an address ${owner ? 'passes' : 'does not pass'} to an unmanaged NIC with the same MAC if the host's next report is ${JSON.stringify(later)}`, async (t) => {
+    it(`after a host reports an unmanaged NIC with the MAC of a held address, the address ${owner ? 'stays held if the next report says nothing about such NICs' : 'can be freed once the host reports that NIC as gone'}`, async (t) => {
       const { hv2, confirm, ownerOn } = await start(t);
       await hv2.report(UNSERVED);
       await hv2.report(later);
@@ -97,7 +97,7 @@ describe('a hold whose MAC another domain has', () => {
     assert.equal(await ownerOn('hv2'), DOMAIN);
   });
 
-  it('the hold on an address can end once the original VM has the address again, even if another libvirt domain has the same MAC', async (t) => {
+  it('an address that is allocated to its former VM again stops being held when the host confirms, even if another guest has the same MAC', async (t) => {
     const { hv2, enter, confirm, holds } = await start(t);
     await hv2.report(UNSERVED);
     await enter('vm1', IP, 'hv1');
@@ -116,7 +116,7 @@ describe('a hold whose MAC another domain has', () => {
     assert.equal(nics[0]?.addresses[0]?.ip, IP);
   });
 
-  it('the hold on an address does not pass to a NIC with the same MAC on another bridge', async (t) => {
+  it("a NIC with the former owner's MAC does not keep a released address held if the NIC is on another network's bridge", async (t) => {
     const { admin, hv2, confirm, holds } = await start(t);
     await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
     await hv2.report({ ...UNSERVED, bindings: [{ networks: ['other'] }, { networks: ['lan'] }] });
@@ -133,7 +133,7 @@ describe('a hold whose MAC another domain has', () => {
     await boot('hv2', 2);
   });
 
-  it('the hold on an address does not pass to a VM without a libvirt domain, or to a domain with a different MAC', async (t) => {
+  it("a held address is freed when its host confirms that it is unused, provided that no libvirt domain has the former owner's MAC", async (t) => {
     const { boot, enter, confirm, holds } = await start(t);
     await enter('web1', '10.9.0.5', 'hv2');
     await boot('hv2', 2);

@@ -41,7 +41,7 @@ describe('a VM that a user has entered', () => {
     assert.equal((await admin.allocations.create({ network: 'lan', vm_id: UUID })).ip, IP);
   });
 
-  it('a user-entered VM keeps its libvirt domain and host when its rows are imported again after a migration', async (t) => {
+  it('a migrated VM keeps its new host and its libvirt domain when the import that created the VM is repeated', async (t) => {
     const rows = [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }].map((row) => ({ ...row, host: 'hv1' }));
     const { hv1, hv2, enter, list } = await start(t, rows);
     const nics = [nicOf(1), nicOf(2, 'dmz')];
@@ -119,7 +119,7 @@ describe('a VM that a user has entered', () => {
     });
   });
 
-  it('a host token cannot delete a linked, user-entered VM, or register a guest under the ID that the user chose', async (t) => {
+  it('a host token cannot delete a manually created VM, even after the VM is linked to a libvirt domain on that host', async (t) => {
     const { hv1 } = await start(t);
     await hv1.start();
     await assert.rejects(hv1.client.vms.delete(UUID), { code: 'forbidden' });
@@ -128,7 +128,7 @@ describe('a VM that a user has entered', () => {
     assert.deepEqual(ipsOf(await hv1.get()), [IP]);
   });
 
-  it("a host cannot take over or release a user-entered VM by its VM ID, even if the host knows the VM's MAC", async (t) => {
+  it('a host token cannot claim or release a manually created VM by naming its VM ID, even with the right MAC', async (t) => {
     const { hv1, hv2, enter, list } = await start(t);
     const tryToFree = async () => {
       for (const reason of ['start', 'attach', 'migrate', 'recover'] as const)
@@ -165,7 +165,7 @@ describe('a VM that a user has entered', () => {
 });
 
 describe("a VM that a host's token has declared under a name", () => {
-  it('a VM that was declared with a host token, but not by an agent, can migrate to another host', async (t) => {
+  it('a VM that was created through the ordinary VM API with a host token can migrate to another host', async (t) => {
     const { hv1, hv2 } = await start(t, []);
     await hv1.client.vms.set('web1', { nics: [{ name: 'eth0', ...nicOf(1), ips: [IP] }] });
     assert.deepEqual(ipsOf(await hv2.start({ reason: 'migrate' }, 'web1')), [IP]);
@@ -199,7 +199,7 @@ describe('deleting a linked domain', () => {
     assert.equal((await list({ missing: true })).length, 1);
   });
 
-  it("an agent-allocated address survives its libvirt domain's deletion if a user imported it by hand, but not from an export", async (t) => {
+  it('an address that an agent allocated outlives its libvirt domain once a user has listed it in a hand-written import', async (t) => {
     const { hv1, enter, list } = await start(t);
     await hv1.start({ nics: [nicOf(1), nicOf(2), nicOf(3)] });
     const all = await list();
@@ -213,7 +213,7 @@ describe('deleting a linked domain', () => {
     );
   });
 
-  it("a deletion hook that names a libvirt domain's UUID releases nothing that a user entered for that VM", async (t) => {
+  it("a release request that names a libvirt domain's UUID does not release the manually created VM that is linked to the domain", async (t) => {
     const { admin, hv1, list } = await start(t);
     await hv1.start();
     await assert.rejects(admin.ip.release(UUID, { network: '*' }), GONE);
@@ -240,7 +240,7 @@ describe('deleting a linked domain', () => {
     assert.deepEqual(ipsOf(await hv1.start({ reason: 'attach', nics: [nicOf(2)] })), ['10.9.0.2', IP, '10.9.0.6']);
   });
 
-  it('the user-entered address of a NIC removed from a libvirt domain does not go to another NIC of the same name', async (t) => {
+  it('after a NIC is removed from a libvirt domain, its manually assigned address is refused to a hot-plugged NIC with a different MAC', async (t) => {
     const { hv1 } = await start(t, [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }]);
     await hv1.start({ nics: [nicOf(1), nicOf(2, 'dmz')] });
     await hv1.remove(macOf(2));
@@ -259,7 +259,7 @@ describe('a domain is not linked', () => {
   for (const [when, rows, message] of [
     ['to a VM of another host', [{ ...ROW, host: 'hv2' }], /web1 .* on host hv2/],
     ['to two VMs', [ROW, { vm_id: 'db', ip: '10.9.0.6', mac: macOf(2) }], /web1 .* db /],
-    ['by a floating address', [{ ...ROW, nic: 'vip', floating: true }], /mac/i],
+    ["to a VM by the MAC of the VM's floating address", [{ ...ROW, nic: 'vip', floating: true }], /mac/i],
     [
       'to a VM that is already on a host under another UUID',
       [{ ...ROW, vm_id: OTHER, host: 'hv1' }],
@@ -274,7 +274,7 @@ describe('a domain is not linked', () => {
     });
   }
 
-  it("a libvirt domain is not linked to a user-entered VM by name alone, outside its host's networks, or before its first start", async (t) => {
+  it("a libvirt domain is linked to a manually created VM only when the domain starts with the VM's MAC in a network that its host serves", async (t) => {
     const { admin, hv1, register } = await start(t);
     const { client } = await register(3, { networks: ['dmz'] });
     await assert.rejects(client.hosts.declareVm('hv3', UUID, { reason: 'start', nics: [nicOf(1)] }), REFUSED);
@@ -283,7 +283,7 @@ describe('a domain is not linked', () => {
     assert.equal((await admin.vms.get('web1')).linked_uuid, undefined);
   });
 
-  it('a new libvirt domain cannot take over a VM with the same MAC that is migrating in from a dead host', async (t) => {
+  it("while a VM is migrating away from a dead host, a different libvirt domain with the VM's MAC cannot start on the target host", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await hv2.start({ reason: 'migrate' });
@@ -291,14 +291,14 @@ describe('a domain is not linked', () => {
     await assert.rejects(hv2.start({}, OTHER), REFUSED);
   });
 
-  it('a libvirt domain cannot take over a VM that was entered under another UUID, even after the VM is moved to its host', async (t) => {
+  it("a VM whose ID is a UUID is not linked to a libvirt domain with a different UUID, even after a user moves the VM to that domain's host", async (t) => {
     const { admin, hv2 } = await start(t, [{ ...ROW, vm_id: UUID, host: 'HV2' }]);
     await admin.vms.move(UUID, { host: 'hv2', force: true });
     await assert.rejects(hv2.start({}, OTHER), REFUSED);
     assert.deepEqual(ipsOf(await hv2.start()), [IP]);
   });
 
-  it("a new libvirt domain cannot take over a running VM by using the MAC of a removed NIC, even if the VM's former host is dead", async (t) => {
+  it("a new libvirt domain cannot get a running VM's IPs by using the MAC of a NIC that was removed from that VM", async (t) => {
     const { admin, hv1, hv2 } = await start(t, [ROW, { ...ROW, nic: 'eth1', ip: '10.9.0.6', mac: macOf(2) }]);
     const nics = [nicOf(1), nicOf(2)];
     await hv1.start({ nics });
@@ -335,7 +335,7 @@ describe('a domain is not linked', () => {
     });
   }
 
-  it('a libvirt domain is linked to a VM that was entered under another UUID only if the start is forced', async (t) => {
+  it('a VM whose ID is a UUID is linked to a libvirt domain with the same MAC but a different UUID only if the start is forced', async (t) => {
     const { hv1 } = await start(t, [{ ...ROW, vm_id: OTHER }]);
     await assert.rejects(hv1.start(), REFUSED);
     assert.deepEqual(ipsOf(await hv1.start({ force: true })), [IP]);

@@ -41,7 +41,7 @@ describe('a lease that its agent could not renew', () => {
   });
 
   for (const renew of [true, false]) {
-    it(`a lease that ran out during a service outage ${renew ? 'can be renewed for' : 'expires after'} a minute once the service is back`, async (t) => {
+    it(`after a service outage, a lease that ran out in the meantime ${renew ? 'can be renewed for' : 'expires after'} one more minute`, async (t) => {
       const { hv1, nameAfter } = await start(t, HOUR_MS);
       assert.equal(await nameAfter(0), 'web1');
       await hv1.update(1, { renew });

@@ -23,7 +23,7 @@ async function setUp(...options: Parameters<typeof startSite>) {
 }
 
 describe("a host's own address", () => {
-  it("a host's own address goes to no VM, however the VM asks", async (t) => {
+  it("the address of a hypervisor's own interface is not allocated to a VM by any kind of request", async (t) => {
     const { admin, hv1, allocate, reserved } = await setUp(t);
     const { in_step } = await hv1.report({ addresses: ['10.9.0.1', '10.9.0.2', '10.9.0.4', '192.0.2.7'] });
     assert.equal(in_step, true);
@@ -52,7 +52,7 @@ describe("a host's own address", () => {
     await assert.rejects(hv2.report({ addresses: ['br0'] }), { code: 'invalid_request', message: /addresses\[0\]/ });
   });
 
-  it('a VM keeps an address that a host also reports as its own, but the conflict is shown and no VM gets the address later', async (t) => {
+  it("if a hypervisor's interface has the same address as a VM, the conflict is reported and the VM keeps the address", async (t) => {
     const { admin, hv1, register, allocate } = await setUp(t);
     const hv2 = await register(2);
     await hv2.declare(1);
@@ -69,13 +69,13 @@ describe("a host's own address", () => {
     assert.equal(await allocate('web'), '10.9.0.4');
   });
 
-  it("a host's own address is not a problem if it is allocated to the host itself", async (t) => {
+  it("no conflict is reported when a hypervisor's own address is allocated under that hypervisor's name", async (t) => {
     const { hv1, allocate } = await setUp(t);
     const addresses = [await allocate('hv1'), await allocate('4711', { hostname: 'HV1.example.org' })];
     assert.deepEqual((await hv1.report({ addresses })).problems, []);
   });
 
-  it("a host's own address can be recorded as an allocation of that host afterwards", async (t) => {
+  it("an address that a hypervisor has reported as its own can still be allocated under that hypervisor's name", async (t) => {
     const { admin, hv1, allocate } = await setUp(t);
     const addresses = ['10.9.0.2', '10.9.0.3'];
     await hv1.report({ addresses });
@@ -134,7 +134,7 @@ describe("a host's own address", () => {
     assert.equal((await admin.networks.get('lan')).domain, 'vm.test');
   });
 
-  it("a host's own address is reserved only once the cluster has no node of an earlier release", async (t) => {
+  it("a hypervisor's own address is not reserved until all nodes of the ippool cluster are upgraded", async (t) => {
     const store = Object.assign(new MemoryStore(), { sharedFormat: 6 });
     const { hv1, reserved } = await setUp(t, { store });
     assert.deepEqual((await hv1.report({ addresses: ['10.9.0.2'] })).problems, []);
@@ -153,7 +153,7 @@ describe("a host's own address", () => {
     assert.equal(await allocate('web'), '10.9.0.3');
   });
 
-  it("a host's own address may lie in a user's reservation, even in one for a VM", async (t) => {
+  it("a VM is not given a hypervisor's own address, even if that address lies in a range that is reserved for the VM", async (t) => {
     const { admin, hv1, allocate } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2'] });
     await admin.networks.reserve('lan', { range: '10.9.0.2-10.9.0.3', reason: 'for web', vm_id: 'web' });
@@ -175,7 +175,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await other.reserved(), ['10.9.0.2-10.9.0.3', '10.9.0.5']);
   });
 
-  it("the reservation of a host's former address starts to expire only if the host still reports some other address", async (t) => {
+  it('when a hypervisor stops reporting one of its own addresses, the reservation is set to expire, unless the report lists no addresses at all', async (t) => {
     const { hv1, reserved } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2', '10.9.0.3'] });
     await hv1.report();
@@ -198,7 +198,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), []);
   });
 
-  it("a host's own address stays reserved if the host still has it when it leaves the network", async (t) => {
+  it("a hypervisor's own address stays reserved after its agent stops serving the network, as long as the hypervisor has that address", async (t) => {
     const { admin, hv1, reserved } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2', '10.9.0.3'] });
     await hv1.report({ bindings: [], addresses: ['10.9.0.2'] });
@@ -227,7 +227,7 @@ describe("a host's own address", () => {
     assert.deepEqual((await hv1.report({ addresses })).problems, []);
   });
 
-  it("a token of a tenant or of another network cannot claim an address as a host's own", async (t) => {
+  it("a token without access to a network cannot reserve an address there by reporting it as a hypervisor's own address", async (t) => {
     const { admin, clientWith, reserved } = await setUp(t);
     await admin.networks.add({ name: 'own', cidr: '10.8.0.0/24', unique_mac: true });
     await admin.tokens.setTenant({ name: 'blue', networks: ['own'] });
@@ -253,7 +253,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.3']);
   });
 
-  it("removing an exclusion that covers a host's own address reserves only that address while a backup restore is unfinished", async (t) => {
+  it("while hosts re-register guests after a backup restore, removing the exclusion of a hypervisor's own address reserves that address", async (t) => {
     const { admin, hv1, restore, reserved } = await setUp(t);
     await admin.networks.update('lan', { excluded: ['10.9.0.4'] });
     restore();
@@ -270,7 +270,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), []);
   });
 
-  it("the agent reports its host's addresses at startup, before each VM, and when they appear", async (t) => {
+  it("the agent reports new addresses on its hypervisor's interfaces in time to keep them from being allocated to VMs", async (t) => {
     const { url, tokenOf, reserved } = await setUp(t);
     // Many other addresses must not crowd out those that matter.
     const own = [...Array.from({ length: 1100 }, (_, index) => `fd00::${index + 1}`), '10.9.0.1'];

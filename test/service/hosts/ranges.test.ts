@@ -122,7 +122,7 @@ describe('an address outside the ranges', () => {
     await assert.rejects(narrowed, { code: 'network_in_use' });
   });
 
-  it("a network's allocation ranges can be narrowed past allocated addresses only with keep_allocations", async (t) => {
+  it("shrinking a network's allocation ranges so that an allocated address falls outside them requires keep_allocations", async (t) => {
     const { admin, allocate } = await start(t, {});
     await allocate('old');
     const ranges = [RANGE];
@@ -141,7 +141,7 @@ describe('an address outside the ranges', () => {
 
 for (const [name, shape] of Object.entries(SHAPES)) {
   describe(`outside the range of a network with ${name}`, () => {
-    it("outside a network's allocation ranges, no IP counts as free, and an unknown device at an unallocated IP is not drift", async (t) => {
+    it('an unknown device at an unallocated IP counts as drift only inside the ranges from which the network allocates', async (t) => {
       const { admin, hv1, adopt, allocate, drift } = await start(t, shape);
       await adopt();
       assert.deepEqual([await allocate('a'), await allocate('b')], [ip(100), ip(101)]);
@@ -185,7 +185,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
       assert.equal((await admin.networks.stats('office')).allocated_outside_ranges, undefined);
     });
 
-    it("outside a network's allocation ranges, hosts are told to protect an address from spoofing only while it is in use", async (t) => {
+    it("agents are told to protect an address outside the network's allocation ranges from spoofing only while that address is allocated", async (t) => {
       const { admin, hv1, hv2, adopt } = await start(t, shape);
       const seenBy = async () => {
         const { ranges, guarded, idle } = await hv2.served();
@@ -240,7 +240,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
 }
 
 describe('a network with pools existing-N', () => {
-  it('a legacy pool for adopted VMs (existing-N) still provides addresses to requests that name the pool or an address', async (t) => {
+  it('a pool that older versions created for pre-existing guests still provides addresses on explicit request', async (t) => {
     const { admin, hv1, allocate } = await start(t, SHAPES['pools existing-N']);
     await hv1.report({ addresses: [ip(3)] });
     await admin.networks.reserve('office', { range: ip(60), vm_id: 'planned', reason: 'planned' });
@@ -253,7 +253,7 @@ describe('a network with pools existing-N', () => {
     assert.deepEqual([await allocate('named', { ip: ip(50) }), await allocate('planned')], [ip(50), ip(60)]);
   });
 
-  it('a network with legacy pools for adopted VMs (existing-N) can replace those pools with allocation ranges', async (t) => {
+  it('the pools that older versions created for pre-existing guests can be replaced by the network\'s "ranges" setting', async (t) => {
     const { admin, adopt, allocate } = await start(t, SHAPES['pools existing-N']);
     await adopt();
     await admin.networks.update('office', { ranges: [RANGE] });
@@ -276,7 +276,7 @@ describe('beside a router that serves DHCP', () => {
     assert.deepEqual(await drift(), [`mac_mismatch ${ip(37)}`]);
   });
 
-  it("on a LAN shared with a router's DHCP, an agent that filters packets must resync when an adopted guest boots on another host", async (t) => {
+  it("on a LAN with a router's DHCP server, an agent must reload its state when a guest with an IP outside ippool's ranges boots on another host", async (t) => {
     const { hv1, hv2, adopt } = await start(t);
     await adopt();
     await hv2.served({ settings });

@@ -30,7 +30,7 @@ for (const networks of [['lan'], ['lan', 'theirs']]) {
       assert.deepEqual(await b.vms.get('vm1'), theirs);
     });
 
-    it("a host does not serve, show, rename, or release another tenant's VM with the same ID", async (t) => {
+    it("when two tenants use the same VM ID, an agent's requests for one tenant's VM neither show nor change the other tenant's VM", async (t) => {
       const { b, hv1, imitate } = await start(t, networks);
       const theirs = await imitate('hv1');
       const { vm, dhcp, epoch } = await hv1.declare(1);
@@ -69,7 +69,7 @@ describe('a host that serves two tenants', () => {
     await assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' });
   });
 
-  it('a host that serves two tenants also serves a VM that a user declared and that has never started', async (t) => {
+  it('an agent that serves the networks of two tenants gets the DHCP entry of a declared VM that has never started', async (t) => {
     const { a, hv1 } = await start(t, ['lan', 'theirs']);
     await a.vms.set('vm1', { host: 'hv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     assert.equal((await hv1.get(1)).dhcp[0]?.ip, '10.9.0.2');

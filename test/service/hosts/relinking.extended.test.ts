@@ -11,7 +11,7 @@ describe('a domain that has had another VM ID', () => {
   for (const mac of [macOf(1), DERIVED]) {
     const nics = [{ mac, networks: ['lan'] }];
 
-    it(`a deleted and restored VM is linked to its libvirt domain again, even if the domain ran unlinked in between (MAC ${mac})`, async (t) => {
+    it(`a restored VM is linked to its libvirt domain again, even if the domain ran as a separate VM after the deletion (MAC ${mac})`, async (t) => {
       const { admin, hv1 } = await start(t, [{ ...ROW, mac }]);
       for (const id of ['web1', UUID]) {
         await hv1.start({ nics });
@@ -65,7 +65,7 @@ describe('a new domain with the MAC of a VM', () => {
     }
   }
 
-  it("a libvirt domain that lost its IPs to a replacement can force a start to get them back once the replacement's host is dead", async (t) => {
+  it("if a guest's IPs failed over to a libvirt domain on a second host, a forced start gets them back once that second host is dead", async (t) => {
     const { admin, hv1, hv2, list } = await start(t, []);
     const ips = ipsOf(await hv1.start());
     await admin.hosts.declareDead('hv1', { force: true });
@@ -84,7 +84,7 @@ describe('a new domain with the MAC of a VM', () => {
     await assert.rejects(hv2.start({}, OTHER), REFUSED);
   });
 
-  it("a new libvirt domain with a VM's MAC is refused without force if the VM was moved from a host that is still alive", async (t) => {
+  it("after a VM is moved off a live host by force, a different libvirt domain with the VM's MAC is refused unless its start is forced", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await admin.vms.move('web1', { host: 'hv2', force: true });
@@ -96,7 +96,7 @@ describe('a new domain with the MAC of a VM', () => {
     assert.deepEqual(ipsOf(await hv2.start({ force: true }, OTHER)), [IP]);
   });
 
-  it("a new libvirt domain with a VM's MAC is refused if the VM's own domain migrated away before its former host died", async (t) => {
+  it("after a VM has migrated, a different libvirt domain with the VM's MAC is refused, even if the migration's source host is dead", async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
     await hv2.start({ reason: 'migrate' });

@@ -59,7 +59,7 @@ describe('after a restore', () => {
     assert.equal((await hv2.declare(1, RECOVERY, epoch)).vm.host, 'hv2');
   });
 
-  it('after a backup is restored, a host that is still reporting its guests can block released addresses that they may still use', async (t) => {
+  it('while re-registering its guests after a backup restore, a host can have ippool hold addresses that those guests may still use', async (t) => {
     const { hv1, hv2, holds, done } = await start(t);
     const hold = [{ vrf: 'default', ip: '10.9.0.3' }];
     const { held } = await hv1.update(2, { hold: [...hold, ...hold] }, 0);
@@ -73,14 +73,14 @@ describe('after a restore', () => {
     await assert.rejects(hv1.update(4, { hold: [{ vrf: 'default', ip: '10.9.0.5' }] }), { code: 'stale_request' });
   });
 
-  it("after a backup is restored, a host can block an address that its guest may still use, even inside a user's reservation", async (t) => {
+  it("after a backup restore, a host can have ippool hold an address that its guest may still use, even inside a user's reservation", async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.networks.reserve('lan', { range: '10.9.0.3-10.9.0.4', reason: 'mail', vm_id: 'vm2' });
     const { held } = await hv1.update(2, { hold: [{ vrf: 'default', ip: '10.9.0.4' }] });
     assert.equal(held[0]?.ip, '10.9.0.4');
   });
 
-  it("after a backup is restored, a host's request to block addresses is refused as a whole if one is taken, unknown, or invalid", async (t) => {
+  it("after a backup restore, a host's request to hold several addresses is refused entirely if any address is taken, unknown, or invalid", async (t) => {
     const { hv1, holds } = await start(t);
     const hold = (vm: number, ...ips: string[]) => hv1.update(vm, { hold: ips.map((ip) => ({ vrf: 'default', ip })) });
     await hold(2, '10.9.0.3');
@@ -118,14 +118,18 @@ describe('a report with a disputed address', () => {
   const UUID = 'abcdef00-0000-4000-8000-000000000001';
   const OTHER_IP = '10.9.0.6';
   for (const [how, entered, dispute] of [
-    ['its MAC', { mac: macOf(5) }, { ip: OTHER_IP, mac: macOf(5) }],
-    ['its address, stored under an upper-case UUID', { vm_id: UUID.toUpperCase() }, { ip: '10.9.0.5' }],
-    ['its address, stored under a mixed-case UUID', { vm_id: UUID.replace('a', 'A') }, { ip: '10.9.0.5' }],
-    ['its address, stored under a user-entered VM ID', { vm_id: 'entered', linked_uuid: UUID }, { ip: '10.9.0.5' }],
-    ['an address inside its range', { end_ip: OTHER_IP }, { ip: OTHER_IP }],
-    ['its UUID in upper case', {}, { ip: OTHER_IP, vm_id: UUID.toUpperCase() }],
+    ["the VM's MAC", { mac: macOf(5) }, { ip: OTHER_IP, mac: macOf(5) }],
+    ["the VM's address, stored under an upper-case UUID", { vm_id: UUID.toUpperCase() }, { ip: '10.9.0.5' }],
+    ["the VM's address, stored under a mixed-case UUID", { vm_id: UUID.replace('a', 'A') }, { ip: '10.9.0.5' }],
+    [
+      "the VM's address, stored under a user-entered VM ID",
+      { vm_id: 'entered', linked_uuid: UUID },
+      { ip: '10.9.0.5' },
+    ],
+    ["an address inside the VM's range", { end_ip: OTHER_IP }, { ip: OTHER_IP }],
+    ["the VM's UUID in upper case", {}, { ip: OTHER_IP, vm_id: UUID.toUpperCase() }],
   ] as const)
-    it(`after a backup is restored, a VM must wait if another host reports an address conflict that involves ${how}`, async (t) => {
+    it(`after a backup restore, a VM's start must wait if another host reports an address conflict that involves ${how}`, async (t) => {
       const { app, admin, hv1, hv2, done } = await start(t);
       const { id: network } = await admin.networks.get('lan');
       const origin = { at: app.clock.now, actor: '', request_id: '' };
@@ -137,7 +141,7 @@ describe('a report with a disputed address', () => {
       assert.equal((await hv1.get(1)).awaited, undefined);
     });
 
-  it('after a restore, a released address that another host claims for its guest stays reserved until that host is declared dead', async (t) => {
+  it('after a backup restore, an address that a host claims for its guest goes to no other VM, unless that host is declared dead', async (t) => {
     const { admin, hv1 } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -149,7 +153,7 @@ describe('a report with a disputed address', () => {
     await ask();
   });
 
-  it('if a host withdraws its claim to an address after a restore, the address is held until the host confirms that it is unused', async (t) => {
+  it('after a backup restore, an address that a host stops reporting as in conflict is held until the host confirms that it is unused', async (t) => {
     const { hv1, hv2, holds, done } = await start(t);
     const allocated = { vm_id: 'vm1', vrf: 'default', ip: '10.9.0.2' };
     const free = { vm_id: 'vm3', vrf: 'default', ip: '10.9.0.3' };
@@ -166,7 +170,7 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('if a host that was declared dead withdraws its claim to an address after a restore, the address is not held', async (t) => {
+  it('after a backup restore, a host that was declared dead can withdraw its report of an address conflict without the address being held', async (t) => {
     const { admin, hv1, hv2, holds, done } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -176,13 +180,13 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it("if a host withdraws its claim to another VM's address after a restore, the address is not held", async (t) => {
+  it('after a backup restore, if a host stops claiming an address that is allocated to a different VM, the address does not become held', async (t) => {
     const { hv2, holds, done } = await disputing(t);
     await hv2.report(done);
     assert.deepEqual(await holds(), []);
   });
 
-  it('an address conflict after a restore leaves no hold once the first VM is deleted and the second VM registers the address', async (t) => {
+  it('if two VMs claim one address after a backup restore, deleting one VM lets the other register the address', async (t) => {
     const { admin, hv1, hv2, holds, done } = await disputing(t);
     await admin.vms.delete('vm1');
     await hv1.confirm(1);
@@ -191,7 +195,7 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it('after a second backup restore, a host must report again, even if it reported an address conflict after the first', async (t) => {
+  it("a host's report of an address conflict after one backup restore does not count as its report for a later restore", async (t) => {
     const { app, hv2, disputed } = await disputing(t);
     for (const event of app.reducers.afterRestore(app.clock.now + 1)) app.reducers.apply(event);
     await hv2.report({ disputed });
@@ -200,7 +204,7 @@ describe('a report with a disputed address', () => {
 });
 
 describe('a guest that was linked after the backup', () => {
-  it('after a restore, a running guest is linked to its user-entered VM again, even if it first reports an address that the backup lacks', async (t) => {
+  it('after a backup restore, a running guest regains its manually assigned address, even if its agent first registers a NIC that the backup lacks', async (t) => {
     const { admin, register, restore } = await startSite(t);
     const { hosts } = (await register(1)).client;
     const uuid = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';
@@ -214,7 +218,7 @@ describe('a guest that was linked after the backup', () => {
 });
 
 describe('a disputed address that is held for a running guest of another host', () => {
-  it('if a hold keeps a guest from registering its address after a restore, ippool advises restarting the VM that causes the hold', async (t) => {
+  it("if a running guest's address is held for a different VM after a backup restore, ippool advises restarting that VM", async (t) => {
     const { admin, register, restore } = await startSite(t);
     const [hv1, hv2] = [await register(1), await register(2)];
     const problems = async () => (await admin.hosts.get('hv1')).problems.join();

@@ -26,7 +26,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.declare(1)).dhcp.length, 1);
   });
 
-  it("the error for starting a deleted VM on a new host names the old host as pending until that host reports the guest's state", async (t) => {
+  it("when a deleted VM cannot start on a new host, the error says whether ippool is still waiting for the old host's report", async (t) => {
     const { admin, hv1, hv2 } = await startRunning(t);
     const awaited = () => hv2.declare(1).catch(({ details }: ApiError) => details.awaited);
     await admin.vms.delete('vm1');
@@ -35,7 +35,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal(await awaited(), undefined);
   });
 
-  it("a deleted VM that may be running gets no address from another host's token", async (t) => {
+  it("while a deleted VM's guest may still be running on one host, another host's token cannot allocate an address for that VM", async (t) => {
     const { admin, hv1, hv2 } = await startRunning(t);
     await admin.vms.delete('vm1');
     const request = { network: 'lan', vm_id: 'vm1', nic: 'eth0', mac: macOf(9), host: 'hv2' };
@@ -54,7 +54,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.declare(1)).vm.host, 'hv2');
   });
 
-  it("a VM that a user recreates on a new host is handed to that host's agent once the old host reports the guest as saved to disk", async (t) => {
+  it('a VM that a user deletes and recreates on a new host moves there when the old host reports the guest as suspended to disk', async (t) => {
     const { admin, hv1, hv2, declare } = await startRunning(t);
     await admin.vms.delete('vm1');
     await declare({ host: 'hv2' });
@@ -67,7 +67,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.deepEqual(hosts, ['hv1', 'hv2']);
   });
 
-  it("a VM that a user recreates on a new host is handed to that host's agent once the old host confirms that the guest is gone", async (t) => {
+  it('a VM that a user deletes and recreates on a new host moves there when the old host confirms that the guest is gone', async (t) => {
     const { admin, hv1, hv2, declare } = await startRunning(t);
     await admin.vms.delete('vm1');
     await declare({ host: 'hv2' });
@@ -79,7 +79,7 @@ describe('a VM that was deleted while it may be running', () => {
     assert.deepEqual(hosts, [undefined, 'hv1', 'hv2']);
   });
 
-  it('a deleted VM that may be running stays on its host when a migration fails', async (t) => {
+  it('if the guest of a deleted VM starts to migrate and the migration is aborted, the VM still belongs to the source host', async (t) => {
     const { admin, hv2 } = await startRunning(t);
     await admin.vms.delete('vm1');
     const { vm, epoch } = await hv2.declare(1, { reason: 'migrate' }, 0);
@@ -110,7 +110,7 @@ describe('a VM whose migration has not been reported', () => {
     assert.deepEqual([vm.host, vm.migrating_to], ['hv2', 'hv3']);
   });
 
-  it('a VM whose last migration is not yet reported as complete can still migrate to a host with an older agent', async (t) => {
+  it("a host with an older agent version may receive a migrating VM before the VM's previous migration is reported as complete", async (t) => {
     const { hv2, epoch, register } = await startRunning(t);
     await hv2.declare(1, { reason: 'migrate' }, epoch);
     const older = await register(4, {});
@@ -146,7 +146,7 @@ describe('a VM that was forced away from a silent host, and then deleted', () =>
     assert.equal((await hv2.declare(1)).vm.host, 'hv2');
   });
 
-  it('after a backup is restored, an unresponsive host cannot reclaim a deleted VM that had been forced onto another host', async (t) => {
+  it("after a backup restore, a VM's former host cannot re-register the VM if it was force-started on another host and then deleted", async (t) => {
     const { hv1, hv2, epoch, restore } = await start(t);
     await hv2.report(restore());
     const nics = [{ mac: macOf(1), networks: ['lan'], ips: ['10.9.0.2'] }];

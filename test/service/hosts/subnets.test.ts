@@ -20,7 +20,7 @@ describe('an agent and a network with a subnet for each VM', () => {
     await assert.rejects(agent.declare(1, { nics: [nicOf(1, 'micro')] }), { message: /own subnet/ });
   });
 
-  it("a network cannot get subnet_length while an agent's guest may still use a released address", async (t) => {
+  it('a network cannot be switched to per-VM subnets (subnet_length) while it has a held address', async (t) => {
     const { admin, register } = await startSite(t);
     await admin.networks.add({ ...MICRO, gateway: 'none' });
     const agent = await register(1, { networks: ['micro'] });

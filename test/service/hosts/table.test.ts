@@ -62,7 +62,7 @@ const reportOf = (table: HostTable, name: string) => table.all.get(name)?.report
 const valueOf = (ip: string) => parseAddress(ip)?.value ?? assert.fail(ip);
 
 describe('the table of hosts', () => {
-  it('the service lists the hosts of a network in alphabetical order, and knows whether any of them keeps an existing DHCP server', () =>
+  it("the index of hosts lists a network's hosts alphabetically, and tells whether any is set up to keep the LAN's existing DHCP server", () =>
     always((table, network) => {
       const names = table.namesServing(network);
       const keeps = (name: string) => reportOf(table, name).settings?.some((each) => each.network === network);
@@ -70,7 +70,7 @@ describe('the table of hosts', () => {
       assert.equal(table.isDhcpKept(network), names.some(keeps));
     }));
 
-  it('the host table finds the hosts that have a static address or a running guest', () =>
+  it('given an address, the index of hosts finds the hosts where a guest has it configured statically or is running with it', () =>
     always((table, network) => {
       for (const ip of IPS) {
         const configures = (name: string) => table.inventories.get(name)?.uses.some((use) => use.ip === ip);
@@ -83,7 +83,7 @@ describe('the table of hosts', () => {
       }
     }));
 
-  it('the host table finds, for each Proxmox cluster, the node that most recently reported its guests', () =>
+  it("the index of hosts finds the node of each Proxmox cluster that most recently reported the cluster's guests", () =>
     always((table, network) => {
       const nodes = table
         .namesServing(network)
@@ -98,7 +98,7 @@ describe('the table of hosts', () => {
       );
     }));
 
-  it('the host table finds the hosts that report a conflict over a VM, a MAC, or an address after a restore', () =>
+  it('given a VM ID, a MAC, or an address, the index of hosts finds the hosts that report a conflict over it after a backup restore', () =>
     always((table, network) => {
       const disputing = (field: 'vm_id' | 'mac' | 'ip', value: string) =>
         NAMES.filter(
@@ -111,7 +111,7 @@ describe('the table of hosts', () => {
         assert.deepEqual(table.namesDisputing(network, { addresses: [valueOf(ip)] }), disputing('ip', ip));
     }));
 
-  it('after a restore, a revision counter changes whenever the hosts that have yet to report, or the conflicts they report, change', () => {
+  it('the revision number of the recovery state after a backup restore changes whenever the pending hosts or their conflicts change', () => {
     const seen = new WeakMap<HostTable, Map<string, string>>();
     always((table, network) => {
       const disputes = table.namesDisputing(network).map((name) => [name, reportOf(table, name).disputed]);

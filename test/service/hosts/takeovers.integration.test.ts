@@ -62,7 +62,7 @@ describe('a living host in a fenced group', () => {
   );
 
   it(
-    'with time limits raised for a slow store, a host has longer to object before another host takes over its VM',
+    'when timeouts are raised for a slow store, a host has longer to prove that it is alive before its VM fails over to another host',
     { skip },
     async (t) => {
       const { refusal, host } = await startDuringStall(t, 1000, TIME_LIMITS.takeoverMs + 500);
@@ -70,7 +70,7 @@ describe('a living host in a fenced group', () => {
     },
   );
 
-  it('a live host in a high-availability group keeps its VM even if its objection to a takeover reaches the node late', async (t) => {
+  it('a host in a high-availability group keeps its VM if it proves that it is alive, even if the ippool node sees the proof late', async (t) => {
     const store = new MemoryStore();
     const { app, admin, register } = await startSite(t, { store });
     const [hv1, hv2] = [await register(1), await register(2)];

@@ -8,7 +8,7 @@ const SECOND = { hostname: 'www-admin', ip: '10.9.0.6', mac: macOf(2) };
 
 describe('an address that was entered with a MAC, but without a VM', () => {
   for (const reason of ['start', 'attach', 'migrate'] as const) {
-    it(`an address entered with only a MAC goes to the libvirt domain with that MAC when its host reports the event "${reason}"`, async (t) => {
+    it(`an address allocated to a MAC without a VM ID goes to the libvirt domain with that MAC on the agent's "${reason}" request`, async (t) => {
       const { hv1, hv2, enter, list } = await start(t, [ROW]);
       const [before] = await list();
       assert.deepEqual(ipsOf(await hv1.start({ reason })), [IP]);
@@ -18,14 +18,14 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     });
   }
 
-  it('an address entered with only a MAC stays allocated after the libvirt domain that used it is deleted', async (t) => {
+  it('an address that a user allocated to a MAC without a VM ID stays allocated after the libvirt domain with that MAC is deleted', async (t) => {
     const { hv1, list } = await start(t, [ROW]);
     await hv1.start();
     await hv1.remove();
     assert.equal((await list({ missing: true }))[0]?.ip, IP);
   });
 
-  it('an address entered with only a MAC is added to the existing VM that gains a NIC with that MAC', async (t) => {
+  it('an address allocated to a MAC without a VM ID is added to an existing VM when a NIC with that MAC is hot-plugged', async (t) => {
     for (const first of [[], [ROW], [{ ...ROW, vm_id: 'web1' }]]) {
       const { admin, hv1, list } = await start(t, [...first, SECOND]);
       const ips = [...ipsOf(await hv1.start()), SECOND.ip];
@@ -35,7 +35,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     }
   });
 
-  it('an address entered with only a MAC goes to a NIC that changes to that MAC', async (t) => {
+  it("when a guest's NIC changes its MAC, the NIC gets the address that a user had allocated to the new MAC", async (t) => {
     const { hv1 } = await start(t, [SECOND]);
     await hv1.start();
     const { dhcp } = await hv1.start({ nics: [nicOf(2)] });
@@ -43,7 +43,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
   });
 
   for (const hostname of [undefined, 'my server', 'db', OTHER]) {
-    it(`an address entered with only a MAC gets a VM ID derived from the MAC if its host name is ${hostname}`, async (t) => {
+    it(`when a guest claims an address that was allocated to its MAC without a VM ID, the VM is named after the MAC if the host name is ${hostname}`, async (t) => {
       const { admin, hv1 } = await start(t, [
         { ...ROW, hostname },
         { vm_id: 'db', ip: '10.9.0.6' },
@@ -53,7 +53,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     });
   }
 
-  it('a guest whose address was entered by MAC is not merged with a VM of the same name in a network that its host cannot access', async (t) => {
+  it('a guest that claims the address allocated to its MAC is not merged into a VM of the same name that its host token cannot see', async (t) => {
     const { admin, clientWith } = await start(t, [ROW, { vm_id: 'www', ip: '10.8.0.9' }]);
     const { secret } = await admin.tokens.create({ name: 'hv3', role: 'allocator', own: true, networks: ['lan'] });
     const { hosts } = clientWith(secret);
@@ -76,7 +76,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.equal(new Set((await list()).map(({ vm_id }) => vm_id)).size, 2);
   });
 
-  it('an address entered with only a MAC returns to its VM when the NIC is plugged in again, and is refused to other VMs', async (t) => {
+  it("an address that a user allocated to a NIC's MAC is refused to other VMs while the NIC is unplugged, and returns with the NIC", async (t) => {
     const { hv1 } = await start(t, [SECOND]);
     const nics = [nicOf(1), nicOf(2)];
     await hv1.start();
@@ -88,7 +88,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.deepEqual(ipsOf(await hv1.start({ nics })), ips);
   });
 
-  it("a libvirt domain with the MACs of a dead host's VM takes over both its manually entered and its automatically allocated address", async (t) => {
+  it("a new libvirt domain with the MACs of a dead host's VM gets all of that VM's addresses, whether assigned manually or automatically", async (t) => {
     const { admin, hv1, hv2 } = await start(t, [SECOND]);
     const nics = [nicOf(1), nicOf(2)];
     await hv1.start();
@@ -98,21 +98,21 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.deepEqual(ipsOf(await hv2.start({ nics }, OTHER)), ips);
   });
 
-  it('an address entered with a MAC and a host goes to a guest on another host if the entered host is dead', async (t) => {
+  it('an address that a user allocated to a MAC on a host that is now dead goes to a guest with that MAC on another host', async (t) => {
     const { admin, hv2 } = await start(t, [{ ...ROW, host: 'hv1' }]);
     await admin.hosts.declareDead('hv1', { force: true });
     assert.deepEqual(ipsOf(await hv2.start()), [IP]);
   });
 
   for (const host of ['hv1', 'HV2']) {
-    it(`if an address was entered with a MAC and the host ${host}, a guest with that MAC on host hv2 needs a forced start to get it`, async (t) => {
+    it(`an address that a user allocated to a MAC on host ${host} goes to a guest with that MAC on host hv2 only if the start is forced`, async (t) => {
       const { hv2 } = await start(t, [{ ...ROW, host }]);
       await assert.rejects(hv2.start(), { ...REFUSED, message: /not on hv2: if it is this guest, force the start/ });
       assert.deepEqual(ipsOf(await hv2.start({ force: true })), [IP]);
     });
   }
 
-  it("if a deleted VM's address is allocated again with the same generated MAC, the old guest gets it back only by a forced start", async (t) => {
+  it("if a deleted VM's address and auto-generated MAC are reused in a new allocation, the deleted VM's guest can start only by force", async (t) => {
     const mac = '02:69:0a:09:00:05';
     const { admin, hv1 } = await start(t, [{ ...ROW, mac }]);
     const nics = [{ mac, networks: ['lan'] }];
@@ -124,13 +124,13 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.deepEqual(ipsOf(await hv1.start({ nics, force: true })), [IP]);
   });
 
-  it('after a backup is restored, a running guest gets the address that was entered with only its MAC', async (t) => {
+  it('after a backup is restored, a running guest gets the address that a user had allocated to its MAC without a VM ID', async (t) => {
     const { hv1, restore } = await start(t, [ROW]);
     restore();
     assert.deepEqual(ipsOf(await hv1.start({ reason: 'recover', nics: [{ ...nicOf(1), ips: [IP] }] })), [IP]);
   });
 
-  it('a refused VM start leaves an address entered with only a MAC unchanged, and allocates nothing', async (t) => {
+  it("a VM start that is refused for lack of free addresses does not change an allocation that a user had made for the guest's MAC", async (t) => {
     const { hv1, list } = await start(t, [ROW]);
     const before = await list();
     const nics = [1, 2, 3, 4, 5, 6].map((number) => nicOf(number));
@@ -138,7 +138,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     assert.deepEqual(await list(), before);
   });
 
-  it("if a VM's address and an address without a VM have the same MAC, DHCP serves the VM's address", async (t) => {
+  it('if two allocations have the same MAC and only one has a VM ID, DHCP serves the address of the allocation with the VM ID', async (t) => {
     const { app, hv1, enter } = await start(t, [ROW]);
     app.pass(1000);
     await enter({ vm_id: UUID, ip: '10.9.0.6', mac: macOf(1) });

@@ -32,7 +32,7 @@ describe('replacing an address that an agent serves', () => {
     assert.deepEqual(await holds(), []);
   });
 
-  it("replacing a VM's address also reserves the old address if no hook has ever reported the guest", async (t) => {
+  it("when a VM's address is replaced, the old address stays reserved if no hypervisor hook has ever reported the guest", async (t) => {
     const { admin, vms, hv1 } = await start(t);
     const { released } = await vms.replaceAddresses('web', { ips: [NEW] });
     const { held } = await hv1.client.hosts.as(machineOf(1)).getVm('hv1', 'web');
@@ -111,7 +111,7 @@ describe('a VM of a living host', () => {
     assert.equal(warnings.filter((text) => text.includes('hv22')).length, 2);
   });
 
-  it('a VM moves away from a live host only by force, and its address then stays blocked until that host confirms', async (t) => {
+  it("moving a VM off a live host requires force, and the VM's address is then held in case the guest still runs on the old host", async (t) => {
     const { vms, hv1, hv2, holds } = await start(t);
     await assert.rejects(vms.move('vm1', { host: 'hv2' }), MISMATCH);
     await assert.rejects(hv2.client.vms.move('vm1', { host: 'hv2', force: true }), { code: 'forbidden' });
@@ -144,7 +144,7 @@ describe('restoring a VM that an agent has served', () => {
     assert.equal((await vms.get(UUID)).vm_id, 'web');
   });
 
-  it('restoring a deleted VM is refused if its libvirt domain has meanwhile started as a new VM under its UUID', async (t) => {
+  it('restoring a deleted VM is refused if its libvirt domain has since restarted and been registered as a new VM', async (t) => {
     const { vms, startDomain } = await start(t);
     await startDomain(1);
     await vms.delete('web');
