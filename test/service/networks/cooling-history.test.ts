@@ -37,7 +37,7 @@ describe('the cool-downs of a restored network', () => {
     assert.deepEqual(await coolingAfterRestore('net-0'), ['10.0.0.5', '10.0.0.200']);
   });
 
-  it('a part of a split network that is deleted and restored has the cool-downs of its own addresses only', async () => {
+  it('after a network is split, deleting and restoring one half brings back only the cool-downs of the addresses in that half', async () => {
     const { cool, reshaping, coolingAfterRestore } = await start('10.0.0.0/24');
     await cool('net-0', '10.0.0.5');
     await cool('net-0', '10.0.0.200');
@@ -46,7 +46,7 @@ describe('the cool-downs of a restored network', () => {
     assert.deepEqual(await coolingAfterRestore(after[1]?.network.id ?? ''), ['10.0.0.200']);
   });
 
-  it('restoring a deleted network does not revive the cool-down of an address that its owner had taken again', async () => {
+  it('restoring a deleted network does not put an address back into cool-down if the address was allocated again before the deletion', async () => {
     const { cool, allocate, coolingAfterRestore } = await start('10.0.0.0/24');
     await cool('net-0', '10.0.0.5');
     await allocate('net-0', '10.0.0.5', 30);

@@ -71,7 +71,7 @@ describe('a restore that takes several commits', () => {
     assert.deepEqual([(await restore()).status, pool.find('old')?.count], [200, 3]);
   });
 
-  it('restoring a network that took two attempts to delete gives each VM one address, even if both attempts released one for that VM', async (t) => {
+  it('restoring a deleted network gives each VM one address, even if an earlier, interrupted deletion had released another address of the VM', async (t) => {
     const { networks, allocations, pool, afterFirstCommit, restore } = await start(t);
     await restore();
     afterFirstCommit(() => networks.update(SCOPE, 'old', { drain: false }));

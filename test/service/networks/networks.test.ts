@@ -24,7 +24,7 @@ describe('a forced deletion in several commits', () => {
     assert.equal(pool.find('default'), undefined);
   });
 
-  it("a forced network deletion finishes even if the request's precondition stops being true as the allocations are released", async () => {
+  it('a forced network deletion with a precondition is not aborted by the changes that the deletion itself makes', async () => {
     const { drain, networks, durable, pool } = await start();
     await drain();
     const isUntouched = ({ count }) => (count === 3 ? undefined : new PoolError('precondition_failed', 'changed'));
@@ -82,7 +82,7 @@ describe('a network that another node has just added', () => {
     assert.equal((await (await elsewhere()).ended('new')).done, true);
   });
 
-  it('a node answers a read about a network that it knows without first fetching the latest changes from the store', async () => {
+  it('a cluster node reads a network from its own memory, and checks the shared store only if it does not know the network', async () => {
     const { store, list, stats, ended } = await elsewhere();
     await list('default');
     await stats('default');
@@ -166,7 +166,7 @@ describe('a change of a network', () => {
     assert.equal(network.settings.drain, undefined);
   });
 
-  it('a forced deletion releases allocations in several commits, and deletes the network in the last', async () => {
+  it('a forced network deletion releases the allocations in several transactions, and removes the network in the final transaction', async () => {
     const { hold, networks, durable, commit, pool } = await startService('10.0.0.0/28', { atOnce: 2 });
     for (const vm of ['a', 'b', 'c', 'd', 'e']) await hold(vm);
     await durable(networks.update(SCOPE, 'default', { drain: true }));
