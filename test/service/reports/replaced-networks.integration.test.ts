@@ -91,7 +91,7 @@ describe('a read of networks that are replaced in one of its pauses', () => {
     }
   }
 
-  it("a network's usage follows the network when it moves to another VRF during the read", async (t) => {
+  it("a query of a network's usage history returns the right count even if the network moves to another VRF during the query", async (t) => {
     const read = async ({ usage }: App) => (await usage.ofNetwork(SCOPE, 'high', {})).steps.at(-1)?.allocated;
     assert.deepEqual(new Set(await atEachPause(t, read, CHANGES['a move'])), new Set([EACH]));
   });

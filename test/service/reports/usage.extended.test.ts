@@ -82,7 +82,7 @@ describe('usage', () => {
     await app.close();
   });
 
-  it('usage history includes what a network had before it was split', async () => {
+  it("a network's usage history includes the allocation counts from before the network was split", async () => {
     const app = await createTestApp({ cidr: '10.0.0.0/24' });
     for (const [vm_id, ip] of [
       ['vm-1', '10.0.0.5'],

@@ -7,7 +7,7 @@ import { startSite, V1 } from '../../support/site.ts';
 import { EVERY_TURN, until } from '../../support/until.ts';
 
 describe('the count of VMs', () => {
-  it('the summary counts each VM once, and only in networks that match the filter and that the caller may see', async () => {
+  it('GET /summary counts each VM once, and only in networks that match the filter and that the caller may see', async () => {
     const { api, add, give, get, pass, vmCounts } = await startSite();
     const { id: blue } = await add('10.1.0.0/24', { vrf: 'blue' });
     await api.put(`${V1}/hosts/idle`).send({ bindings: [] }).expect(200);
