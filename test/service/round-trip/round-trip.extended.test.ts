@@ -14,7 +14,7 @@ import { checkRoundTrip, exportFrom, exportOf, restore, serviceOn, withoutExpire
 const STATES = 60;
 
 describe('export and import of random states in two VRFs', () => {
-  it('the random states of the round-trip test cover every field that an export can have', () => {
+  it('the random data for the export and import tests covers every field that an export can have', () => {
     const { networks, reservations, allocations, released } = Export.properties;
     const records = Object.entries({ networks, reservations, allocations, released }).flatMap(([list, { items }]) =>
       Object.keys(items.properties).map((name) => `${list} ${name}`),
