@@ -26,7 +26,7 @@ async function startWideSite(t: TestContext) {
 }
 
 describe('doubt', () => {
-  it("when a host reports a MAC conflict and two unknown devices at once, the conflict is shown and the devices' IPs are withheld", async (t) => {
+  it("when a host sees unknown MACs at a VM's IP and at two free IPs, ippool reports the conflict and does not allocate the free IPs", async (t) => {
     const { hv1, drift, fill } = await startObservedSite(t);
     await hv1.declare(1);
     await hv1.see(seen(2, 9), seen(3, 8), seen(4, 7));
@@ -34,7 +34,7 @@ describe('doubt', () => {
     assert.deepEqual(await fill(), [5, 6]);
   });
 
-  it('a MAC that answers for many addresses in a network is treated as a router, and no longer blocks addresses in any pool', async (t) => {
+  it('a MAC that is seen at many addresses is treated as a router, so its sightings no longer keep those addresses from being allocated', async (t) => {
     const { claim, take } = await startWideSite(t);
     await take('small', 3);
     await claim(203, 3, 99);
@@ -43,7 +43,7 @@ describe('doubt', () => {
     assert.equal(await take('small'), '10.8.0.203');
   });
 
-  it('a host that reports unknown devices at all remaining IPs of a pool is not believed, so allocation continues', async (t) => {
+  it("if a host reports unknown devices at all of a pool's many free IPs, the report is ignored as implausible and allocation continues", async (t) => {
     const { claim, take } = await startWideSite(t);
     await take('large', 60);
     await claim(70, 40);
@@ -57,7 +57,7 @@ describe('doubt', () => {
     await assert.rejects(take('large'), { code: 'pool_exhausted' });
   });
 
-  it('unknown devices that a host saw before a pool filled up still block their IPs when the pool runs out', async (t) => {
+  it('IPs at which a host saw unknown devices while a pool had plenty of room are not allocated even when the pool runs out', async (t) => {
     const { claim, take } = await startWideSite(t);
     await claim(70, 39);
     await take('large', 60);

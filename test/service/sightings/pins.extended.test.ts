@@ -61,7 +61,8 @@ describe('a pinned address', () => {
 
   for (const [state, prepare] of Object.entries({
     'sticky for another VM': (site: Site) => site.released(4, { sticky_seconds: 600 }),
-    'outside the ranges': (site: Site) => site.admin.networks.update('lan', { ranges: [`${ip(2)}-${ip(3)}`] }),
+    "outside the network's allocation ranges": (site: Site) =>
+      site.admin.networks.update('lan', { ranges: [`${ip(2)}-${ip(3)}`] }),
   })) {
     it(`an address in a host's static DHCP entry goes to the entry's MAC although the address is ${state}`, async (t) => {
       const site = await start(t);
@@ -74,11 +75,11 @@ describe('a pinned address', () => {
   for (const [state, prepare] of Object.entries({
     allocated: (site: Site) => site.allocate({ ip: ip(2) }),
     held: (site: Site) => site.hv2.declare(2).then(() => site.admin.vms.delete('vm2')),
-    cooling: (site: Site) => site.released(2, { cooldown_seconds: 600 }),
+    'in its cool-down': (site: Site) => site.released(2, { cooldown_seconds: 600 }),
     reserved: (site: Site) => site.admin.networks.reserve('lan', { range: ip(2), reason: 'printer' }),
     'used by another device': (site: Site) => site.hv1.see(seen(2, 9)),
   })) {
-    it(`a VM starts only by force, with another address, if the address in its static DHCP entry is ${state}`, async (t) => {
+    it(`if the address in a VM's static DHCP entry is ${state}, the VM starts only by force, and gets a different address`, async (t) => {
       const site = await start(t);
       await prepare(site);
       await site.hv1.report(pinning([2, 1]));

@@ -17,7 +17,7 @@ describe('the sightings of agents', () => {
     assert.equal(app.observed.version, version);
   });
 
-  it("a host that sees a foreign MAC at a VM's IP causes a conflict, with events for its beginning and its end", async (t) => {
+  it("a sighting of the wrong MAC at a VM's IP emits a drift_found event, and drift_resolved follows when the device is gone", async (t) => {
     const { app, hv1, drift } = await startObservedSite(t);
     const announced = async () => {
       for (let round = 0; round < 2; round++) await app.announcer.run(() => true);
@@ -32,7 +32,7 @@ describe('the sightings of agents', () => {
     assert.deepEqual(await announced(), ['drift_resolved']);
   });
 
-  it('MACs that hosts see raise no false alarm for a migration, a floating or just released address, a second NIC, or a gateway', async (t) => {
+  it("sightings of a migrating VM, a VM's second NIC, a gateway, or a floating or just released address are not reported as drift", async (t) => {
     const { admin, hv1, hv2, allocate, drift } = await startObservedSite(t);
     const nics = [nicOf(1), nicOf(2)];
     await hv1.declare(1, { nics });
@@ -113,7 +113,7 @@ describe('the sightings of agents', () => {
     assert.equal(app.observed.unexpected.size, 4);
   });
 
-  it('at most 256 sightings of unexpected IPs are stored for one MAC, and removing the built-in provider for agents deletes them', async (t) => {
+  it('at most 256 sightings are stored for a MAC that is seen at IPs that are not allocated to it', async (t) => {
     const { app, admin, hv1 } = await startObservedSite(t);
     await admin.networks.add({ name: 'six', cidr: 'fd00::/64', unique_mac: true });
     await hv1.report({ bindings: [{ networks: ['six'] }] });
