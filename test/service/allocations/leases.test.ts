@@ -29,7 +29,7 @@ async function startLeased(cidr?: string, options = {}) {
 }
 
 describe('a lease', () => {
-  it('a lease becomes invisible exactly at its expiry, whether or not its release is recorded', async () => {
+  it('a lease disappears from lookups and lists exactly when it expires, even before its release is stored', async () => {
     const { get, list, pass, store, commit, allocations, listing, network } = await startLeased();
     const [allocation] = [...network.allocations()];
     const id = allocationIdOf('10.0.0.2', allocation?.allocated_at ?? 0);
@@ -80,7 +80,7 @@ describe('a lease', () => {
     assert.equal(ipOf(await durable(late)), '10.0.0.2');
   });
 
-  it('an expired lease is not revived: its owner gets a new lease', async () => {
+  it('a VM that requests an address after its lease has expired gets a new lease, not an extension of the expired one', async () => {
     const { ask, pass, durable } = await startLeased();
     pass(MINUTE);
     const again = await durable(ask('a', { ttl: 60 }));
@@ -117,7 +117,7 @@ describe('a lease', () => {
     }
   });
 
-  it('a lease lasts while it is renewed, also while a renewal is in flight', async () => {
+  it('the periodic cleanup does not release a lease that reaches its expiry while its renewal is being stored', async () => {
     const { ask, sweep, pass, commit, store, visible } = await startLeased();
     pass(MINUTE - 1);
     const renewed = ask('a', { ttl: 60 });
@@ -164,7 +164,7 @@ describe('a lease that expires while the disk is full', () => {
     return { ...service, full };
   }
 
-  it('on a full disk, an expired lease does not keep other owners from their existing allocations', async () => {
+  it("a VM's repeated request returns its existing address, even while a full disk prevents the release of another VM's expired lease", async () => {
     const { ask, full, list, get } = await startFull();
     const again = await full(ask('b'));
     assert.equal(again.created, false);

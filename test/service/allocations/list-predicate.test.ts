@@ -113,11 +113,11 @@ describe('a filtered list of allocations', () => {
     text: [{ description: 'The Needle' }, { text: 'needle' }],
     tag: [{ tags: ['gold'] }, { tag: 'gold' }],
     label: [{ meta: { labels: { team: 'web' } } }, { label: 'team=web' }],
-    lease: [{ expires_at: NOW + 1000 }, { expiresWithin: 60 }],
+    'lease expiry': [{ expires_at: NOW + 1000 }, { expiresWithin: 60 }],
     'missing VM': [{ missing_since: NOW }, { isMissing: true }],
   };
   for (const [name, [rare, filter]] of Object.entries(RARE)) {
-    it(`listing allocations by a rare ${name} reads only the matching allocation, not the thousands of others`, async (t) => {
+    it(`listing allocations with a ${name} filter reads only the one matching allocation out of thousands`, async (t) => {
       const { add, list } = await startSite(3000, { expires_at: NOW + 3_600_000 });
       add(5001, rare);
       const read = t.mock.method(AllocationRecords.prototype, 'read');
@@ -126,7 +126,7 @@ describe('a filtered list of allocations', () => {
     });
   }
 
-  it('a filtered allocation list skips storage blocks without a match, but finds a match that is added during the read', async (t) => {
+  it('filtering allocations by tag avoids reading most non-matching records, yet finds a match that is added during the scan', async (t) => {
     const { add, release, network } = await startSite(3000);
     add(3001, { description: 'long enough for a block with larger slots', tags: ['gold'] });
     release(2000); // the next allocation of this size gets its slot
@@ -140,13 +140,13 @@ describe('a filtered list of allocations', () => {
     assert.deepEqual(found, ['vm-3001', 'v']);
   });
 
-  it('allocations that a list filter skips count toward the work limit after which the listing yields to other requests', async () => {
+  it('a filtered scan of allocations counts non-matching records as work when it decides whether to pause for other requests', async () => {
     const { network } = await startSite(4000);
     const work = workOf(network, { tag: 'gold' });
     assert.ok(work >= 500 && work < 550, `${work} glances`);
   });
 
-  it('scanning the gaps between scattered addresses counts toward the work limit after which a listing yields to other requests', async () => {
+  it('a scan of a sparsely used /8 counts empty address ranges as work when it decides whether to pause for other requests', async () => {
     const { pool } = await createTestApp({ cidr: '10.0.0.0/8' });
     for (let n = 0; n < 100; n++)
       pool.apply({ type: 'ip_allocated', ...ELSEWHERE, ip: `10.${n}.0.5`, vm_id: `vm-${n}` });
@@ -154,7 +154,7 @@ describe('a filtered list of allocations', () => {
     assert.ok(work >= 100 * 32, `${work} glances`);
   });
 
-  it('building the text search index counts toward the work limit after which a search yields to other requests', async () => {
+  it('a text search counts building its index as work when it decides whether to pause for other requests', async () => {
     const { network } = await startSite(5);
     const [first, second] = [workOf(network, { text: 'none' }), workOf(network, { text: 'none' })];
     assert.ok(first > second + 1000, `${first} glances, and then ${second}`);

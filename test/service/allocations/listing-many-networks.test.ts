@@ -43,7 +43,7 @@ describe('a list of allocations among enough networks for the index of VMs', () 
     'by MAC': { mac: MAC },
     'without a filter': {},
   })) {
-    it(`listing allocations across many networks keeps the address order, and obeys the page cursor and the caller's permissions ${name}`, async () => {
+    it(`listing the allocations of many networks ${name} returns them in address order, from any page cursor`, async () => {
       assert.deepEqual(await listed(filter), IN_ORDER);
       for (const [index, after] of ['10.1.0.1', '10.1.0.2', '10.2.0.255', 'fd00::2', 'blue/10.0.0.2'].entries())
         assert.deepEqual(await listed({ ...filter, after }), IN_ORDER.slice(index), after);

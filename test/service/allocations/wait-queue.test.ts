@@ -30,7 +30,7 @@ async function start() {
 }
 
 describe('waiting.allocate', () => {
-  it('when the queue of requests waiting for a free address is full, a new client displaces a request of a client that has many', async () => {
+  it("when the queue for free addresses is full, a new client's request evicts a request of a client with many queued requests", async () => {
     const { request, begun, end } = await start();
     const refused: string[] = [];
     const come = (actor: string) => request(actor, full).catch(() => refused.push(actor));
