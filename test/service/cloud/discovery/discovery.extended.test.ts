@@ -13,7 +13,7 @@ async function start() {
   return { ...lab, push, pushTags };
 }
 
-it('an incomplete discovery report removes only the neighbor-table entries that have not been seen for 30 days', async () => {
+it('when discovery results are marked incomplete, ippool forgets only the ARP table entries that have not been seen for 30 days', async () => {
   const { push, pass, ids } = await start();
   const sample = (...found: readonly (readonly [id: string, source: string])[]) => {
     const resources = found.map(([id, source]) => ({ kind: 'address', id, ip: '10.0.0.1', source }));
@@ -28,7 +28,7 @@ it('an incomplete discovery report removes only the neighbor-table entries that 
   assert.equal(ids(), 'here leased');
 });
 
-it('serves other requests while it sorts a long list of discovered resources', async () => {
+it('the server handles other requests while it sorts a long list of discovered cloud resources', async () => {
   const { push, discovery } = await start();
   const ids = Array.from({ length: 5000 }, (_, at) => `vm-${(at * 7919) % 5000}`);
   await push([{ kind: 'vm', complete: true, resources: ids.map((id) => ({ kind: 'vm', id })) }]);
@@ -86,7 +86,7 @@ describe('a hostile push', () => {
     assert.ok(!typesSince(commits).includes('resources_observed'));
   });
 
-  it('pushed discovery results are rejected once a provider would have more than 5,000 separate resource lists', async () => {
+  it('the server rejects uploaded discovery results that would give a provider more than 5,000 combinations of region and resource type', async () => {
     const { push, observed } = await start();
     const emptyIn = (batch: number) =>
       Array.from({ length: 1000 }, (_, at) => ({

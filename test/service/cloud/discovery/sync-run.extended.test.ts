@@ -52,13 +52,13 @@ describe('a sync', () => {
     intercept: ({ after }) => (after && count-- > 0 ? 'transient' : undefined),
   });
   const harmless: Record<string, Faults> = {
-    throttled: { throttleEvery: 4 },
-    'disconnected until the retries for one page run out': cutOff(4),
-    'given pages of uneven size': { hasRaggedPages: true },
-    'refused for clock skew': { skewMs: 3_600_000 },
+    'the cloud throttles its calls': { throttleEvery: 4 },
+    'the connection fails until the retries for one page of results run out': cutOff(4),
+    'the cloud returns pages of uneven size': { hasRaggedPages: true },
+    'the cloud refuses a call because of clock skew': { skewMs: 3_600_000 },
   };
   for (const [name, faults] of Object.entries(harmless)) {
-    it(`a cloud sync gives the same result when it is ${name}`, async () => {
+    it(`a cloud sync finds all resources even if ${name}`, async () => {
       const { sync, ids, fake } = await startLab();
       fake.faults = faults;
       assert.deepEqual([(await sync()).status, ids()], ['succeeded', ALL]);
@@ -66,7 +66,7 @@ describe('a sync', () => {
   }
 
   const harmful: readonly (readonly [string, Faults, status: string, failure: string])[] = [
-    ['a page fails', cutOff(Infinity), 'partial', 'transient'],
+    ['one page of results cannot be read', cutOff(Infinity), 'partial', 'transient'],
     ['a host is down', { unreadable: ['s3'] }, 'partial', 'partial'],
     [
       'a region is gone',
@@ -74,8 +74,13 @@ describe('a sync', () => {
       'partial',
       'gone',
     ],
-    ['every listing is denied', { intercept: ({ account }) => (account ? 'denied' : undefined) }, 'failed', 'denied'],
-    ['the accounts are denied', { intercept: () => 'denied' }, 'failed', 'denied'],
+    [
+      'every call to list resources is denied',
+      { intercept: ({ account }) => (account ? 'denied' : undefined) },
+      'failed',
+      'denied',
+    ],
+    ['the call to list accounts is denied', { intercept: () => 'denied' }, 'failed', 'denied'],
   ];
   for (const [name, faults, status, failure] of harmful) {
     it(`a sync with a cloud provider forgets no known resource if ${name}`, async () => {
@@ -205,7 +210,7 @@ describe('a sync whose process is killed', () => {
     assert.deepEqual([(await next.settled()).status, next.ids()], ['succeeded', ids()]);
   });
 
-  it('a cloud sync that is shut down between two pages saves its progress', async () => {
+  it("a cloud sync saves its progress if the server shuts down between two pages of the cloud's results", async () => {
     const fake = fakeSite();
     const { sync, syncs, observed } = await startLab({ fake });
     fake.faults.intercept = ({ after }) => void (after && syncs.close());

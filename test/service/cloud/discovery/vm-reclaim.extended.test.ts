@@ -43,7 +43,7 @@ describe('reclaim by the VMs of a provider', () => {
     assert.deepEqual([(await sync()).counts.reclaimed, owners()], [1, 'a b c other unknown']);
   });
 
-  it('reclaiming the addresses of VMs that a provider no longer lists spares the addresses that vm-run.sh has allocated', async () => {
+  it("an address that a VM launch script has allocated is not reclaimed when the provider's VM list lacks that VM", async () => {
     const { post, twice } = await start();
     for (const lifetime of ['run', 'kept']) await post('/ip/allocate', { vm_id: lifetime, host: 'hv-1', lifetime });
     assert.equal(await twice(), 'a b c other unknown run kept');
@@ -73,7 +73,7 @@ describe('reclaim by the VMs of a provider', () => {
     assert.equal(owners(), 'a b c other unknown');
   });
 
-  it('a cloud sync that resumes after a storage failure counts only once toward the two syncs needed to reclaim a missing VM', async () => {
+  it('a cloud sync that resumes after a storage failure does not count as a second sync confirming that a VM is gone', async () => {
     const store = new RecordingStore();
     const { sync, pass, owners, settled, last } = await start(undefined, store);
     pass(GRACE_MS);
@@ -125,7 +125,7 @@ describe('reclaim by the VMs of a provider', () => {
     assert.deepEqual([await twice(), last().status, last().problems?.[0]?.failure], [ALL, 'partial', 'reclaim']);
   });
 
-  it('VM lists that a hypervisor pushes are used to reclaim addresses only if the lists of all locations are complete', async () => {
+  it('the addresses of vanished VMs are not reclaimed while any of the VM lists that a hypervisor has uploaded is marked incomplete', async () => {
     const { twice, push, post } = await start({});
     await post('/providers', { name: 'hv-1', type: 'push', reclaim: { hosts: ['hv-1'] } });
     assert.equal(await twice(() => push('hv-1', false, ['a', 'b', 'c'])), ALL);

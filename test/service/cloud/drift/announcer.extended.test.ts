@@ -38,7 +38,7 @@ describe('the announcement of drift', () => {
     );
   });
 
-  it('drift that a user has ignored causes no event, and a node that is not the leader counts drift without emitting events', async () => {
+  it('drift is counted on a cluster node that is not the leader, and causes no event once a user has ignored it', async () => {
     const site = await start();
     await site.see([subnet('a', '10.0.1.0/24')]);
     assert.equal(await site.drifts.countLast(), undefined);

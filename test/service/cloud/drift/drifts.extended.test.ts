@@ -117,7 +117,7 @@ describe('mappings and rules', () => {
     assertError(await map('blue'), 400, 'invalid_request', 'vrf');
   });
 
-  it('refuses a drift rule that could have no effect', async () => {
+  it('the API refuses a rule for handling drift if the rule sets nothing, or sets an option that does not apply to its kind of drift', async () => {
     const site = await startDriftSite();
     const rules = [
       ['severity', { provider: NORTH.provider }],

@@ -70,7 +70,7 @@ describe('the remedy import', () => {
     assert.equal(site.networkAt('172.31.0.9', 'aws-1-south-vpc').count, 1);
   });
 
-  it('importing discovered resources adds nothing of a default VPC whose CIDRs overlap each other', async () => {
+  it('importing a discovered default VPC fails and leaves no new VRF behind if the CIDRs of its subnet overlap each other', async () => {
     const site = await startDriftSite();
     for (const cidrs of [
       ['172.31.0.0/20', '172.31.0.0/21'],

@@ -53,7 +53,7 @@ describe('a block that a provider reports in use', () => {
     assert.match(body.error, /that a provider reports in use/);
   });
 
-  it('a discovered VPC or address keeps new networks from overlapping it only within the same VRF', async () => {
+  it("carving a network avoids the VPCs and addresses discovered in the container's VRF, and ignores those in other VRFs", async () => {
     const site = await startDriftSite();
     await site.see([vpc('10.0.0.0/16'), address('10.1.0.9', { network: 'bridge' })]);
     for (const vrf of ['default', 'red']) await site.add('10.0.0.0/8', { kind: 'container', name: `in-${vrf}`, vrf });
@@ -71,7 +71,7 @@ describe('a block that a provider reports in use', () => {
     assert.deepEqual(await plan(site, 'main', { name: 'same', cidr: '10.0.0.0/24' }), ['10.0.0.0/24']);
   });
 
-  it('a saved network plan becomes outdated when a cloud starts to use a CIDR that the planner chose, but not one that the user named', async () => {
+  it('a saved network plan becomes outdated when a cloud starts to use one of its CIDRs, unless the user chose that CIDR explicitly', async () => {
     const site = await startImported();
     const save = async (requirement: object) =>
       (await site.post<SavedPlan>('/plans?save=true', { container: 'main', requirements: [requirement] })).body.id;

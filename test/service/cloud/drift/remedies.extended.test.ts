@@ -75,7 +75,7 @@ describe('the remedies of networks', () => {
     }
   });
 
-  it('when correcting drift enlarges a network that an agent serves, the added range is reserved at first', async () => {
+  it('when a drift fix enlarges a network that an agent serves by DHCP, ippool creates reservations for the added addresses', async () => {
     const site = await imported();
     await site.patch('/networks/web', { unique_mac: true });
     await site.api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: ['10.0.1.0/24'] }] });
@@ -100,7 +100,7 @@ describe('the remedies of networks', () => {
     );
   });
 
-  it('correcting drift neither shrinks nor deletes a network if an allocation would be left outside it', async () => {
+  it('a drift fix does not delete a network that has allocations, or shrink a network so that an allocation falls outside it', async () => {
     const site = await imported(address('10.0.1.200'));
     await site.see([{ ...WEB, cidrs: ['10.0.1.0/25'] }]);
     assert.equal((await site.apply('correct')).results[0]?.code, 'network_in_use');
@@ -129,7 +129,7 @@ describe('the remedies of networks', () => {
     assert.deepEqual([applied, unchanged], [0, 1]);
   });
 
-  it('unlinking a network from a cloud subnet with a different CIDR keeps the network, which can be linked again', async () => {
+  it('a network that is unlinked from its resized cloud subnet keeps existing, and can be linked to the subnet again', async () => {
     const site = await imported();
     await site.see([{ ...WEB, cidrs: ['10.0.0.0/23'] }]);
     await site.apply('unlink');
@@ -164,7 +164,7 @@ describe('the remedies of addresses', () => {
     assert.equal(site.networkAt('10.0.1.9').byOffset(9n)?.vm_id, 'i-2');
   });
 
-  it('the "adopt" fix for drift records the discovered MAC of an address, and keeps the VM ID that the hooks use', async () => {
+  it('the "adopt" fix for drift updates an address\'s MAC to the one that the provider reports, and keeps the allocation\'s VM ID', async () => {
     const site = await imported();
     await site.give({ network: 'web', vm_id: 'web-1', ip: '10.0.1.9', mac: MAC });
     site.pass(1000);
@@ -205,7 +205,7 @@ describe('the remedies of addresses', () => {
     assert.equal((await site.apply('release')).applied, 2);
   });
 
-  it('releasing addresses that discovery no longer sees spares an ownerless address that a VM has just taken over', async () => {
+  it('releasing addresses that discovery no longer sees skips an ownerless address that is assigned to a VM during the request', async () => {
     const site = await imported();
     const { id } = await site.give({ network: 'web', ip: '10.0.1.9' });
     site.pass(8 * DAY);

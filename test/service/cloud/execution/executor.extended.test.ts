@@ -55,7 +55,7 @@ describe('the executor', () => {
     assert.deepEqual([status, reason, log()], ['withdrawn', 'The network net-gone is deleted', '']);
   });
 
-  it('an approved cloud change can still expire if the cloud has throttled all of its API calls', async () => {
+  it('an approved cloud change whose only API call was throttled expires at its deadline instead of being retried', async () => {
     const { doom, world, creation, propose, work, status, log } = await startLab();
     doom({ CreateSubnet: ['throttled', undefined] });
     const id = await propose(creation());
@@ -101,7 +101,7 @@ describe('the executor', () => {
     assert.equal((await finish(id))?.status, 'done');
   });
 
-  it('a cloud change is marked failed if reads are denied before its first write, and half done if they are denied after it', async () => {
+  it('if a cloud denies ippool\'s reads, a subnet creation ends as "failed" before the first write call, and as "half_done" after it', async () => {
     const { fake, creation, execute } = await startLab();
     fake.faults.intercept = () => (fake.control.calls.length > 0 ? 'denied' : undefined);
     assert.deepEqual(

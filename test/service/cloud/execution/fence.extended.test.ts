@@ -30,7 +30,7 @@ describe('a node that comes late', () => {
     'after call_ended',
     'before proposal_ended',
   ]) {
-    it(`a former leader that was paused ${point} neither repeats nor alters a cloud change that the new leader has finished`, async () => {
+    it(`a former leader that was paused at the step "${point}" does not repeat or alter a cloud change that the new leader has finished`, async () => {
       const { id, start, resume, workFor, get, log, world } = await pausedAt(point);
       const end = await (await start()).finish(id);
       await resume();
@@ -50,7 +50,7 @@ describe('a node that comes late', () => {
     assert.deepEqual([status(id), log()], ['running', 'CreateSubnet']);
   });
 
-  it('a cloud change is not sent on the basis of a read that took too long, but only after a fresh read', async () => {
+  it("if checking a cloud's current state takes too long, ippool checks again before it sends an approved change", async () => {
     const { fake, world, propose, creation, work, finish, log } = await startLab();
     const id = await propose(creation());
     fake.control.faults.staleMs = () => ((world.now += LAG_MS), 0);
@@ -77,12 +77,12 @@ describe('a node that comes late', () => {
   });
 
   const fences: Readonly<Record<string, (lab: Awaited<ReturnType<typeof pausedAt>>) => unknown>> = {
-    'its intent is old': ({ world }) => (world.now += INTENT_MS),
-    'its machine was suspended, which the monotonic clock does not count': ({ life }) => (life.aheadMs = INTENT_MS),
-    'it has lost the leadership': ({ life }) => (life.isLeader = false),
+    'the call was prepared too long ago': ({ world }) => (world.now += INTENT_MS),
+    'its machine was suspended for too long': ({ life }) => (life.aheadMs = INTENT_MS),
+    'the node is no longer the leader': ({ life }) => (life.isLeader = false),
   };
   for (const [reason, fence] of Object.entries(fences)) {
-    it(`a cloud API call is recorded as never sent if ${reason}, so that another node can send it at once`, async () => {
+    it(`a node records a prepared cloud API call as unsent if ${reason}, so that another node can send the call at once`, async () => {
       const lab = await pausedAt('after call_begun');
       fence(lab);
       await lab.resume();

@@ -41,7 +41,7 @@ describe('a freeze', () => {
     ['after CreateSubnet', 'CreateSubnet'],
     ['after call_ended', 'CreateSubnet'],
   ]) {
-    it(`freezing cloud changes on another node ${point} stops all further API calls until the freeze is lifted`, async () => {
+    it(`a node sends no more cloud API calls while cloud changes are frozen, if another node freezes them at the step "${point}"`, async () => {
       const { life, creation, propose, start, work, workFor, finish, log, outcomes } = await startLab();
       const pause = gate();
       life.at = (reached) => reached === point && pause.pass();
@@ -60,7 +60,7 @@ describe('a freeze', () => {
     });
   }
 
-  it('freezing cloud changes stops an API call that is already recorded but not yet sent', async () => {
+  it('freezing cloud changes stops a cloud API call that ippool has already stored as begun but has not yet sent', async () => {
     const { life, creation, propose, start, work, catchUp, outcomes, log } = await startLab();
     life.at = async (point) => {
       if (point !== 'after call_begun') return;
@@ -74,7 +74,7 @@ describe('a freeze', () => {
 });
 
 describe('the limits of a provider', () => {
-  it("a provider's hourly limit caps how many cloud changes begin, counting those of other nodes", async () => {
+  it('the limit on cloud changes per hour for a provider applies to all cluster nodes together', async () => {
     const { interventions, creation, propose, start, workFor, subnets, waiting } = await startLab();
     await interventions.setLimits(SCOPE, 'test', { changes_per_hour: 2 });
     const ids = [];
@@ -142,7 +142,7 @@ describe('a retry', () => {
     return { ...lab, id: (await lab.execute(lab.creation(1, TAGGED))).proposal };
   }
 
-  it('retrying a half-done subnet creation reuses the subnet that the first attempt left, and clears the alert', async () => {
+  it('retrying a cloud subnet creation that failed halfway reuses the subnet that the first attempt left behind', async () => {
     const { interventions, proposalTable, fake, id, finish, log } = await halfDone();
     await interventions.retry(SCOPE, id, true);
     assert.deepEqual([proposalTable.all.size, countUnattended(proposalTable)], [1, 1]);
@@ -153,7 +153,7 @@ describe('a retry', () => {
     await assert.rejects(interventions.retry(SCOPE, made.proposal, false), { code: 'proposal_conflict' });
   });
 
-  it('retrying a half-done cloud change needs the approvals that the current policies require', async () => {
+  it('retrying a cloud change that failed halfway needs the approvals that the current policies require', async () => {
     const { interventions, policies, id, workFor, status } = await halfDone();
     await policies.remove(SCOPE, 'all');
     const { made } = (await interventions.retry(SCOPE, id, false)).proposal;
@@ -161,7 +161,7 @@ describe('a retry', () => {
     assert.equal(status(made.proposal), 'pending');
   });
 
-  it('commenting on a half-done cloud change clears its alert without a retry', async () => {
+  it('a cloud change that failed halfway no longer counts as needing attention once a user comments on its proposal', async () => {
     const { reviews, proposalTable, id } = await halfDone();
     await reviews.comment(SCOPE, id, 'deleted by hand');
     assert.equal(countUnattended(proposalTable), 0);

@@ -88,7 +88,7 @@ describe('a call of the executor', () => {
     assert.equal(log(), 'CreateSubnet (AddTags)');
   });
 
-  it('a cloud change is marked half done after three API calls with an unknown outcome', async () => {
+  it('ippool gives up creating a cloud subnet after three unanswered API calls, and sets the proposal\'s status to "half_done"', async () => {
     const { doom, creation, execute, log } = await startLab();
     doom({ CreateSubnet: ['lost_request'] });
     assert.equal((await execute(creation())).status, 'half_done');

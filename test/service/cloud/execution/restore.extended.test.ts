@@ -15,7 +15,7 @@ describe('the state of a backup', () => {
     assert.deepEqual([await loaded.freezes(SCOPE), await loaded.limits(SCOPE, 'other')], [freezes, limits]);
   });
 
-  it('after a backup is restored, cloud changes are frozen, and those that were approved in the backup do not run', async () => {
+  it("restoring a backup suspends ippool's changes to clouds, and the approved proposals in the backup are never carried out", async () => {
     const { policies, reducers, world, creation, propose, interventions, workFor, status, log } = await startLab();
     const approved = await propose(creation(1));
     await policies.set(SCOPE, { name: 'careful', provider: 'other', approvals: 'one' });

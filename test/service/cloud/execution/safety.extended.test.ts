@@ -34,24 +34,29 @@ async function attempt(action: ProviderAction, subnet: ObservedSubnet, ip?: stri
 
 describe('the safety of the executor', () => {
   const refused: Readonly<Record<string, Parameters<typeof attempt>>> = {
-    'deleting a subnet without an ownership tag': [DELETE, PLAIN],
-    'deleting an untagged subnet when no tag is expected': [{ kind: 'delete_subnet', ...UNMARKED }, PLAIN],
-    'a deletion of the subnet of another installation': [DELETE, THEIRS],
-    'a deletion of a subnet with another CIDR': [DELETE, { ...OURS, cidrs: [RANGE] }],
-    'deleting a policy-named subnet with another CIDR': [DELETE, { ...OURS, cidrs: [RANGE] }, undefined, ['s']],
-    'a deletion of a subnet that is in use': [DELETE, OURS, '10.0.1.9'],
-    'a deletion of a subnet other than the one that a policy names': [DELETE, PLAIN, undefined, ['t']],
-    'removing a range of a subnet without an ownership tag': [REMOVE, PLAIN],
-    'a removal of a range that is in use': [REMOVE, OURS, '10.0.2.9'],
-    'a creation whose CIDR somebody else has': [{ ...CREATE, tags: { a: 'b' } }, PLAIN],
-    'a creation whose CIDR another installation has': [CREATE, THEIRS],
-    'a creation whose ownership tag was copied to another subnet': [CREATE, { ...OURS, cidrs: [RANGE] }],
-    'a creation whose tag and CIDR were copied to another VPC': [CREATE, { ...OURS, network: 'other' }],
-    'tagging a subnet that has lost its ownership tag': [{ kind: 'tag_subnet', ...ON, tags: { a: 'b' } }, THEIRS],
-    'a tag for a subnet that is gone': [{ kind: 'tag_subnet', ...ON, subnet: 't', tags: { a: 'b' } }, OURS],
+    'delete a subnet that has lost its ownership tag': [DELETE, PLAIN],
+    'delete a subnet that ippool never tagged as its own': [{ kind: 'delete_subnet', ...UNMARKED }, PLAIN],
+    'delete a subnet of another ippool installation': [DELETE, THEIRS],
+    'delete a subnet whose CIDR differs from the approved CIDR': [DELETE, { ...OURS, cidrs: [RANGE] }],
+    'delete a subnet with an unexpected CIDR, even if a policy allows the deletion': [
+      DELETE,
+      { ...OURS, cidrs: [RANGE] },
+      undefined,
+      ['s'],
+    ],
+    'delete a subnet that is in use': [DELETE, OURS, '10.0.1.9'],
+    'delete an untagged subnet that the deletion policy does not list': [DELETE, PLAIN, undefined, ['t']],
+    'remove a secondary range from a subnet without an ownership tag': [REMOVE, PLAIN],
+    'remove a secondary range that is in use': [REMOVE, OURS, '10.0.2.9'],
+    'create a subnet whose CIDR somebody else already uses': [{ ...CREATE, tags: { a: 'b' } }, PLAIN],
+    'create a subnet whose CIDR another ippool installation uses': [CREATE, THEIRS],
+    'create a subnet whose ownership tag was copied to another subnet': [CREATE, { ...OURS, cidrs: [RANGE] }],
+    'create a subnet whose ownership tag and CIDR were copied to another VPC': [CREATE, { ...OURS, network: 'other' }],
+    'tag a subnet that has lost its ownership tag': [{ kind: 'tag_subnet', ...ON, tags: { a: 'b' } }, THEIRS],
+    'tag a subnet that no longer exists': [{ kind: 'tag_subnet', ...ON, subnet: 't', tags: { a: 'b' } }, OURS],
   };
   for (const [name, row] of Object.entries(refused)) {
-    it(`an approved cloud change fails without a write call for ${name}`, async () =>
+    it(`an approved cloud change fails without writing to the cloud if it would ${name}`, async () =>
       assert.deepEqual(await attempt(...row), ['failed', '']));
   }
 
@@ -72,7 +77,7 @@ describe('the safety of the executor', () => {
     assert.deepEqual([end?.status, end?.subnet], ['half_done', undefined]);
   });
 
-  it('a proposed cloud change can be withdrawn only while none of its API calls can have had an effect', async () => {
+  it('a proposed cloud change can be withdrawn after a throttled API call, but not after a call whose outcome is unknown', async () => {
     const { doom, propose, work, reviews, status, log } = await startLab();
     doom({ CreateSubnet: ['throttled', 'lost_request'] });
     const throttled = await propose(CREATE);
@@ -116,7 +121,7 @@ describe('the safety of the executor', () => {
 describe('an action that fails half way', () => {
   const tagged = { ...CREATE, tags: { a: 'b' } };
 
-  it('a cloud subnet is deleted again if its tagging is denied during creation, at whatever point the node is killed', async () => {
+  it('ippool rolls back a subnet creation if the cloud denies tagging the subnet, even if the server is killed at any step', async () => {
     for (let killAt = 0, isKilled = true; isKilled; killAt++) {
       const { doom, life, propose, finish, start, fake, subnets } = await startLab();
       doom({ AddTags: ['denied'] });

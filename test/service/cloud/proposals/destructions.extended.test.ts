@@ -45,7 +45,7 @@ function proposalOf(response: Pick<Response, 'status' | 'text'>): string {
 const FORCE = '/networks/lab?force=true';
 
 describe('deleting a network with its allocations', () => {
-  it('deleting a network needs no approval if the approval policies cover only other actions or larger networks', async () => {
+  it('deleting a network needs no approval if no approval policy covers the deletion of a network of that size', async () => {
     const { remove } = await start(
       { approvals: 'two' },
       { kind: 'delete_network', min_size: 4 },
@@ -102,7 +102,7 @@ describe('deleting a network with its allocations', () => {
     proposalOf(await remove(FORCE));
   });
 
-  it('a network deletion loses its approval when a backup is restored', async () => {
+  it('restoring a backup withdraws an approved proposal to delete a network', async () => {
     const { remove, approve, reducers, proposalTable } = await start({ kind: 'delete_network' });
     const { made } = await approve(proposalOf(await remove(FORCE)));
     for (const event of decideAfterRestore(proposalTable, made.at)) reducers.apply(event);
@@ -117,7 +117,7 @@ describe('deleting a network with its allocations', () => {
     assert.equal((await show(proposalOf(await remove(FORCE)))).required, 2);
   });
 
-  it('an approval to delete a network permits neither a permanent purge nor a deletion by a caller limited to that network', async () => {
+  it('an approval to delete a network cannot be used to purge the network permanently, and cannot be used by a limited token', async () => {
     const { remove, approve, caller, lab, count } = await start({ kind: 'delete_network' });
     await approve(proposalOf(await remove(FORCE)));
     proposalOf(await remove(`${FORCE}&purge=true`));
@@ -128,7 +128,7 @@ describe('deleting a network with its allocations', () => {
 });
 
 describe('a purge', () => {
-  it("purging a deleted network needs approval, even if the network is below the approval policy's minimum size", async () => {
+  it("a policy that requires approval to permanently purge networks applies to a deleted network regardless of the policy's min_size", async () => {
     const { remove, approve, post } = await start({ kind: 'purge_network', min_size: 100 });
     await remove(FORCE).expect(204);
     await approve(proposalOf(await remove('/networks/lab?purge=true')));
@@ -154,7 +154,7 @@ describe('a purge', () => {
     assert.equal((await show(proposalOf(await remove(`${FORCE}&purge=true`)))).required, 2);
   });
 
-  it("importing another network under a deleted network's ID cannot bypass the approval needed to purge the deleted network", async () => {
+  it('an import cannot reuse the ID of a deleted but restorable network if erasing that network requires approval', async () => {
     const { remove, get, post, lab, count } = await start({ kind: 'purge_network' });
     const exported = (await get<{ networks: { id: string }[] }>('/export')).body;
     const row = exported.networks.find(({ id }) => id === lab.id);
@@ -224,7 +224,7 @@ describe('a mass release', () => {
     assert.match(description, /: 10.9.0.2$/);
   });
 
-  it("a release of vanished VMs' addresses needs no approval once it is smaller than the policy's threshold", async () => {
+  it("the addresses of vanished VMs are released without approval once their number falls below the approval policy's threshold", async () => {
     const { reconcile, show, count } = await reconciling({ kind: 'release_addresses', min_size: 2 });
     await reconcile('cde');
     const id = proposalOf(await reconcile('cde'));

@@ -5,7 +5,7 @@ import { assertError } from '../../../support/error-response.ts';
 import { startReviewSite } from './site.ts';
 
 describe('the approval of a proposal', () => {
-  it('a proposal needs one approver unless a policy says otherwise, and does nothing until then', async () => {
+  it('by default, a proposed cloud change is carried out only after one person has approved it', async () => {
     const { propose, approve, person, work } = await startReviewSite();
     const id = await propose();
     assert.deepEqual(await work(), []);
@@ -47,7 +47,7 @@ describe('the approval of a proposal', () => {
     assert.deepEqual([status, ...approvals.map(({ by }) => by)], ['approved', 'oidc:kim', 'oidc:kim']);
   });
 
-  it('approving a proposal is refused to the user who made it, under any name and in any session', async () => {
+  it('the server refuses to let users approve their own proposals, even under another user name or in another session', async () => {
     const { propose, approve, person, session, show } = await startReviewSite();
     const id = await propose('s1', await person('bea', 'operator approver'));
     for (const caller of [

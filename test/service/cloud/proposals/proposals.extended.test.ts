@@ -63,7 +63,7 @@ describe('proposing', () => {
     assert.equal(proposalTable.all.size, 0);
   });
 
-  it('deleting a cloud subnet can be proposed only if no network uses the subnet, and ippool created it or a policy names it', async () => {
+  it('a proposal to delete a cloud subnet is refused if a network uses the subnet, or if ippool did not create it and no policy allows the deletion', async () => {
     const { operator, send, ok, setPolicy, proposalTable } = await startReviewSite();
     const remove = (id: string) => send<Proposed>(operator, 'post /proposals', { ...deletion, observation: keyOf(id) });
     assertError(await remove('s1'), 409, 'proposal_conflict');
@@ -79,7 +79,7 @@ describe('proposing', () => {
     assert.match((await remove('s2')).text, /proposal_conflict/);
   });
 
-  it("an approval policy's size limit is compared with the largest IPv4 prefix of a cloud subnet", async () => {
+  it('if a cloud subnet has several CIDRs, its largest IPv4 CIDR decides whether an approval policy with a size limit applies', async () => {
     const { operator, admin, ok, fake, syncs, setPolicy } = await startReviewSite();
     fake.put(AMS, subnet(1, { cidrs: ['10.0.1.0/28', '10.8.0.0/20', 'fd00::/64'] }));
     await ok(admin, 'post /providers/lab/sync');
@@ -91,7 +91,7 @@ describe('proposing', () => {
 });
 
 describe('a proposal', () => {
-  it('a stricter approval policy applies to an approved change that has not started, even after the policy is relaxed again', async () => {
+  it('an approved proposal becomes pending again when a new policy requires more approvals, and stays pending if that policy is deleted', async () => {
     const { admin, propose, approve, setPolicy, ok, show, work } = await startReviewSite();
     const id = await propose();
     await approve(admin, id);
@@ -103,7 +103,7 @@ describe('a proposal', () => {
     assert.deepEqual(await work(), []);
   });
 
-  it('a proposal is rejected only once, and still accepts comments afterwards', async () => {
+  it('a rejected proposal keeps the first reason if it is rejected again, and still accepts comments', async () => {
     const { admin, operator, propose, approve, ok, send, work } = await startReviewSite();
     const id = await propose();
     await approve(admin, id);
@@ -172,7 +172,7 @@ describe('a proposal', () => {
     assert.deepEqual(await list(next), ids.slice(2));
   });
 
-  it('a proposal is in the events and audit log with provider request IDs, and hidden from tenants', async () => {
+  it('the events and the audit log record the steps of a proposed cloud change, and hide those entries from tenants', async () => {
     const { admin, propose, approve, setPolicy, ok, token, work, show } = await startReviewSite();
     await ok(admin, 'post /tenants', { name: 'acme', vrfs: ['blue'] });
     await token(admin, { name: 'root', role: 'admin' });

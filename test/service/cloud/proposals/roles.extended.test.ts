@@ -26,7 +26,7 @@ const EXPECTED: Readonly<Record<string, readonly [roles: string, body?: object]>
 };
 
 describe('the roles, over the operations of proposals and policies', () => {
-  it('the role tests cover every operation on proposals and policies', () => {
+  it('the test table of permitted roles lists every API operation on proposals and approval policies', () => {
     assert.deepEqual(
       listEndpoints(PROPOSAL_OPERATIONS).map(({ id }) => id),
       Object.keys(EXPECTED),
@@ -34,7 +34,7 @@ describe('the roles, over the operations of proposals and policies', () => {
   });
 
   for (const [operation, [roles, body]] of Object.entries(EXPECTED)) {
-    it(`only ${roles} may call ${operation}, and no tenant or network-limited token`, async () => {
+    it(`${operation} is allowed only for the roles [${roles}], and never for a token limited to a tenant or to networks`, async () => {
       const { admin, person, token, send, ok, propose, setPolicy, proposalTable } = await startReviewSite();
       const permitted = roles.split(' ');
       const check = async (name: string, caller: Caller, isPermitted: boolean) => {
@@ -65,7 +65,7 @@ describe('the roles, over the operations of proposals and policies', () => {
     });
   }
 
-  it('the proposal routes refuse an approver that belongs to a tenant', async () => {
+  it("the server refuses to let a tenant's user approve or reject a proposal, even with the approver role", async () => {
     const { reviews, propose } = await startReviewSite();
     const [id, scope] = [await propose(), { ...SCOPE, role: 'approver', person: 'bea', tenant: 'acme' } as const];
     await assert.rejects(reviews.approve(scope, id), { code: 'forbidden' });

@@ -67,7 +67,7 @@ describe('a network that is realized', () => {
     assert.equal((await lab.give({ network_id: 'web', vm_id: 'vm' })).ip, '10.0.1.2');
   });
 
-  it('a cloud subnet that ippool is creating is not reported as drift if a sync sees it early, even in another VRF', async () => {
+  it('a cloud subnet that ippool has just created is not reported as drift if a sync finds it before its network becomes active', async () => {
     const lab = await startLab({ writer: () => ({ isParentless: true }) });
     await lab.add('10.9.0.0/24', { name: 'web', vrf: 'blue', ...REALIZE });
     await lab.execute();
@@ -86,7 +86,7 @@ describe('a network that is realized', () => {
   });
 
   for (const status of ['rejected', 'expired'] as const) {
-    it(`a network keeps its prefix if the proposal to create its cloud subnet is ${status}, and the creation can be retried`, async () => {
+    it(`a network keeps its CIDR reserved if the proposal to create its cloud subnet ends as "${status}", and the creation can be retried`, async () => {
       const lab = await startLab();
       await lab.require('one');
       const added = await lab.add(WEB.cidr, { name: 'web', ...REALIZE });
@@ -105,7 +105,7 @@ describe('a network that is realized', () => {
     });
   }
 
-  it("retrying the half-done creation of a network's cloud subnet finishes the existing subnet instead of creating another", async () => {
+  it("if a network's cloud subnet was created but could not be tagged, a retry tags that subnet instead of creating another", async () => {
     const lab = await startLab();
     lab.fake.control.faults.fate = ({ operation }) => (operation === 'CreateSubnet' ? undefined : 'denied');
     const { realization } = await lab.realized(WEB.cidr, 'web', WEB);
@@ -233,7 +233,7 @@ describe('a network that is realized', () => {
     await refused(lab.patch('/networks/default', { provider: 'lab' }), 'invalid_request', /only with "realize"/);
   });
 
-  it('a request that creates no cloud subnet ignores the provider and zone fields of a new network, with a warning', async () => {
+  it("adding a network without asking for a cloud subnet ignores the request's provider and zone fields, with a warning", async () => {
     const lab = await startLab();
     const response = await lab.post('/networks', { ...WEB, provider: 'Amazon Web Services', zone: 3, zones: ['a'] });
     assert.equal(response.status, 201, response.text);

@@ -74,7 +74,7 @@ describe('the deletion of a realized network', () => {
     assert.equal(lab.pool.network(id).count, 3);
   });
 
-  it('restoring a network cancels its decommissioning, and decommissioning is refused while the network has allocations', async () => {
+  it('restoring a network cancels the pending deletion of its cloud subnet, and a new deletion is refused once the network has allocations', async () => {
     const lab = await start();
     await lab.decommission('web');
     const { status, realization } = await lab.ok(lab.post<Network>('/networks/web/restore'));
@@ -97,7 +97,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([(await Promise.all(refusals)).length, await isGone(lab)], [2, true]);
   });
 
-  it('decommissioning a network keeps its prefix, and says why, if its cloud subnet is still in use', async () => {
+  it("if a cloud subnet cannot be deleted because it is still in use, ippool keeps the subnet's network and shows the reason", async () => {
     const lab = await start();
     lab.fake.put(LAB, { kind: 'address', id: 'a', ip: '10.0.1.9', source: 'interface', subnet: lab.subnet });
     await lab.decommission('web');
@@ -137,7 +137,7 @@ describe('the deletion of a realized network', () => {
     assert.equal(marks.size, 0);
   });
 
-  it('a network keeps its prefix until its new cloud subnet is deleted, even if a sync has failed to list that subnet', async () => {
+  it('ippool refuses to delete a network without deleting the cloud subnet created for it, even if the latest sync missed that subnet', async () => {
     const lab = await startLab();
     await lab.realized(CIDR, 'web');
     const [subnet = assert.fail()] = lab.subnets();
@@ -163,7 +163,7 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([lab.subnets().length, (await lab.show('web')).realization?.state], [1, 'deletion_failed']);
   });
 
-  it('a network cannot be decommissioned before the networks that are secondary ranges of its cloud subnet', async () => {
+  it('a network and its cloud subnet cannot be deleted while another network represents a secondary CIDR of that subnet', async () => {
     const lab = await start();
     const pods = await lab.realized('10.0.8.0/22', 'pods', {
       range_of: 'web',
@@ -188,7 +188,7 @@ describe('the deletion of a realized network', () => {
 });
 
 describe('a realized network', () => {
-  it('a network with a cloud subnet refuses changes that the subnet cannot follow, such as a split, also in a dry run', async () => {
+  it('ippool refuses to split, resize, move, or merge a network for which it has created a cloud subnet, even in a dry run', async () => {
     const lab = await start();
     await lab.add('10.0.0.0/24', { name: 'neighbor', gateway: 'first', ...LAB });
     const before = lab.store.commits.length;
@@ -226,7 +226,7 @@ describe('a realized network', () => {
     assert.deepEqual([(await lab.show('web')).cidr, await lab.lines()], ['10.0.0.0/23', []]);
   });
 
-  it('a network keeps its cloud subnet through a renumbering, and is decommissioned afterwards', async () => {
+  it('during a renumbering, the source network keeps its cloud subnet, and the target network cannot be decommissioned', async () => {
     const lab = await start();
     await lab.realized('10.0.2.0/24', 'new');
     await lab.give({ network_id: 'web', vm_id: 'vm' });
@@ -252,7 +252,7 @@ describe('a realized network', () => {
     await refused(lab.patch('/networks/web', { ...REALIZE, gateway: 'last' }), 'network_realized', /10.0.1.1/);
   });
 
-  it('a network does not take over a cloud subnet that somebody else has created', async () => {
+  it('a network imported from a cloud subnet that ippool did not create cannot be turned into a realized network', async () => {
     const lab = await startLab();
     lab.fake.put(LAB, { kind: 'subnet', id: 'theirs', name: 'web', network: 'vpc', cidrs: [CIDR] });
     await lab.sync();

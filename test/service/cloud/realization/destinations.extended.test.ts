@@ -53,7 +53,7 @@ describe('the destination of a subnet', async () => {
     'goes into the requested zone': [{ cidr: '10.1.9.0/24', zone: 'north-b' }, ['north', 'twin', 'north-b']],
   } as const;
   for (const [name, [body, expected]] of Object.entries(found)) {
-    it(`a new cloud subnet ${name}`, async () => {
+    it(`the cloud subnet for a new network ${name}`, async () => {
       const { body: network, text } = await preview(body);
       const { region, provider_network, zone } = network.realization ?? assert.fail(text);
       assert.deepEqual([region, provider_network, zone], expected);

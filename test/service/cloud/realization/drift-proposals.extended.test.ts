@@ -71,7 +71,7 @@ describe('a proposal from drift', () => {
     assert.equal(latest.mock.callCount(), 1);
   });
 
-  it('a proposal to fix drift deletes only cloud subnets that ippool created or that a policy names', async () => {
+  it('a proposal to fix drift deletes a cloud subnet only if ippool created the subnet or a policy explicitly allows its deletion', async () => {
     const lab = await startUnmanaged();
     assert.deepEqual(
       (await lab.drifts()).map(({ action }) => action),
@@ -95,7 +95,7 @@ describe('a proposal from drift', () => {
     assert.deepEqual(lab.subnets(), []);
   });
 
-  it("an open proposal to delete a cloud subnet keeps the subnet's deleted network from being restored", async () => {
+  it("ippool refuses to restore a deleted network while a proposal to delete the network's cloud subnet is open", async () => {
     const lab = await startUnmanaged();
     await lab.propose({ action: 'delete_subnet', dry_run: false });
     await refused(lab.post('/networks/web/restore'), 'network_realized', /withdraw the proposal/);
@@ -105,7 +105,7 @@ describe('a proposal from drift', () => {
     ['imported', '/drift/remedies', IMPORT],
     ['added', '/networks', { cidr: CIDR }],
   ] as const) {
-    it(`a proposal to delete an unmanaged cloud subnet is withdrawn if the subnet has been ${how} to ippool's networks meanwhile`, async () => {
+    it(`a proposal to delete a cloud subnet that has no network in ippool is withdrawn if a network with the subnet's CIDR is then ${how}`, async () => {
       const lab = await startUnmanaged();
       await lab.propose({ action: 'delete_subnet', dry_run: false });
       await lab.ok(lab.post(path, body));
