@@ -13,7 +13,7 @@ function cluster(members: FakeMembership, { ownsMembers = false, ...more }: Part
 }
 
 describe('cluster.status', () => {
-  it('the cluster status takes the leader from the newest term', async () => {
+  it('if etcd members disagree about the leader, the cluster status shows the leader of the newest Raft term', async () => {
     const old = member('1');
     const late = { ...old, state: { ...old.state!, leader: 'a3', term: 1 } };
     const found = await cluster(new FakeMembership([late, member('2'), member('3')])).status(SCOPE);
@@ -90,13 +90,13 @@ describe('a change of the members that etcd refuses', () => {
     return { members, attempts: () => attempts };
   };
 
-  it('a membership change that etcd rejects is retried while all members respond', async () => {
+  it('if etcd rejects a new cluster member although all existing members are up, ippool retries adding the member', async () => {
     const { members } = refusing(1);
     await cluster(members, { settleMs: 60_000 }).add(SCOPE, '2', '10.0.0.2:5001');
     assert.deepEqual(members.calls, ['add 2 10.0.0.2:5001']);
   });
 
-  it('adding a cluster node that etcd rejects is refused at once if a member is down, and otherwise only after retries', async () => {
+  it('if etcd keeps refusing a new cluster member, ippool gives up at once when an existing member is down, or else after a timeout', async () => {
     const down = refusing(9, member('2', DOWN));
     await assert.rejects(cluster(down.members, { settleMs: 60_000 }).add(SCOPE, '3', 'a:1'), {
       code: 'quorum_at_risk',
@@ -137,7 +137,7 @@ describe('cluster.remove', () => {
     });
   }
 
-  it("cluster.remove also finds an etcd member by its ID or address, and bars the member's node from the cluster", async () => {
+  it("a cluster node can be removed by its etcd member ID or its address, which also blocks the node's further writes", async () => {
     for (const named of ['a3', '10.0.0.3:5001']) {
       const members = new FakeMembership([member('1'), member('2'), member('3')]);
       await cluster(members).remove(SCOPE, named);
@@ -145,20 +145,20 @@ describe('cluster.remove', () => {
     }
   });
 
-  it('removes a learner from the cluster even if members are down, because it has no vote', async () => {
+  it('a non-voting etcd member (learner) can be removed from the cluster while it is down', async () => {
     const members = new FakeMembership([member('1'), member('2', { isLearner: true, ...DOWN })]);
     await cluster(members).remove(SCOPE, '2');
     assert.deepEqual(members.calls, ['remove a2', 'fence 2']);
   });
 
-  it('cluster.remove bars a node from the cluster even if the node has no etcd member', async () => {
+  it("removing a cluster node that is not an etcd member blocks the node's further writes", async () => {
     const members = new FakeMembership([member('1')]);
     members.fences.add('host-a');
     await cluster(members).remove(SCOPE, 'host-a');
     assert.deepEqual(members.calls, ['fence host-a']);
   });
 
-  it("cluster.remove keeps a node barred from the cluster if etcd does not remove the node's member", async () => {
+  it("a cluster node keeps its registration and its write access if etcd refuses to remove the node's member", async () => {
     const members = three();
     members.remove = () => Promise.reject(new PoolError('quorum_at_risk', 'unhealthy cluster'));
     await assert.rejects(cluster(members).remove(SCOPE, '3'), { code: 'quorum_at_risk' });
@@ -166,7 +166,7 @@ describe('cluster.remove', () => {
     assert.deepEqual(members.calls, []);
   });
 
-  it("a second call completes a node's removal that was interrupted after removing the member", async () => {
+  it('removing a cluster node can be completed by a retry if the first attempt removed the etcd member and then failed', async () => {
     for (const named of ['3', 'a3', '10.0.0.3:5001']) {
       const members = three();
       const fenceOff = members.fenceOff.bind(members);
@@ -180,7 +180,7 @@ describe('cluster.remove', () => {
     }
   });
 
-  it("a second call completes a node's removal if the outcome of the first is unknown", async () => {
+  it('removing a cluster node succeeds on a retry after etcd was unreachable, whether or not the first attempt removed the etcd member', async () => {
     for (const hasCounted of [true, false]) {
       const members = three();
       const remove = members.remove.bind(members);
@@ -214,7 +214,7 @@ describe('cluster.add', () => {
     assert.deepEqual(members.calls, []);
   });
 
-  it('promotes an etcd learner when it has caught up, and only once', async () => {
+  it('ippool tries to promote a new etcd member from learner to voter until the member has caught up, and then stops trying', async () => {
     const members = new FakeMembership([member('1')]);
     const service = cluster(members);
     await service.tend();
