@@ -99,7 +99,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(expiryOf('vm-1'), undefined);
   });
 
-  it('when a system clock that said 1970 is set, requests that arrive before the next periodic cleanup make no lease expire', async () => {
+  it('no lease expires when a request arrives just after the system clock is corrected from 1970 to the real date', async () => {
     const { ask, setClock, sweep, expiryOf, listing } = await boot();
     const before = ipOf(await ask('vm-1', 3600));
     setClock(TODAY);
@@ -109,7 +109,7 @@ describe('a clock that is set after the start', () => {
     assert.deepEqual([expiryOf('vm-1'), expiryOf('vm-2')], [TODAY + HOUR, TODAY + MINUTE]);
   });
 
-  it('a lease still expires on time while the clock says 1970', async () => {
+  it('a lease expires after its normal duration on a machine whose system clock is unset and shows 1970', async () => {
     const { ask, pass, sweep, expiryOf } = await boot();
     await ask('vm-1', 60);
     pass(MINUTE);
@@ -131,7 +131,7 @@ describe('a clock that is set after the start', () => {
     assert.deepEqual(replayed(events), [...network.reservations.values()]);
   });
 
-  it('when the system clock is corrected from 1970, a reserved network keeps its lifetime, or its expiry if that is a real date', async () => {
+  it('when the system clock is corrected from 1970, a temporarily reserved network keeps its full lifetime instead of expiring', async () => {
     const { networks, setClock, sweep } = await boot();
     const reserve = (id: string, cidr: string, expires_at: number) =>
       networks.add(SCOPE, { cidr: parseCidr(cidr)!, gateway: 'first', status: 'reserved', expires_at }, id);
@@ -160,7 +160,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(network.reservations.get(reservation.id)?.expires_at, TODAY + DAY);
   });
 
-  it('a clock correction keeps a released address in its cool-down', async () => {
+  it('a released address stays in its cool-down when the system clock is corrected from 1970 to the real date', async () => {
     const { ask, release, pass, setClock, sweep, network } = await boot();
     await ask('vm-1');
     await release('vm-1');
@@ -175,7 +175,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(network.cooldown.cooling, 0n);
   });
 
-  it('correcting the system clock after a boot restarts only the leases made since that boot', async () => {
+  it('when a machine boots with its clock at 1970 and the clock is then corrected, only the leases created since that boot are extended', async () => {
     const first = await boot();
     first.setClock(TODAY);
     await first.sweep();
@@ -199,7 +199,7 @@ describe('a clock that is set after the start', () => {
     assert.equal(expiryOf('vm-1'), TODAY + HOUR);
   });
 
-  it('if the correction of an unset system clock cannot be stored, the service keeps its old time until a retry succeeds', async () => {
+  it("after the system clock is corrected from 1970, the service keeps using the 1970 time until it can store the leases' new expiry times", async () => {
     const { ask, setClock, sweep, clock, expiryOf, store } = await boot();
     await ask('vm-1', 3600);
     setClock(TODAY);

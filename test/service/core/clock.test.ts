@@ -51,7 +51,7 @@ describe('clock.now', () => {
     assert.equal(clock.now(), 4_512_000);
   });
 
-  it('clock.now returns to the wall clock once the wall clock has caught up', () => {
+  it("after the system clock is set back, the service's clock follows the system clock again once the system clock has caught up", () => {
     const { clock, time } = start();
     clock.now();
     time.wall -= 5_000;
@@ -62,7 +62,7 @@ describe('clock.now', () => {
     assert.equal(clock.now(), 1_009_000);
   });
 
-  it('clock.now loses no time after the wall clock steps back, however often it is read', () => {
+  it("after the system clock is set back, the service's clock advances without accumulating rounding errors over 10,000 reads", () => {
     const { clock, time } = start();
     clock.now();
     time.wall -= 60_000;
@@ -73,7 +73,7 @@ describe('clock.now', () => {
     assert.ok(Math.abs(clock.now() - 1_019_000) <= 2, String(clock.now()));
   });
 
-  it('clock.now tolerates a monotonic clock that goes back', () => {
+  it("the service's clock does not go back even if both the system clock and the monotonic clock do", () => {
     const { clock, time } = start();
     const before = clock.now();
     time.wall -= 1000;
@@ -91,7 +91,7 @@ describe('clock.notBefore', () => {
     assert.equal(clock.now(), 9_000_700);
   });
 
-  it("a lower bound in the past (clock.notBefore) does not change the service's clock", () => {
+  it("setting a minimum time for the service's clock has no effect if the clock is already past that time", () => {
     const { clock, time, pass } = start();
     pass(5_000);
     clock.now();
@@ -127,7 +127,7 @@ describe('clock.jump', () => {
   const YEAR = 365 * 24 * 3_600_000;
   const RIGHT = 56 * YEAR; // 2025
 
-  it("the service's clock detects a correction of the system clock from 1970, but adopts the new time only when told to", () => {
+  it("when the system clock jumps from 1970 to the real date, the service's clock reports the jump, and adopts it only when follow() is called", () => {
     const { clock, time, pass } = start(1_000_000);
     clock.now();
     pass(5_000);
@@ -139,7 +139,7 @@ describe('clock.jump', () => {
     assert.deepEqual([clock.jump, clock.now()], [undefined, RIGHT]);
   });
 
-  it('a correction of the system clock from 1970 is measured from the time of the newest stored record', () => {
+  it("when the system clock is corrected from 1970, the service's clock reports a jump from the newest stored record's time, not from 1970", () => {
     const { clock, time } = start(1_000_000);
     clock.now();
     clock.notBefore(RIGHT);

@@ -17,7 +17,7 @@ describe('a dry run', () => {
 });
 
 describe('a shared store that was full', () => {
-  it('an allocation on an unwritable store fails with "store_unavailable", not with an earlier "storage_full" error', async () => {
+  it('an allocation on an unwritable store fails with "store_unavailable", even if an earlier request failed with "storage_full"', async () => {
     const { ask, commit, durable, pass, store } = await startService('10.0.0.0/29', { timeoutMs: 60_000 });
     const refused = rejects(ask('a'), 'storage_full');
     await settled();

@@ -30,7 +30,7 @@ describe('expired leases', () => {
     await swept;
   });
 
-  it('a request releases only the expired leases that it needs, not all at once', async () => {
+  it("a VM's allocation request releases the VM's own expired lease, and leaves the expired leases of other VMs for later", async () => {
     const { ask, pass, durable, commit, visible } = await startService();
     for (const vm of ['a', 'b']) await durable(ask(vm, { ttl: 10 }));
     pass(11_000);
@@ -41,7 +41,7 @@ describe('expired leases', () => {
     assert.deepEqual(visible(), ['a', 'b']);
   });
 
-  it('a VM\'s request fails with "conflict" instead of reusing its expired lease if releasing that lease keeps conflicting', async () => {
+  it('a VM\'s allocation request fails with "conflict" if every attempt to release the VM\'s expired lease hits a write conflict', async () => {
     const { ask, pass, durable, commit, store } = await startService();
     await durable(ask('a', { ttl: 10 }));
     pass(11_000);
@@ -104,7 +104,7 @@ describe('expired leases', () => {
 });
 
 describe('the sweeper', () => {
-  it('the periodic cleanup of expired leases continues while it makes progress, however often other nodes commit first', async () => {
+  it('the periodic cleanup releases all expired leases even if every second write conflicts with a write of another cluster node', async () => {
     const { askAll, pass, durable, network, store, networks } = await startService('10.0.0.0/24', { atOnce: 1 });
     await durable(askAll(...Array.from({ length: 20 }, (_, n) => requestOf(`vm-${n}`, { ttl: 10 }))));
     pass(11_000);

@@ -46,7 +46,7 @@ function noting(more: Partial<FeedListener> = {}) {
 const upTo = (last: number, first = 1) => Array.from({ length: last - first + 1 }, (_, n) => first + n);
 
 describe('service.feed', () => {
-  it('the event feed passes on new commits in order', async () => {
+  it('an event subscriber receives the changes committed after it subscribed, in order', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();
     await commit(2);
@@ -56,7 +56,7 @@ describe('service.feed', () => {
     assert.deepEqual(seen, [3, 4, 5]);
   });
 
-  it('the event feed calls no listener synchronously while it publishes', async () => {
+  it('event subscribers are notified asynchronously, not during the commit of a change', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();
     feed.subscribe(listener);
@@ -80,7 +80,7 @@ describe('service.feed', () => {
     }
   });
 
-  it('the event feed continues after a listener throws or rejects, and logs the error', async () => {
+  it('if an event subscriber throws an error, the server logs the error and continues to deliver events to that subscriber', async () => {
     const { feed, commit, logged } = await site();
     const { seen, ended, listener } = noting();
     feed.subscribe({
@@ -96,7 +96,7 @@ describe('service.feed', () => {
     assert.deepEqual([seen, ended, logged.length], [[1, 2, 3], [], 2]);
   });
 
-  it('the event feed does not wait for a listener that never resolves', async () => {
+  it('an event subscriber that hangs does not delay the delivery of events to other subscribers', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();
     let calls = 0;
@@ -107,7 +107,7 @@ describe('service.feed', () => {
     assert.deepEqual([calls, seen], [1, upTo(50)]);
   });
 
-  it('the event feed reads from the history for a listener that has fallen behind its ring buffer', async () => {
+  it('a slow event subscriber gets every event, from the stored history if the events are no longer buffered in memory', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();
     let go: () => void = () => undefined;
@@ -121,7 +121,7 @@ describe('service.feed', () => {
     assert.deepEqual(seen, upTo(50));
   });
 
-  it('the event feed keeps only the latest large commits in memory', async () => {
+  it('the in-memory buffer for event subscribers keeps only the newest commits when each commit has tens of thousands of events', async () => {
     const { store, feed } = await site(4096);
     feed.subscribe(noting({ receive: () => undefined }).listener);
     const positions = [];
@@ -150,7 +150,7 @@ describe('service.feed', () => {
     }
   });
 
-  it('the event feed delivers nothing after it is closed', async () => {
+  it('an event subscriber receives nothing after its subscription is closed', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();
     const subscription = feed.subscribe(listener);
@@ -201,7 +201,7 @@ describe('service.feed', () => {
     }
   });
 
-  it('the event feed gives a large commit to only one listener in each turn of the event loop', async () => {
+  it('a commit with thousands of events is delivered to only one event subscriber per turn of the event loop', async () => {
     const { feed, store } = await site();
     const listeners = [noting(), noting(), noting()];
     for (const { listener } of listeners) feed.subscribe(listener);
@@ -215,7 +215,7 @@ describe('service.feed', () => {
   });
 });
 
-it('the event feed keeps recent commits in memory on request, so that a later subscriber resumes without reading the history', async () => {
+it('the server can keep recent events in memory while nobody is subscribed, so that a later subscriber need not read the stored history', async () => {
   const feed = new Feed({ history: { after: assert.fail }, barrier: assert.fail, log: { warn: () => undefined } });
   feed.keepRecent();
   const { position } = feed;

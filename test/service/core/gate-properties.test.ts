@@ -64,7 +64,7 @@ describe(`the checks of the gate, seed ${SEED}`, () => {
     assert.ok(Math.min(counts.accepted, counts.refused) > 10, JSON.stringify(counts));
   });
 
-  it('commits that are allowed to be written concurrently leave a replayable journal, even if any one of them fails', () => {
+  it('the journal can be replayed after non-conflicting commits are written concurrently, even if one of those commits fails', () => {
     const counts = { together: 0, conflicts: 0 };
     forEachState((history, decide) => {
       const stored = replayed(history);

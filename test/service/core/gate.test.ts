@@ -15,14 +15,14 @@ const token = { type: 'token_added', token: 't1', name: 'ci', role: 'admin', dig
 
 describe('the gate', () => {
   for (const [name, events] of Object.entries({
-    'an address that is taken': [allocated('10.0.0.2', 'b')],
-    'one address twice': [allocated('10.0.0.3', 'b'), allocated('10.0.0.3', 'c')],
-    'one owner twice': [allocated('10.0.0.3', 'b'), allocated('10.0.0.4', 'b')],
-    'two releases of one address': [released('10.0.0.2', 'a'), released('10.0.0.2', 'a')],
-    'one token twice': [token, token],
+    'allocates an address that is taken': [allocated('10.0.0.2', 'b')],
+    'allocates one address twice': [allocated('10.0.0.3', 'b'), allocated('10.0.0.3', 'c')],
+    'allocates to one owner twice': [allocated('10.0.0.3', 'b'), allocated('10.0.0.4', 'b')],
+    'releases one address twice': [released('10.0.0.2', 'a'), released('10.0.0.2', 'a')],
+    'adds one token twice': [token, token],
   })) {
     for (const method of ['commit', 'commitLarge'] as const) {
-      it(`the validation in ${method} refuses ${name}, writes nothing, and logs and counts the refusal`, async () => {
+      it(`the validation before a write (${method}) refuses and logs a commit that ${name}`, async () => {
         const { gate, hold, store, log } = await startService();
         await hold('a');
         await rejects(gate[method](events), 'internal');
@@ -61,7 +61,7 @@ describe('the gate', () => {
     });
   }
 
-  it('a large commit is validated once the writes in progress have finished, and blocks later commits until it is applied', async () => {
+  it('a bulk commit runs alone: it waits for the writes in progress, and blocks later commits until it is applied', async () => {
     const { gate, store, commit, durable, visible } = await startService();
     void gate.commit([allocated('10.0.0.2', 'a')]);
     const overtaken = rejects(gate.commitLarge([allocated('10.0.0.2', 'b')]), 'conflict');
@@ -74,7 +74,7 @@ describe('the gate', () => {
     assert.deepEqual(await durable(Promise.all([large, later])), [undefined, ['a', 'b']]);
   });
 
-  it('a large commit waits for all commits being written, large or small, and is rejected if one of them took its address', async () => {
+  it('a bulk commit waits for all writes in progress, and is rejected if one of those writes has allocated an address that it needs', async () => {
     const { gate, store, commit, durable, visible } = await startService();
     void gate.commit([allocated('10.0.0.2', 'a')]);
     void gate.commit([allocated('10.0.0.3', 'b')]);
@@ -133,7 +133,7 @@ describe('a change that conflicts with a stream of allocations', () => {
       ),
   };
   for (const [name, change] of Object.entries(changes)) {
-    it(`an administrative change is stored within four disk syncs despite many conflicting allocations: ${name}`, async (t) => {
+    it(`a change ${name} is stored within four disk syncs, even while 20 allocation requests compete with it`, async (t) => {
       const commit = t.mock.method(Transactions.prototype, 'commit');
       const { add, ask, durable, store, tokens } = await startService('10.0.0.0/24');
       await add('10.1.0.0/24', 'other');
@@ -149,7 +149,7 @@ describe('a change that conflicts with a stream of allocations', () => {
 });
 
 describe("a hook's request with a wrong decision", () => {
-  it("a hook's request whose commit is invalid gets 500 without details, and changes nothing", async (t) => {
+  it('if a bug makes the server choose an address that is already allocated, the request fails with 500 and does not reveal the owner', async (t) => {
     const { handler, allocations, pool, gate } = await createTestApp({ strategy: 'lowest' });
     await allocations.allocate(SCOPE, { network: 'default', owner: { vm_id: 'secret', nic: '' }, attributes: {} });
     const network = pool.network('default');

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { startSite } from '../../support/site.ts';
 
 describe('a server whose heap is nearly full', () => {
-  it("with a nearly full heap, the server refuses a network's first allocation, also in a dry run", async () => {
+  it('when the Node.js heap is nearly full, the server refuses an allocation in a network that has never had one, even in a dry run', async () => {
     const { api } = await startSite({ heapShare: () => 0.7 });
     for (const path of ['/api/v1/vms/first', '/api/v1/vms/first?dry_run=true']) {
       const { status, text } = await api.put(path).send({ nics: [{ name: 'eth0', networks: ['default'] }] });
@@ -12,7 +12,7 @@ describe('a server whose heap is nearly full', () => {
     }
   });
 
-  it('with a nearly full heap, the only VM of a network can still stop and start again', async () => {
+  it("when the Node.js heap is nearly full, a network's only VM can still release its address and allocate one again", async () => {
     let share = 0;
     const { post, remove } = await startSite({ heapShare: () => share });
     assert.equal((await post('/ip/allocate', { vm_id: 'only' })).status, 201);

@@ -70,7 +70,7 @@ describe('while half of a large commit is applied', () => {
     assert.equal(pool.network('default').count, 4);
   });
 
-  it('a lookup waits for a partly applied large commit that affects its network, or if its network is unknown', async (t) => {
+  it('while a large batch of allocations is being applied to a network, lookups in that network or in a nonexistent network wait', async (t) => {
     const { listing, vmDirectory, hostVms, applyHalf } = await start(t);
     const applyRest = await applyHalf();
     const owner = { vm_id: `vm-${MANY - 1}`, nic: '' };
@@ -83,7 +83,7 @@ describe('while half of a large commit is applied', () => {
     assert.equal(ipOf(await last), ips.at(-1));
   });
 
-  it('an event subscription is not refused a position that was read from the history while a large commit was partly applied', async (t) => {
+  it("an event subscriber's resume position is not refused if it points to a large batch of allocations that is still being applied", async (t) => {
     const { store, feed, applyHalf } = await start(t);
     const before = feed.position;
     const applyRest = await applyHalf();

@@ -31,7 +31,7 @@ describe('a bulk that takes over a floating address', () => {
     assert.deepEqual(visible(), ['lb3']);
   });
 
-  it('a VM keeps a floating address that it took over in a bulk request, even if the previous owner is deleted concurrently', async (t) => {
+  it('a VM keeps a floating address that a bulk request has moved to it, even if the previous owner is deleted concurrently', async (t) => {
     const { bulk, durable, takeOver, visible, vmChanges } = await start(t);
     await durable(takeOver('lb1'));
     const taken = bulk(floating('lb2'));
@@ -58,7 +58,7 @@ describe('a reconcile beside takeovers of a floating address', () => {
 });
 
 describe('an expired lease that a change names twice', () => {
-  it('during a renumbering, a VM can take over an ownerless address whose counterpart in the new network is its own expired lease', async (t) => {
+  it('during a renumbering, an ownerless address can be assigned to a VM that has an expired lease at the same offset in the target network', async (t) => {
     const { add, ask, durable, renumberings, allocations, pass, pool } = await start(t);
     await add('10.2.0.0/24', 'new');
     const anonymous = await durable(ask('', { ip: '10.0.0.50' }));
@@ -70,7 +70,7 @@ describe('an expired lease that a change names twice', () => {
     assert.deepEqual([ipOf(adopted), adopted.allocation.vm_id, pool.network('new').count], ['10.0.0.50', 'v', 0]);
   });
 
-  it('an expired lease is released once if its VM has two NICs in the network', async (t) => {
+  it('releasing all addresses of a VM with two NICs in one network succeeds if the lease of one NIC has already expired', async (t) => {
     const { ask, durable, vms, pass, visible } = await start(t);
     await durable(ask('web', { ttl: 1 }));
     await durable(ask('web', { owner: { vm_id: 'web', nic: 'eth1' } }));
@@ -83,7 +83,7 @@ describe('an expired lease that a change names twice', () => {
 describe('an import with one UUID in both cases', () => {
   const UUID = '6f9619ff-8b86-d011-b42d-00c04fc964ff';
 
-  it('an import refuses a row as a duplicate only if its VM UUID matches an earlier row in letter case too', async () => {
+  it("an import refuses rows that repeat a VM's UUID in one network, but treats the uppercase and lowercase spellings as different VMs", async () => {
     const { handler, pool } = await createTestApp({ cidr: '10.0.0.0/24' });
     const allocations = [
       { vm_id: UUID, ip: '10.0.0.11' },

@@ -152,7 +152,7 @@ describe('a change with many parts', () => {
     return imports.restore(SCOPE, [{ list: 'networks', index: 0, row: network }, ...allocations], false);
   };
 
-  it('a new allocation avoids an allocation ID that a concurrent import of an export is using', async () => {
+  it('a new allocation does not get the same ID as an allocation that is being imported at the same time', async () => {
     const service = await startService();
     const restored = restore(service, `0a000002-${NOW.toString(36)}`);
     await service.store.untilCommit();
@@ -216,7 +216,7 @@ describe('an allocation among many networks', () => {
     return service;
   }
 
-  it('checking that a generated MAC is unique searches only the networks that already have that MAC', async (t) => {
+  it('generating a MAC avoids a MAC that is in use in another network, without searching every network', async (t) => {
     const { ask, durable, pool } = await startMany();
     const auto = async (vm_id: string) =>
       (await durable(ask(vm_id, { ip: '10.0.0.9', attributes: { mac: 'auto' } }))).allocation;
@@ -231,7 +231,7 @@ describe('an allocation among many networks', () => {
     );
   });
 
-  it('an allocation is charged to its tenant without visiting the other networks', async (t) => {
+  it("an allocation is checked against its tenant's quota without iterating over all networks", async (t) => {
     const { allocations, tokens, durable, pool } = await startMany();
     await durable(tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: ['n0'], addresses: 3 }));
     const allocate = (network: string) => durable(allocations.allocate(SCOPE, requestOf('a', { network })));

@@ -82,7 +82,7 @@ async function assertStored({ store, place, pool }: Service): Promise<void> {
 }
 
 describe('while a large commit is being applied', () => {
-  it('allocations in other networks wait for a large commit, so that the event feed keeps the order of the commits', async (t) => {
+  it('while a large batch of allocations is applied to one network, an allocation in another network waits, which keeps events in order', async (t) => {
     const service = await start(t);
     const { allocations, allocate, feed, store } = service;
     const published: number[] = [];
@@ -114,7 +114,7 @@ describe('while a large commit is being applied', () => {
     await assertStored(service);
   });
 
-  it('a quota counts all of a large commit while it is being applied', async (t) => {
+  it("all allocations of a large batch count against the tenant's quota, even while the batch is only partly applied", async (t) => {
     const service = await start(t);
     const { allocations, allocate, tokens } = service;
     await tokens.setTenant(SCOPE, { name: 'acme', vrfs: [], networks: ['default', 'large'], addresses: MANY });
@@ -124,7 +124,7 @@ describe('while a large commit is being applied', () => {
     await Promise.all([resume(), refused]);
   });
 
-  it('a lookup, an export, and a backup wait until a large commit is fully applied', async (t) => {
+  it('a lookup, an export, and a backup wait until a large import is fully applied', async (t) => {
     const service = await start(t);
     const { imports, listing, exports, backups } = service;
     const resume = await service.stopped(() => imports.import(SCOPE, importRows(), false));
@@ -137,7 +137,7 @@ describe('while a large commit is being applied', () => {
     for (const pieces of [await exported, await backup]) assert.equal(pieces.join('').match(/"vm-\d+"/g)?.length, MANY);
   });
 
-  it('no snapshot is taken until a large commit is fully applied', async (t) => {
+  it('the journal is not compacted into a snapshot while a large batch of allocations is only partly applied', async (t) => {
     const service = await start(t, { compactBytes: 4096, compactRatio: 0 });
     const { allocations, allocate, logs } = service;
     const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
@@ -148,7 +148,7 @@ describe('while a large commit is being applied', () => {
     await assertStored(service);
   });
 
-  it('a shutdown waits until a large commit is fully applied', async (t) => {
+  it('a shutdown waits until a large batch of allocations is fully applied', async (t) => {
     const service = await start(t);
     const { allocations, allocate, store, pool } = service;
     const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
@@ -223,7 +223,7 @@ describe('a large commit in a store that the test controls', () => {
     assert.deepEqual([pool.network('large').count, pool.network('large').free.count], [1, 4093n]);
   });
 
-  it('after a large import is refused, the addresses set aside for it count as available even before the cleanup has finished', async () => {
+  it('the addresses that a refused import had set aside count as available at once, while ippool is still returning them to the free set', async () => {
     const { imports, pool } = await start();
     const { free } = pool.network('large');
     const rows = importRows();

@@ -84,13 +84,13 @@ describe('a read of networks that are replaced meanwhile', () => {
   const move = (service: Service) => service.reshaping.move(SCOPE, 'low', 'blue', COMMIT);
 
   for (const [name, change, filter, count] of [
-    ['a split of the network that it is in', split('low'), {}, 2 * MANY],
-    ['a split of a later network', split('high'), {}, 2 * MANY],
-    ['a merge', merge, {}, 2 * MANY],
-    ['a split of the network that it names', split('low'), { network: 'low' }, 400],
-    ['a move of the network that it names', move, { network: 'low' }, MANY],
+    ['the network currently being listed is split', split('low'), {}, 2 * MANY],
+    ['a network later in the list is split', split('high'), {}, 2 * MANY],
+    ['two networks are merged', merge, {}, 2 * MANY],
+    ['the requested network is split', split('low'), { network: 'low' }, 400],
+    ['the requested network moves to another VRF', move, { network: 'low' }, MANY],
   ] as const) {
-    it(`the allocation list shows each allocation once despite ${name} while the list is being read`, async () => {
+    it(`the allocation list shows each allocation once if ${name} while the list is being read`, async () => {
       const { service, ips } = await start();
       const listed: string[] = [];
       for await (const slice of service.listing.list(SCOPE, filter)) {
@@ -124,7 +124,7 @@ describe('a read of networks that are replaced meanwhile', () => {
     await rejects(slices.next(), 'conflict');
   });
 
-  it('the consistency check reports no false mismatch if a network changes its VRF and an address is released during the check', async (t) => {
+  it('verifying allocations against the history reports no false mismatch if a network changes its VRF and an address is released meanwhile', async (t) => {
     const { service, ips } = await start();
     const { store, verification } = service;
     const late = 540; // the last allocation that is compared with the history

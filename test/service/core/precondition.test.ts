@@ -44,7 +44,7 @@ describe('a change with a precondition', () => {
     assert.equal(network.settings.description, 'one');
   });
 
-  it('a conditional network update succeeds on a node that has yet to catch up with the expected state', async () => {
+  it("a cluster node that lags behind reads the other nodes' changes before it checks the precondition of a network update", async () => {
     const { networks, store, commit, network } = await startService();
     store.isShared = true;
     store.atBarrier = () => store.deliver(CHANGE);

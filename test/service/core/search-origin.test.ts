@@ -32,7 +32,7 @@ function site() {
 }
 
 describe('SearchOrigin', () => {
-  it("a cluster node's own starting point for finding free IPs is not stored in snapshots", () => {
+  it('a snapshot does not include the position from which an individual cluster node searches for free IPs', () => {
     const { pool, scatter, at } = site();
     const before = JSON.stringify([...snapshotOf(pool)]);
     scatter.moveAll();
@@ -40,21 +40,21 @@ describe('SearchOrigin', () => {
     assert.equal(JSON.stringify([...snapshotOf(pool)]), before);
   });
 
-  it('after a cluster node picks a new starting point for finding free IPs, each allocation advances that point', () => {
+  it('after a cluster node moves its search for free IPs to another part of a network, the search continues from the IP allocated last', () => {
     const { pool, scatter, at } = site();
     scatter.moveAll();
     pool.apply(allocated('10.0.128.1'));
     assert.equal(at(), '10.0.128.1');
   });
 
-  it('a distant allocation by another cluster node does not change where this node looks for free IPs', () => {
+  it('a cluster node does not move its search for free IPs when another node allocates in a distant part of the network', () => {
     const { pool, scatter, at } = site();
     pool.apply(scatter.adopt(allocated('10.0.9.1')));
     assert.equal(pool.network('n').allocated, 2n);
     assert.equal(at(), '10.0.0.100');
   });
 
-  it('a cluster node looks for free IPs elsewhere when another node allocates just ahead of it', () => {
+  it('a cluster node moves its search for free IPs to another part of the network when another node takes one of its next candidates', () => {
     for (const [ip, place] of [
       ['10.0.0.100', '10.0.128.0'],
       ['10.0.1.99', '10.0.128.0'],

@@ -29,7 +29,7 @@ describe('the lease of a VM in a pool with a TTL', () => {
     assert.equal((await admin.allocations.create(other)).ip, IP);
   });
 
-  it('an agent may serve a lease past its end during a service outage, and the running guest then gets the same address back', async (t) => {
+  it('a running guest whose lease has expired on the server gets the same address back when its agent reports the guest again', async (t) => {
     const { hv1, hv2, started } = await start(t);
     assert.equal(started.dhcp[0]?.guarded, true);
     assert.equal((await hv2.declare(2)).dhcp[0]?.ip, '10.9.0.3');

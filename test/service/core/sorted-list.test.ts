@@ -5,7 +5,7 @@ import { sortList } from '../../../src/service/core/sorted-list.ts';
 const LENGTH = 10_500;
 
 describe('sortList', () => {
-  it('sorts a long list in small steps, spread over turns of the event loop', async (t) => {
+  it('the server sorts a long list of results in small steps, so that the sort does not block the event loop', async (t) => {
     let [reads, mostReads, longest] = [0, 0, 0];
     let turn = setImmediate(function next() {
       reads = 0;

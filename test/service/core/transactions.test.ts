@@ -22,7 +22,7 @@ function contradictions(events: readonly PoolEvent[]): string[] {
 }
 
 describe('a change of a network that is addressed by name', () => {
-  it('a change by network name does not apply to another network that took the name meanwhile', async () => {
+  it('the stored changes stay consistent if an allocation names a network that is concurrently deleted, recreated, and deleted again', async () => {
     const { networks, allocations, store, pool, durable } = await startService();
     const tiny = { cidr: cidr('10.10.0.0/28'), name: 'tiny' };
     await durable(networks.add(SCOPE, tiny));
@@ -101,7 +101,7 @@ describe('a request of a cluster that cannot write', () => {
     await inTime(ask('b'), ask('a'));
   });
 
-  it('if the store is not writable, a request that needs an expired lease released fails at once, and delays no other request', async () => {
+  it('while the store is not writable, an allocation request of a VM whose lease has expired fails at once, without blocking other VMs', async () => {
     const { ask, pass, durable, store, commit } = await startService(undefined, PATIENCE);
     await durable(ask('a', { ttl: 10 }));
     pass(11_000);

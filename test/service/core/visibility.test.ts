@@ -46,14 +46,14 @@ describe('Visibility', () => {
     assert.equal(find(ALL, 'n-2', 'default'), undefined, 'an id in another VRF');
   });
 
-  it('a network lookup prefers an ID to a name, unless that ID belongs to a hidden network', () => {
+  it("if one network's ID equals another network's name, a lookup returns the network with that ID, unless the caller may not see it", () => {
     const { add, find } = start();
     add('six', '10.9.0.0/24');
     assert.equal(find(ALL, 'six'), 'six');
     assert.equal(find(only('n-3'), 'six'), 'n-3');
   });
 
-  it('the event filter of a limited token covers only its networks and VRFs, and is updated when its tenant gains a network', () => {
+  it('a limited token sees only the events of its own networks and VRFs, including networks that its tenant gains later', () => {
     const tenants = new TenantTable();
     const visibility = new Visibility(new AddressSpace(), tenants);
     const set = (networks: Record<string, number>) => {
@@ -71,7 +71,7 @@ describe('Visibility', () => {
     assert.equal(visibility.within(ALL), undefined);
   });
 
-  it("an ambiguous lookup's error lists only the networks that the caller can see", () => {
+  it("if a CIDR or address matches networks in several VRFs, the lookup's error lists only the networks that the caller may see", () => {
     const { add, find, visibility } = start();
     add('n-5', '10.1.0.0/24', { vrf: 'red' });
     const scope = only('n-2', 'n-5');
