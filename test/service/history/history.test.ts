@@ -67,7 +67,7 @@ describe('history.tenures of allocations that are older than the history', () =>
   const range = allocated('b', '172.16.0.16', 2, { end_ip: '172.16.0.31', hostname: 'web' });
   const old = [allocated('a', '172.16.0.9', 1), range];
 
-  it('the history returns active allocations that predate it, without an actor', async () => {
+  it('the history includes active allocations that are older than its first record, but cannot say who allocated them', async () => {
     const { tenures, chronicle } = await start(old);
     assert.deepEqual(await tenures({ ip: '172.16.0.9' }), [['a', '172.16.0.9', 1, undefined]]);
     assert.deepEqual(await tenures({ ip: '172.16.0.20' }), [['b', '172.16.0.16', 2, undefined]]);
@@ -89,14 +89,14 @@ describe('history.tenures of allocations that are older than the history', () =>
     });
   });
 
-  it('the history returns ended allocations that began before it, with their start time', async () => {
+  it('the history shows the start time of a released allocation even if only the release was recorded', async () => {
     const { tenures, chronicle } = await start(old, ended('a', '172.16.0.9', 5, { allocated_at: NOW + 1000 }));
     assert.deepEqual(await tenures({ ip: '172.16.0.9' }), [['a', '172.16.0.9', 1, 5]]);
     const [tenure] = await all(chronicle.tenures(SCOPE, { ip: '172.16.0.9' }));
     assert.deepEqual([tenure?.allocated_by, tenure?.released_by, tenure?.reason], [undefined, 'anna', 'released']);
   });
 
-  it('the history lists allocations that predate it after the recorded ones, newest first', async () => {
+  it("a VM's address history is sorted newest first, including allocations that are older than the history's first record", async () => {
     const c = [allocated('c', '172.16.0.50', 3), allocated('c', '172.16.0.40', 4, { nic: 'eth1' })];
     const { tenures } = await start(
       c,
@@ -186,7 +186,7 @@ describe('history.endedById', () => {
 });
 
 describe('resourceOf', () => {
-  it("an event's resource is the address, range, or network that the event is about", () => {
+  it('the "resource" field of an event names the address, range, or network that was changed', () => {
     assert.equal(resourceOf(allocated('a', '172.16.0.9', 1)), '172.16.0.9');
     assert.equal(resourceOf(allocated('a', '172.16.0.9', 1, { end_ip: '172.16.0.12' })), '172.16.0.9-172.16.0.12');
     const settings = { network: 'net-1', excluded: [], strategy: 'lowest' } as const;
