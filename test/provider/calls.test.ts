@@ -11,7 +11,7 @@ const hang = () => new Promise<never>(() => undefined);
 describe('calls of a provider', () => {
   const attempts: Record<ProviderFailure, number> = { throttled: 4, transient: 4, denied: 1, gone: 1 };
   for (const [failure, count] of Object.entries(attempts) as [ProviderFailure, number][]) {
-    it(`a provider call that fails as ${failure} is attempted ${count} times`, async () => {
+    it(`a call to a cloud provider that fails with a "${failure}" error ends after attempt ${count}`, async () => {
       const context = testContext();
       const call = context.call('List', never(), () => Promise.reject(new ProviderError(failure, 'no')));
       await assert.rejects(call, { failure });
@@ -19,7 +19,7 @@ describe('calls of a provider', () => {
     });
   }
 
-  it('provider retries back off within their bounds, and wait as long as the provider asks', async (t) => {
+  it("retries of a throttled cloud call back off exponentially up to a maximum, and honor the provider's Retry-After", async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const calls = new CallLimiter({ random: () => 0.5, backOffMs: 100, maxBackOffMs: 300, attempts: 6 });
     const retryAfter = [undefined, undefined, undefined, 100, 600];
@@ -38,7 +38,7 @@ describe('calls of a provider', () => {
     await refused;
   });
 
-  it('a retry waits minutes if the provider asks for that, but not a day', async (t) => {
+  it("the retry of a throttled cloud call honors the provider's Retry-After, up to a maximum of 15 minutes", async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const retryAfterMinutes = [5, 1440, 0];
     const minutes: number[] = [];

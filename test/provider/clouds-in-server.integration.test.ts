@@ -53,7 +53,7 @@ async function driftOf(client: Client): Promise<string[]> {
 // Side by side, because each waits for the 10 seconds that lie between a sync and one that an event causes.
 describe('a cloud of 50 networks in the built server', { concurrency: true, timeout: 600_000 }, () => {
   for (const { name, create, environmentOf, events, event, subnetsCall, credential, refusal } of CLOUDS) {
-    it(`discovery of ${name} completes despite refused calls and kill -9, and the discovered subnets can be imported`, async (t) => {
+    it(`discovery of subnets in ${name} completes even if the cloud refuses a call and ippool is killed with SIGKILL`, async (t) => {
       const site = create();
       const subnets = Array.from({ length: 50 }, (_, number) => subnetOf(number));
       site.put(subnets);

@@ -73,7 +73,7 @@ async function stateOf({ drift }: Client) {
 }
 
 describe('drift in a real server', { timeout: 600_000 }, () => {
-  it('an import of discovered resources can be finished after kill -9, and drift records survive snapshots, backup, and restore', async (t) => {
+  it('an import of discovered subnets that kill -9 has interrupted can be finished, and its result survives backup and restore', async (t) => {
     const { folder, start } = tools(t);
     const [data = '', backup = '', copy = ''] = ['data', 'backup.gz', 'copy'].map((name) => join(folder, name));
     const first = await start('--data', data, '--compact-bytes', '65536');

@@ -81,26 +81,30 @@ describe('a proposal in a real server', { concurrency: true, timeout: 600_000 },
     assert.deepEqual(changes, ['ec2:CreateSubnet']);
   });
 
-  it('another cluster node finishes a cloud change that one node has begun', { skip: ETCD.skip }, async (t) => {
-    const { changes, start, killAtNextChange } = await startCloud(t);
-    const database = await ETCD.start();
-    t.after(() => database.stop());
-    const a = await start(...database.flags(1), '--node-id', 'a');
-    await until(async () => (await a.client.audit({ action: 'node_joined' }).next()).value ?? undefined);
-    const { client } = await start(...database.flags(1), '--node-id', 'b');
-    await setUp(client);
-    await realize(client, '10.0.1.0/24');
-    assert.match((await client.proposals.page()).rows[0]?.waiting ?? '', /frozen/);
-    const killed = killAtNextChange(a);
-    await client.providers.unfreeze('aws');
-    await killed;
-    assert.equal((await untilEnded(client)).status, 'done');
+  it(
+    'if a cluster node is killed while it creates a cloud subnet, another node finishes the job without creating a duplicate',
+    { skip: ETCD.skip },
+    async (t) => {
+      const { changes, start, killAtNextChange } = await startCloud(t);
+      const database = await ETCD.start();
+      t.after(() => database.stop());
+      const a = await start(...database.flags(1), '--node-id', 'a');
+      await until(async () => (await a.client.audit({ action: 'node_joined' }).next()).value ?? undefined);
+      const { client } = await start(...database.flags(1), '--node-id', 'b');
+      await setUp(client);
+      await realize(client, '10.0.1.0/24');
+      assert.match((await client.proposals.page()).rows[0]?.waiting ?? '', /frozen/);
+      const killed = killAtNextChange(a);
+      await client.providers.unfreeze('aws');
+      await killed;
+      assert.equal((await untilEnded(client)).status, 'done');
 
-    await realize(client, '10.0.2.0/24');
-    const { status, sent } = await untilEnded(client);
-    const audited = await collect(client.audit({ action: 'call_ended' }));
-    assert.deepEqual([status, changes], ['done', ['ec2:CreateSubnet', 'ec2:CreateSubnet']]);
-    assert.match(sent.at(-1)?.provider_request_id ?? '', /^request-\d+$/);
-    assert.ok(JSON.stringify(audited).includes(`"${sent.at(-1)?.provider_request_id}"`));
-  });
+      await realize(client, '10.0.2.0/24');
+      const { status, sent } = await untilEnded(client);
+      const audited = await collect(client.audit({ action: 'call_ended' }));
+      assert.deepEqual([status, changes], ['done', ['ec2:CreateSubnet', 'ec2:CreateSubnet']]);
+      assert.match(sent.at(-1)?.provider_request_id ?? '', /^request-\d+$/);
+      assert.ok(JSON.stringify(audited).includes(`"${sent.at(-1)?.provider_request_id}"`));
+    },
+  );
 });

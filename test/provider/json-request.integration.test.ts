@@ -22,7 +22,7 @@ const serve = async (t: TestContext, listener: RequestListener) => `http://${awa
 describe('requestJson', () => {
   const signal = never();
 
-  it('requestJson sends JSON and form bodies', async (t) => {
+  it('the HTTP client for cloud APIs sends JSON and form bodies with the matching Content-Type', async (t) => {
     const url = await serve(t, (request, response) => {
       void text(request).then((body) => response.end(JSON.stringify([request.headers['content-type'], body])));
     });
@@ -47,19 +47,19 @@ describe('requestJson', () => {
     });
   }
 
-  it('requestJson lets the provider explain an error response', async (t) => {
+  it("the HTTP client for cloud APIs lets its caller derive an error's kind and message from the response body", async (t) => {
     const url = await serve(t, (_, response) => response.writeHead(403).end('"rate"'));
     const explain = (_: number, body: unknown) => ({ failure: 'throttled' as const, message: String(body) });
     await assert.rejects(requestJson(url, { signal, explain }), { failure: 'throttled', message: /403: rate$/ });
   });
 
-  it('requestJson rejects with the reason of its abort signal', async (t) => {
+  it('an aborted HTTP request to a cloud API fails with the reason given to its AbortSignal', async (t) => {
     const controller = new AbortController();
     const url = await serve(t, () => controller.abort('cancelled'));
     await assert.rejects(requestJson(url, { signal: controller.signal }), (reason) => reason === 'cancelled');
   });
 
-  it('requestJson trusts a private CA only if it is configured', async (t) => {
+  it("the HTTP client for cloud APIs trusts a private CA only when it is given the CA's certificate", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-ca-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const files = makeCertificates(folder);

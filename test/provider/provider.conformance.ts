@@ -62,13 +62,13 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       assertNoSecret(site.settings);
     });
 
-    it('validating a provider returns its identity, without any secret', async () => {
+    it("validating a provider's credentials returns the identity that ippool uses there, and reveals no secret", async () => {
       const identity = await create().validate(never());
       assert.match(identity, /\S/);
       assertNoSecret(identity);
     });
 
-    it('a provider lists each account once, with a key and regions', async () => {
+    it('a provider lists each cloud account once, with an identifier and at least one region', async () => {
       const accounts = await collect(create().accounts(never()));
       assert.equal(new Set(accounts.map(({ key }) => key)).size, accounts.length);
       for (const { key, regions } of accounts) {
@@ -77,7 +77,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
       }
     });
 
-    it('a provider offers exactly the capabilities that it declares', async () => {
+    it('a provider implements an optional feature, such as listing VMs, if and only if it declares that capability', async () => {
       const provider = create();
       const kinds = kindsOf(provider);
       assert.equal(provider.listVms !== undefined, kinds.includes('vm'));
@@ -159,7 +159,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
     });
 
     for (const fault of FAULTS.filter((each) => gaps[each] === undefined)) {
-      it(`a provider classifies a failure as ${fault}, shows no secret, and recovers`, async () => {
+      it(`a provider reports a simulated "${fault}" failure as such without revealing a secret, and works again afterwards`, async () => {
         assert.ok(site.fail, `the site has no way to fail: add one, or the gap ${fault}`);
         const isClassified = (error: unknown) => {
           assert.ok(error instanceof ProviderError, inspect(error));

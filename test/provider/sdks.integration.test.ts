@@ -43,17 +43,17 @@ describe('the SDKs of clouds', () => {
   });
   after(() => rmSync(image, { recursive: true }));
 
-  it('the built program finds cloud SDKs that are installed next to its dist/ folder', async (t) => {
+  it('the compiled ippool finds cloud SDKs that are installed next to its dist/ folder', async (t) => {
     assert.deepEqual(await testProviders(t, MAIN), IDENTITIES);
   });
 
-  it("the container image's program omits the cloud SDKs, and says how to install them", async (t) => {
+  it('ippool as built for the container image includes no cloud SDKs, and says how to install them', async (t) => {
     const [amazon = '', google = ''] = await testProviders(t, join(image, 'usr/bin/ippool'));
     assert.match(amazon, /is not installed: run npm install @aws-sdk\/client-ec2 /);
     assert.match(google, /is not installed: run npm install google-auth-library@10 /);
   });
 
-  it("the container image's program finds cloud SDKs in /usr/node_modules", async (t) => {
+  it('ippool as built for the container image finds cloud SDKs in /usr/node_modules', async (t) => {
     symlinkSync(join(ROOT, 'node_modules'), join(image, 'usr/node_modules'));
     t.after(() => rmSync(join(image, 'usr/node_modules')));
     assert.deepEqual(await testProviders(t, join(image, 'usr/bin/ippool')), IDENTITIES);

@@ -106,7 +106,7 @@ export function describeScenario(
       );
     }
 
-    it("discovering a site of 50 networks adds nothing to ippool's own networks", () =>
+    it('discovering 50 subnets at a provider reports them as drift, and does not import them', () =>
       inEveryRun(
         (run) => run.begin(planned).then(() => run.sync()),
         [
@@ -120,7 +120,7 @@ export function describeScenario(
       await assertPlanIsSite();
     });
 
-    it('changes made to a site outside ippool are shown as drift', async () => {
+    it('subnets that are changed or deleted directly at a provider are reported as drift', async () => {
       await site.remove(removed);
       await site.put(changes.map(([subnet]) => subnet));
       subnets.delete(removed.number);
@@ -128,7 +128,7 @@ export function describeScenario(
       await inEveryRun((run) => run.sync(), [`missing ${removed.cidr}`, ...changes.map(([, drift]) => drift)]);
     });
 
-    it("fixing drift makes ippool's networks match the discovered site, even if faults repeatedly interrupt the fixes", async () => {
+    it("fixing drift makes ippool's networks match the provider's subnets, even if the fixes are repeatedly interrupted", async () => {
       await inEveryRun(async (run) => {
         for (const remedy of ['correct', 'import', 'adopt']) await run.remedy(remedy);
       }, []);

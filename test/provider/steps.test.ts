@@ -15,7 +15,7 @@ const step = (name: string, tokens: readonly string[]): ListingStep<ObservedVm> 
 const STEPS = [step('a', ['x:y']), step('ab', []), step('c', ['z'])];
 
 describe('a listing in steps', () => {
-  it('a resource listing that needs several API calls can resume after any of its pages', async () => {
+  it('a paginated listing of cloud resources that spans several API calls can resume after any page', async () => {
     const pages = await collect(pagesOf(STEPS, undefined));
     assert.deepEqual(
       pages.map(({ resources, checkpoint }) => [resources[0]?.id, checkpoint]),
@@ -36,7 +36,7 @@ describe('a listing in steps', () => {
     await assert.rejects(collect(pagesOf(STEPS, 'b:')), { failure: 'gone' });
   });
 
-  it('a resource listing that needs no API calls has one empty page', async () => {
+  it('a paginated listing of cloud resources returns a single empty page if there is no API to query', async () => {
     assert.deepEqual(await collect(pagesOf([], undefined)), [{ resources: [] }]);
   });
 });

@@ -62,7 +62,7 @@ describe('a sync in a real server', { concurrency: true, timeout: 600_000 }, () 
 
   for (const { name, skip, start: startDatabase } of [ETCD, POSTGRES]) {
     it(
-      `with --${name}, a cloud sync runs on one node, continues on another after a crash, and survives a migration to a data folder`,
+      `in a cluster that uses --${name}, only one node runs a cloud sync, and another node finishes the sync if the first crashes`,
       { skip },
       async (t) => {
         const { folder, start } = tools(t);

@@ -65,7 +65,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       return { action, subnet, target: targetOf(action, subnet) };
     }
 
-    it('a provider that can change subnets declares its supported actions, and describes their API calls without sending any', () => {
+    it('a provider lists the subnet changes that it supports, and can preview the API calls of a change without sending them', () => {
       const { writer, context } = connect();
       const kinds = ['create_subnet', 'delete_subnet'];
       if (gaps.tags === undefined) kinds.push('tag_subnet');
@@ -79,7 +79,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       assert.deepEqual(context.attempts, []);
     });
 
-    it('checking which API call a subnet creation needs next creates no subnet at the provider', async () => {
+    it('planning the first API call for creating a cloud subnet does not create the subnet', async () => {
       const [action, earlier] = [creation(), await listed()];
       const { subnet, next } = await read(action);
       assert.equal(subnet, undefined);
@@ -87,7 +87,7 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
       assert.deepEqual(await listed(), earlier);
     });
 
-    it('a subnet that ippool creates at a provider has the requested tags and the predicted reserved IPs, and is listed', async () => {
+    it('discovery finds a cloud subnet that ippool has created, with the requested CIDR and tags', async () => {
       const { action, subnet } = await created();
       assertCanonical(subnet);
       assert.deepEqual(subnet.cidrs, [action.cidr]);

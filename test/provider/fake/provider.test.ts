@@ -73,7 +73,7 @@ describe('faults of a fake site', () => {
     assert.deepEqual(await ids(), ['s2', 's3', 's4', 's5', 's6']);
   });
 
-  it('the fake cloud can have a half-created subnet, which the provider leaves out', async () => {
+  it('discovery of the fake cloud omits a subnet that has no CIDR yet', async () => {
     const { site, ids } = seeded();
     site.put(AT, { kind: 'subnet', id: 's0', network: 'n', cidrs: [] });
     assert.deepEqual(await ids(), ['s1', 's2', 's3', 's4', 's5']);
@@ -102,7 +102,7 @@ describe('faults of a fake site', () => {
     await assert.rejects(pagesOf(provider, 'subnet', AT, first?.checkpoint), { failure: 'gone' });
   });
 
-  it('the fake cloud sends notices of changes', async () => {
+  it('the fake cloud tells a caller that waits for changes which account has changed', async () => {
     const { site, provider } = seeded();
     assert.deepEqual(await provider.waitForChanges?.(never()), [AT.account]);
     const next = provider.waitForChanges?.(never());
@@ -110,7 +110,7 @@ describe('faults of a fake site', () => {
     assert.deepEqual(await next, ['onprem:other']);
   });
 
-  it('the fake cloud refuses a setting that is out of bounds', () => {
+  it('the fake cloud refuses to be configured with too many accounts', () => {
     const expected = { code: 'invalid_request', details: { field: 'settings.accounts' } };
     assert.throws(() => FAKE.create({ accounts: '201' }, testContext()), expected);
   });

@@ -27,7 +27,7 @@ async function creating(faults: WriteFaults, place: { parent?: string } = { pare
 }
 
 describe('the control plane of a fake site', () => {
-  it('the fake cloud can lose the response to a change', async () => {
+  it('the fake cloud can simulate a lost response: the subnet is created, but the call fails', async () => {
     const { send, effects } = await creating({ fate: () => 'lost_response' });
     await assert.rejects(send(), { failure: 'transient' });
     assert.deepEqual(effects(), [true]);
@@ -42,7 +42,7 @@ describe('the control plane of a fake site', () => {
     assert.equal(await isShown(), true);
   });
 
-  it('the fake cloud refuses a conflict with a subnet that reads do not show yet', async () => {
+  it('the fake cloud refuses to create a duplicate of a new subnet, even before that subnet appears in reads', async () => {
     const { clock, send, isShown, effects } = await creating({ staleMs: () => 5000 });
     await send();
     assert.equal(await isShown(), false);

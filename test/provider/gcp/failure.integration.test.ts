@@ -52,12 +52,12 @@ describe('failures of Google Cloud', () => {
 describe('credentials of Google Cloud', () => {
   const WITH_KEY = { projects: 'shop', credentials: 'key' };
 
-  it('Google Cloud credentials come from the metadata server', async (t) => {
+  it('by default, the Google Cloud provider gets its credentials from the metadata server', async (t) => {
     const { provider } = await providerOfFake(t);
     assert.equal(await provider.validate(never()), EMAIL);
   });
 
-  it('Google Cloud credentials come from a secret, and a new key takes effect at once', async (t) => {
+  it('the Google Cloud provider reads its service account key from a configured secret, and uses a replacement key at once', async (t) => {
     const secrets = { key: JSON.stringify({ ...KEY_FILE, client_email: 'key@example.com' }) };
     const { provider } = await providerOfFake(t, WITH_KEY, { secrets });
     assert.equal(await provider.validate(never()), 'key@example.com');
@@ -79,7 +79,7 @@ describe('credentials of Google Cloud', () => {
     });
   }
 
-  it('the error asks for missing Google Cloud credentials, which are used as soon as they exist', async (t) => {
+  it('the Google Cloud provider reports a missing credentials file, and works without a restart once credentials are available', async (t) => {
     const { provider } = await providerOfFake(t);
     process.env.GOOGLE_APPLICATION_CREDENTIALS = '/nonexistent';
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /GOOGLE_APPLICATION_CREDENTIALS/ });

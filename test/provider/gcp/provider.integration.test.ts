@@ -73,7 +73,7 @@ describeProvider('a fake of Google Cloud', async () => {
 });
 
 describe('resources of Google Cloud', () => {
-  it('Google Cloud discovery lists each resource under exactly one location, and omits resources without an address', async (t) => {
+  it('Google Cloud discovery lists no resource twice across projects and regions, and omits resources that have no IP address', async (t) => {
     const { provider } = await providerOfFake(t);
     assert.deepEqual(
       (await readSite(provider)).filter(({ resources }) => resources.length > 0),
@@ -84,7 +84,7 @@ describe('resources of Google Cloud', () => {
   const [HOST, region] = [{ ...SHOP, account: 'gcp:host-net' }, 'host-net/regions/europe-west1'];
   const [network, subnetwork] = [`${LINK}host-net/global/networks/main`, `${LINK}${region}/subnetworks/web`];
 
-  it('a reserved Google Cloud range is listed as single addresses if it is in a subnetwork, and otherwise as a reserved subnet', async (t) => {
+  it('Google Cloud discovery lists a reserved IP range as individual addresses if it lies in a subnetwork, and as a subnet if not', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     fake.set(`${region}/addresses`, [
       { name: 'run', address: '10.0.1.16', prefixLength: 28, purpose: 'SERVERLESS', subnetwork },
@@ -126,7 +126,7 @@ describe('resources of Google Cloud', () => {
     );
   });
 
-  it('Google Cloud resources are read again after a minute if a quota is exhausted', async (t) => {
+  it('a Google Cloud read that exceeds an API quota fails as "throttled", with a retry delay of one minute', async (t) => {
     const { fake, context } = await providerOfFake(t);
     const once = GCP.create(EVERYTHING, { ...context, call: (_, signal, send) => send(signal) });
     fake.intercept = () => 'throttled';
@@ -165,7 +165,7 @@ describe('projects of Google Cloud', () => {
 });
 
 describe('changes in Google Cloud', () => {
-  it('Google Cloud change notifications yield each changed project once, and all messages are acknowledged, even invalid ones', async (t) => {
+  it('polling Google Cloud Pub/Sub reports each changed project once, and acknowledges all messages, even invalid ones', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     const entry = (project_id: unknown, insertId: string) =>
       JSON.stringify({ insertId, resource: { labels: { project_id } } });
@@ -175,7 +175,7 @@ describe('changes in Google Cloud', () => {
     assert.deepEqual(await provider.waitForChanges?.(never()), []);
   });
 
-  it('waiting for Google Cloud changes returns none after 20 seconds without a response', async (t) => {
+  it('a poll for Google Cloud change notifications returns an empty list, not an error, after 20 seconds without a response', async (t) => {
     const { provider, fake, context } = await providerOfFake(t);
     await provider.validate(never());
     t.mock.timers.enable({ apis: ['setTimeout'] });
@@ -189,7 +189,7 @@ describe('changes in Google Cloud', () => {
 });
 
 describe('the role for Google Cloud', () => {
-  it('the Google Cloud role lists exactly the permissions that the provider uses', async (t) => {
+  it('the IAM role in gcp-role.yaml lists exactly the permissions that Google Cloud discovery uses', async (t) => {
     const { provider, calls } = await providerOfFake(t);
     await provider.validate(never());
     await readSite(provider);

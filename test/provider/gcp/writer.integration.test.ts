@@ -46,7 +46,7 @@ describe('operations of Google Cloud', () => {
     assert.deepEqual((await inspect(creation)).subnet?.reserved, ['10.0.1.0', '10.0.1.1', '10.0.1.254', '10.0.1.255']);
   });
 
-  it("a Google Cloud operation's error is passed on, also to a retry after a lost response", async (t) => {
+  it('if creating a Google Cloud subnet fails and the response is lost, the retry reports the error of the original operation', async (t) => {
     const { inspect, create, fake, creation } = await open(t);
     await create();
     const action = { ...creation, name: 'inner', cidr: '10.0.1.0/25', mark: randomUUID() };
@@ -75,7 +75,7 @@ describe('operations of Google Cloud', () => {
 
 describe('the writer of Google Cloud', () => {
   for (const settings of [{}, { credentials: 'key' }]) {
-    it(`with the settings ${JSON.stringify(settings)}, only the calls that create a Google Cloud subnet and poll the result use a write token`, async (t) => {
+    it(`ippool uses a read-only Google Cloud token for all calls but creating a subnet and polling the result (settings: ${JSON.stringify(settings)})`, async (t) => {
       const { create, calls } = await open(t, settings);
       await create();
       const writing = calls.filter(({ canWrite }) => canWrite).map(({ permission }) => permission);
@@ -83,14 +83,14 @@ describe('the writer of Google Cloud', () => {
     });
   }
 
-  it('the Google Cloud writer does not adopt an existing subnetwork of the same name', async (t) => {
+  it('creating a Google Cloud subnetwork fails if a different subnetwork already has the requested name', async (t) => {
     const { writer, create, creation } = await open(t);
     await create();
     const other = { ...creation, cidr: '10.0.2.0/24', mark: randomUUID() };
     await assert.rejects(carryOut(writer, other), { failure: 'denied', message: /already exists/ });
   });
 
-  it('the Google Cloud writer loses no range that somebody adds between its read and its patch', async (t) => {
+  it('adding a secondary range to a Google Cloud subnetwork preserves a range that somebody else adds concurrently', async (t) => {
     const { writer, inspect, create } = await open(t);
     const range = { kind: 'add_range', ...(await create()), cidr: '10.4.0.0/16', name: 'pods' } as const;
     const { next } = await inspect(range);
@@ -114,7 +114,7 @@ describe('the writer of Google Cloud', () => {
     await assert.rejects(inspect({ kind: 'remove_range', ...target }), { failure: 'denied', message: /primary/ });
   });
 
-  it('a response that is not from Google Cloud is not mistaken for proof that a subnetwork is deleted', async (t) => {
+  it('ippool does not take an empty HTTP 200 or 404 response as proof that a Google Cloud subnetwork has been deleted', async (t) => {
     const { inspect, create, fake } = await open(t);
     const deletion = { kind: 'delete_subnet', ...(await create()) } as const;
     for (const status of [200, 404]) {

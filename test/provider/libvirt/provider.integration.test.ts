@@ -103,7 +103,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     await assert.rejects(changing, /read only/);
   });
 
-  it('the libvirt provider keeps the id of a subnet that is renumbered', async (t) => {
+  it("a discovered libvirt subnet keeps its ID when the libvirt network's prefix changes", async (t) => {
     t.after(() => libvirtd.virsh('net-undefine moving'));
     for (const third of [1, 2]) {
       await libvirtd.define(networkXml(3, 'moving', `<ip address="10.3.${third}.1" prefix="24"/>`));
@@ -124,7 +124,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     ]);
   });
 
-  it('the libvirt provider reads more objects than fit into one virsh process', async () => {
+  it('libvirt discovery splits a query about 501 networks across two runs of virsh', async () => {
     const counting = context();
     const uuids = [...Array<string>(500).fill(LAB), OLD];
     const { outputs } = await new Virsh('qemu:///system', counting).each('net-name', uuids, never());
@@ -146,7 +146,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     assert.deepEqual(await pagesOf(provider, 'address', AT), [{ resources: [], isPartial: true }]);
   });
 
-  it('libvirt over SSH never prompts, and is denied access to an unknown host', async () => {
+  it('libvirt discovery runs ssh without prompts, and fails with "denied" if the SSH host key cannot be verified', async () => {
     // A fake of ssh, which libvirt calls.
     libvirtd.chroot.write(
       'ssh',
@@ -161,7 +161,7 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, ()
     );
   });
 
-  it('libvirt over TLS is denied without a client certificate', async () => {
+  it('libvirt discovery over TLS fails with "denied" if the CA certificate is missing', async () => {
     const provider = LIBVIRT.create({ uri: 'qemu+tls://127.0.0.1/system' }, context());
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /cacert\.pem/ });
   });

@@ -45,7 +45,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     );
   });
 
-  it('the libvirt writer defines networks of each mode and family, and deletes one that never started', async () => {
+  it('ippool can define routed, NAT, and isolated libvirt networks, and delete them before they have ever started', async () => {
     for (const [forward, cidr, expected] of [
       [undefined, '10.8.102.0/24', /<forward mode='route'/],
       ['nat', '10.8.102.0/24', /<forward mode='nat'/],
@@ -60,7 +60,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     }
   });
 
-  it('the libvirt writer keeps any text in a tag, and changes nothing else in the definition', async () => {
+  it('tagging a libvirt network keeps special characters in its tags, and changes nothing else in its XML definition', async () => {
     const tags = { '"/><x': `</tags></metadata><forward mode='nat'/>&amp; ü 🙂 $&` };
     const action = { ...creationIn(site, 103), tags };
     const { target } = await created(action);
@@ -72,7 +72,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal(await virsh('net-dumpxml --inactive w103'), earlier);
   });
 
-  it("the libvirt writer never redefines somebody else's network, even one that has just appeared", async () => {
+  it('when ippool creates a libvirt network, it never overwrites a network of the same name that somebody else has just defined', async () => {
     const action = creationIn(site, 104);
     const { next = assert.fail() } = await read(action);
     await libvirtd.define(networkXml(204, 'w104', '<ip address="10.9.0.1" prefix="24"/>'));
@@ -85,7 +85,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     assert.equal(await virsh('net-dumpxml w104'), earlier);
   });
 
-  it('starting a new libvirt network fails if a host interface already has its prefix, and the network keeps its ownership tag', async () => {
+  it("a libvirt network that ippool creates fails to start if its prefix is in use on the host, but keeps the tag that marks it as ippool's", async () => {
     await libvirtd.chroot.run(
       'ip link add taken type bridge; ip address add 10.8.105.9/24 dev taken; ip link set taken up',
     );
@@ -121,7 +121,7 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     await runRealizations(site, 2);
   });
 
-  it('the libvirt writer refuses text that could become an option, command, path, or ownership tag', async () => {
+  it('ippool refuses a change to a libvirt network if a field could inject a virsh option, a command, a path, or a forged tag', async () => {
     const creation = creationIn(site, 108);
     const target = targetOf(creation, { id: `${creation.mark}/ipv4-1` });
     for (const [field, action] of [

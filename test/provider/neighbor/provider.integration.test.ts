@@ -58,11 +58,11 @@ describe('the neighbor table of a real kernel', { skip: missingChroot('neighbor'
     },
   );
 
-  it('the neighbor provider lists devices that responded, but no silent, link-local, or manual entries', async () => {
+  it('discovery from the ARP table lists devices that have responded, and omits unresolved, link-local, and static entries', async () => {
     assert.deepEqual(await readSite(create()), [{ ...AT, resources: SEEDED }]);
   });
 
-  it('the neighbor provider reads only the configured interfaces', async () => {
+  it('discovery from the ARP table reads only the configured interfaces', async () => {
     assert.deepEqual(await readSite(create({ interfaces: 'idle' })), [
       { ...AT, resources: [{ kind: 'network', id: 'idle', name: 'idle', cidrs: [] }] },
     ]);
@@ -100,7 +100,7 @@ describe('the neighbor table of a real kernel', { skip: missingChroot('neighbor'
 });
 
 describe('the neighbor table', () => {
-  it('the neighbor provider omits entries that have been stale for more than an hour', () => {
+  it('discovery from the ARP table omits entries that have been stale for more than an hour', () => {
     const entry = { dev: 'wire', state: ['STALE'], confirmed: 90_000 };
     const neighbors = [
       { ...entry, dst: '10.1.0.2', updated: 3600 },
@@ -112,7 +112,7 @@ describe('the neighbor table', () => {
     );
   });
 
-  it('the neighbor provider refuses an invalid interface name', () => {
+  it('discovery from the ARP table refuses an invalid interface name in its settings', () => {
     for (const interfaces of ['', 'br0,', 'br0 br1']) {
       assert.throws(() => NEIGHBOR.create({ interfaces }, testContext()), { code: 'invalid_request' });
     }

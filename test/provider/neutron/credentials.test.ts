@@ -39,7 +39,7 @@ describe('the credentials of OpenStack', () => {
     });
   }
 
-  it('OpenStack credentials in a secret are never completed from the environment', async () => {
+  it('if the configured openrc file has no password, the OpenStack provider fails instead of using OS_PASSWORD from the environment', async () => {
     await assert.rejects(read(OPENRC), { failure: 'denied', message: /secret openrc has no value for OS_PASSWORD/ });
   });
 

@@ -35,7 +35,7 @@ async function projectsOf(t: TestContext, role: string): Promise<string[]> {
 }
 
 describe('the projects of Keystone', () => {
-  it('disabled Keystone projects, which issue no token, are left out', async (t) => {
+  it('with only the reader role, OpenStack discovery omits disabled Keystone projects', async (t) => {
     assert.deepEqual(await projectsOf(t, 'reader'), ['p0', 'p2']);
   });
 

@@ -59,7 +59,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     assert.equal(tokensOf(context), 1);
   });
 
-  it("a Neutron user with the reader role sees its own projects in full, and other projects' shared networks as an incomplete list", async () => {
+  it('with only the reader role, OpenStack discovery marks the network list as incomplete for projects that the user does not belong to', async () => {
     const provider = NEUTRON.create({}, as('reader', 'shop'));
     const accounts = await collect(provider.accounts(never()));
     assert.deepEqual(
@@ -83,7 +83,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     }
   });
 
-  it("OpenStack discovery lists a port's address under the network's project if the port has no project that ippool reads", async (t) => {
+  it('if a Neutron port belongs to no discovered project, discovery lists its address under the project that owns its network', async (t) => {
     const { id: network_id } = seeded.infra.resources.find(({ name }) => name === 'shared')!;
     const device_owner = 'network:router_interface_distributed';
     const fixed_ips = [{ ip_address: '10.0.0.7' }];
@@ -100,7 +100,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     assert.deepEqual(await ipsOf({}), own);
   });
 
-  it('Neutron accepts a project-bound application credential in an openrc file', async () => {
+  it("OpenStack discovery can log in with an application credential from an openrc file, and then reads only that credential's project", async () => {
     const { token } = await site.logIn('reader', 'lab');
     const id = await site.create(
       `${site.keystone}/users/${reader}`,
@@ -118,7 +118,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
     await assert.rejects(create(openrc('unknown')).validate(never()), { failure: 'denied' });
   });
 
-  it('access to Neutron is denied with a wrong password, project, region, or interface', async () => {
+  it('validating an OpenStack provider fails with "denied" if the password, project, region, or endpoint interface is wrong', async () => {
     for (const [settings, variables, message] of [
       [{}, { OS_PASSWORD: 'wrong' }, /401: check/],
       [{ projects: 'shop,admin' }, {}, /project admin is not visible/],

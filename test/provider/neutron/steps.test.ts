@@ -29,7 +29,7 @@ const COLLECTIONS: Record<string, Record<string, unknown>[]> = {
   ],
 };
 
-it("OpenStack discovery lists each address in a project's networks once, and omits those that it lists under another project", async () => {
+it('when OpenStack projects share a network, discovery lists each address of that network under only one project', async () => {
   const all = (name: string, filter: NeutronFilter) =>
     COLLECTIONS[name]!.filter((item) =>
       Object.entries(filter).every(([key, values]) => values.includes(String(item[key]))),

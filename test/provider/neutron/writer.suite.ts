@@ -43,7 +43,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
     const createPort = (fixed: object, members = {}) =>
       openStack.create(openStack.neutron, 'port', { network_id: site.place.parent, fixed_ips: [fixed], ...members });
 
-    it('a Neutron subnet that ippool creates assigns no address by itself, but accepts the address that a port asks for', async () => {
+    it('a Neutron subnet that ippool creates has no DHCP or allocation pool, so a port must request a specific address', async () => {
       for (const [cidr, gateway, ip_address] of [
         ['10.8.1.0/24', '10.8.1.254', '10.8.1.1'],
         ['fd00:8::/64', 'fd00:8::1', 'fd00:8::2'],
@@ -97,7 +97,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       assert.deepEqual(((await show(subnet.id)).tags as string[]).sort(), ['a=', 'b=1', 'b=2', 'c=3', 'new']);
     });
 
-    it('ippool creates a Neutron subnet in the requested project, and denies changes that its role or settings do not allow', async () => {
+    it('ippool changes Neutron subnets only in the requested project, and only if its OpenStack role and provider settings allow that', async () => {
       const admin = { ...site, environment: openStack.variablesOf('operator', 'admin') };
       const action = creationIn(site, 6);
       const subnet = await complete(action, admin);

@@ -136,7 +136,7 @@ describe('Proxmox VE, against a fake', () => {
     });
   }
 
-  it('reads Proxmox guests even if SDN is not installed', async () => {
+  it('Proxmox discovery finds the guests even if Proxmox SDN is not installed', async () => {
     fake.hasSdn = false;
     assert.deepEqual(await list('subnet'), []);
     assert.equal((await list('address')).length, 4);
@@ -169,7 +169,7 @@ describe('Proxmox VE, against a fake', () => {
     assert.throws(() => PROXMOX.create({ url: fake.settings.url }, context), { details: { field: 'settings.token' } });
   });
 
-  it("reads the addresses that Proxmox's IPAM has given out, without the gateways", async () => {
+  it("Proxmox discovery lists the addresses that Proxmox's own IPAM has assigned, except for gateways", async () => {
     fake.sdn.allocator = { ipam: 'pve', dhcp: 'dnsmasq' };
     const lease = { ip: '10.1.0.2', hostname: 'dyn' };
     fake.sdn.leases.push({ ...lease, vnet: 'lab', subnet: '10.1.0.0/24', mac: 'BC:24:11:00:00:09', vmid: 104 });

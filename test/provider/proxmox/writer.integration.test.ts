@@ -70,7 +70,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
     await assert.rejects(complete(creation), { failure: 'throttled' });
   });
 
-  it('the vnet ID and alias that ippool derives for a new Proxmox subnet keep their exact format', async () => {
+  it("ippool keeps a new Proxmox subnet's name, CIDR, and tags in the alias of a vnet with a deterministic ID", async () => {
     const mark = '00000000-0000-4000-8000-000000000001';
     const tags = { vlan: '42', team: 'a=b', plain: '' };
     const action = { ...creation, mark, tags, zone: 'vlans', cidr: 'fd00:8::/64' };
@@ -103,7 +103,7 @@ describe('the writer of Proxmox VE, against a fake', () => {
       fake.vnets.set('lab', { zone: 'z1', subnets: [{ cidr: '10.9.0.0/24', pending: 'new' }] }),
   };
   for (const [name, change] of Object.entries(CHANGES)) {
-    it(`ippool waits with its Proxmox SDN changes while somebody else has an unapplied change to the ${name}`, async () => {
+    it(`ippool postpones its Proxmox SDN changes while somebody else has an unapplied change to the ${name}`, async () => {
       const assertWaits = async (action: ProviderAction) => {
         const { isPending, waitsFor, next } = await read(action);
         assert.deepEqual([isPending, waitsFor?.split(': ')[1], next], [true, name, undefined]);
