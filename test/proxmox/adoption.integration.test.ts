@@ -44,7 +44,7 @@ describe('a Proxmox node with existing VMs', { skip: missingHypervisor() }, () =
     );
   });
 
-  it('setup proxmox keeps the addresses of existing VMs, and asks once before it trusts addresses matched by VM name', async () => {
+  it('setup proxmox keeps the addresses of existing VMs, and asks for confirmation if it matched an address to a VM by name alone', async () => {
     const output = await node.run(`echo y | script -qec '${SETUP}' /dev/null`);
     assert.equal(output.match(/web103\. Use them\?/g)?.length, 1);
     assert.equal(await node.lease('vmbr0', macOf(101)), '10.1.0.21');

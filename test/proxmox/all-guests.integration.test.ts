@@ -61,7 +61,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
   });
   after(() => Promise.all([pve1.stop(), pve2.stop()]));
 
-  it('setup proxmox adopts existing containers only on request', async () => {
+  it('setup proxmox registers existing LXC containers in ippool only if --all-guests is given', async () => {
     const setup = `${IPPOOL} setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1 --domain vm.test`;
     const links = [{ address: macOf(301), addr_info: [{ local: '10.1.0.150', prefixlen: 24 }] }];
     pve1.write('bin/lxc-attach', `#!/bin/sh\necho '${JSON.stringify(links)}'\n`);
@@ -117,7 +117,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     await assertLeases(pve2);
   });
 
-  it('Proxmox HA recovers guests while the service is down', async () => {
+  it('guests that Proxmox HA restarts on another node get their usual IPs by DHCP while the ippool server is down', async () => {
     await pve1.run('kill $(cat service.pid)');
     await pve1.machine.until('! kill -0 $(cat service.pid)');
     await pve2.run(`systemctl stop ippool-agent; ip link set eth0 down; ${all('migrate', 'pve1')}`);
@@ -157,7 +157,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
       ippool force g210; pct start 210; test -e /var/lib/ippool-agent/forced/${original[3][0]}; systemctl start ippool-agent`);
   });
 
-  it('destroyed Proxmox guests are released, and a reused VMID counts as a new guest', async () => {
+  it('destroying a Proxmox guest releases its allocations, and a new guest with the same VMID counts as a different VM', async () => {
     for (const guest of GUESTS) {
       const { tool, vmid } = guest;
       await pve1.run(`${tool} stop ${vmid}; ${tool} destroy ${vmid}; ${create(guest, macOf(vmid, 2))}`);
@@ -168,7 +168,7 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     await pve1.machine.until(`${API}/hosts | jq -e 'all(.in_step and .held_addresses == 0)'`);
   });
 
-  it('a VM imported from RVTools gets its old address on Proxmox, with and without the hook', async () => {
+  it('a VMware VM imported from an RVTools export keeps its address when it is recreated on Proxmox, with or without the hookscript', async () => {
     for (const [vmid, hook] of [
       [180, ''],
       [181, HOOKSCRIPT],

@@ -49,7 +49,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(await pve1.lease('vmbr0', macOf(100)), FIRST);
   });
 
-  it('a Proxmox VM keeps its address over a live migration, after which only the target serves it', async () => {
+  it('a Proxmox VM keeps its address after a live migration, and only the target node then offers that address by DHCP', async () => {
     await pve2.run('qm start 100 --migratedfrom pve1');
     await pve1.run('qm migrate 100 pve2');
     await settled('pve2');
@@ -57,7 +57,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(await pve2.lease('vmbr0', macOf(100)), FIRST);
   });
 
-  it('a stopped Proxmox VM keeps its address when it moves, and starts on the other node', async () => {
+  it('a Proxmox VM keeps its address when it is migrated offline and then started on the target node', async () => {
     await pve2.run('qm stop 100; qm migrate 100 pve1');
     await reconciled(pve2);
     await settled('pve2');
@@ -75,7 +75,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     assert.equal(await pve2.lease('vmbr0', macOf(100)), FIRST);
   });
 
-  it('a Proxmox VM restored under a new VMID is refused on either node while the original with the same UUID may be running', async () => {
+  it('ippool refuses to start a restored copy of a Proxmox VM while the original, which has the same UUID, may be running', async () => {
     for (const node of [pve1, pve2]) {
       await node.run(`cp /etc/pve/nodes/pve2/qemu-server/100.conf ${fileOf(110)}; qm list`);
       await assertFails(node, 'qm start 110', /VM 100 on pve2 has the same UUID as VM 110/);

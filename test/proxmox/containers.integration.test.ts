@@ -59,7 +59,7 @@ describe(
       await vmsBecome(1);
     });
 
-    it('a container keeps its address after a downgrade to an agent without container support', async () => {
+    it('a Proxmox LXC container keeps its address when the agent is downgraded to a version without LXC support', async () => {
       await node.run('ippool setup proxmox --filter off');
       await node.install(earlier());
       await node.run(`jq 'del(.all_guests, .bindings[].observe)' /etc/ippool/agent.json > agent.json

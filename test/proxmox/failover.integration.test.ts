@@ -45,7 +45,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
   });
   after(() => Promise.all([pve1.stop(), pve2.stop()]));
 
-  it('Proxmox agents work with an older service, and start saving VM addresses in /etc/pve for failover once it is upgraded', async () => {
+  it("Proxmox agents work with an older ippool server, and begin to save VM addresses in /etc/pve for failover after the server's upgrade", async () => {
     await pve2.run(`${create(100)} --smbios1 uuid=${UUID}; qm start 100; qm stop 100; qm migrate 100 pve1`);
     await pve1.run('qm start 100');
     assert.equal(await reconciled(pve1), null);
@@ -59,7 +59,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     assert.ok(Number(await pve1.run('cat /etc/pve/nodes/pve1/ippool/* | wc -c')) < 1200);
   });
 
-  it('Proxmox starts a VM with its address after the node with the service has died', async () => {
+  it('a Proxmox VM fails over to another node with its address, even if the node that died also ran the ippool server', async () => {
     await stopService();
     await pve1.run('systemctl stop ippool-agent; qm migrate 100 pve2; ip link set eth0 down');
     assert.match(await pve2.run('qm start 100'), /VM 100 has 10\.1\.0\.100/);

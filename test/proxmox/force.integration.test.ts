@@ -24,7 +24,7 @@ describe('ippool force on Proxmox', { skip: missingHypervisor() }, () => {
       new RegExp(`If the VM starts anyway, [^.]+\\. To accept that, run: ippool force ${vmid}`),
     );
 
-  it('ippool force starts a new Proxmox VM without the service', async () => {
+  it('"ippool force" lets a new Proxmox VM start while the ippool server is down', async () => {
     await node.run('systemctl stop ippool');
     await refused(101);
     assert.match(await node.run('ippool force 101; qm start 101'), /without DHCP.*VM 101 has no address/s);
@@ -44,19 +44,19 @@ describe('ippool force on Proxmox', { skip: missingHypervisor() }, () => {
     await refused(100);
   });
 
-  it('ippool force refuses a Proxmox VM that is unknown or ambiguous', async () => {
+  it('"ippool force" refuses a VMID or name that matches no Proxmox VM, or more than one', async () => {
     await assertFails(node, 'ippool force 999', /no VM 999/);
     await assertFails(node, "ippool force 'web.*'", /no VM named/);
     await assertFails(node, 'qm set 102 --name web100; ippool force web100', /both named "web100"/);
   });
 
-  it('after an outage, forced Proxmox starts appear in the audit log, and a VM that started without an address gets one', async () => {
+  it('once the server is back, Proxmox VMs started with "ippool force" appear in the audit log and get any missing address', async () => {
     await node.run('systemctl start ippool; systemctl start ippool-agent');
     await node.machine.until("ippool audit --action start_forced --json | jq -e 'length == 2'");
     await node.machine.until(`grep -ri ${macOf(101)} /var/lib/ippool-dnsmasq/*/dhcp`);
   });
 
-  it("ippool force starts a Proxmox VM that has another VM's static address", async () => {
+  it('"ippool force" lets a Proxmox VM start although its static address belongs to another VM', async () => {
     await node.run('qm set 102 --ipconfig0 ip=10.1.0.100/24');
     await refused(102);
     await node.run('ippool force 102; qm start 102');

@@ -68,7 +68,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await assertFails(node, 'ippool setup libvirt', /has been set up for proxmox/);
   });
 
-  it('the commands in the Proxmox guide give a script the address of a VM', async () => {
+  it("the scripting example in the Proxmox guide prints a VM's address as JSON", async () => {
     await runNextBlock();
     node.write('program', /<<-END\n(.*)/.exec(pageText('docs/guides/proxmox.md'))?.[1] ?? '');
     assert.deepEqual(JSON.parse(await node.run('sh -c "$(cat program)" 100')), { ip: '10.1.0.100' });
@@ -91,7 +91,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.match(await node.run(`${HOOK} 102 ipconfig; qm start 102; qm stop 102`), /has 10\.1\.0\.102/);
   });
 
-  it("the Proxmox hookscript warns that ipconfig0 cannot hold the network's MTU, unless the hookscript is an older version", async () => {
+  it("when the Proxmox hookscript writes an address into ipconfig0, it warns that ipconfig0 cannot carry the network's MTU", async () => {
     await node.run(`ippool network update 10.20.0.0/24 --mtu 1400
       sed "s/--header 'X-Hook-Version: 2'//" ${HOOK} > older-hook`);
     assert.match(await node.run(`${HOOK} 120 ipconfig 2>&1 >/dev/null`), /^ippool: warning: .* the MTU$/m);
@@ -112,7 +112,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await allocations(), former);
   });
 
-  it('doctor names each fault on a Proxmox node, and setup repairs it', async () => {
+  it('"ippool doctor" reports a Proxmox node\'s non-executable hookscript and stopped dnsmasq, and "setup proxmox" repairs both', async () => {
     await node.run(`chmod -x ${HOOK}; chmod 555 cluster/nodes; systemctl stop ippool-dnsmasq@vmbr0`);
     await reconciled(node);
     assert.deepEqual(
@@ -124,7 +124,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await faults(), []);
   });
 
-  it("doctor prints the guide's rules for Proxmox's firewall", async () => {
+  it('if the Proxmox firewall blocks DHCP, "ippool doctor" prints the same firewall rules that the guide recommends', async () => {
     await node.run(`iptables -N PVEFW-HOST-IN; iptables -A INPUT -i vmbr0 -j PVEFW-HOST-IN
       iptables -A PVEFW-HOST-IN -s 10.1.0.0/24 -j RETURN; iptables -A PVEFW-HOST-IN -j DROP`);
     const { stdout } = await node.machine.run('ippool doctor --json');
@@ -137,7 +137,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await node.run('iptables -D INPUT -i vmbr0 -j PVEFW-HOST-IN');
   });
 
-  it('a known Proxmox VM starts while the service is down, but while the agent is down it starts only for a Proxmox backup', async () => {
+  it('a registered Proxmox VM can start while the server is down, but not while the agent is down, except for a backup job', async () => {
     await node.run('qm stop 100; systemctl stop ippool; qm start 100');
     assert.equal(await node.lease('vmbr0', macOf(100)), '10.1.0.100');
     await node.run('qm stop 100; systemctl stop ippool-agent');

@@ -156,7 +156,7 @@ describe('two Proxmox nodes on a LAN with a router', { skip: missingHypervisor()
     await runBlock(nodes[0], calling);
   });
 
-  it("twenty new Proxmox guests get ippool's addresses, while the router still serves its devices", async () => {
+  it("on a LAN with a router's DHCP server, twenty new Proxmox guests get addresses from ippool, and other devices from the router", async () => {
     for (const guest of added.slice(1)) {
       await guest.create();
       await guest.start();
@@ -173,7 +173,7 @@ describe('two Proxmox nodes on a LAN with a router', { skip: missingHypervisor()
     await assertHealthy();
   });
 
-  it('Proxmox nodes serve a VLAN with its own router, for tagged guests and guests in an SDN vnet', async () => {
+  it("on a VLAN with a router's DHCP server, Proxmox guests get their IPs from ippool, whether attached by VLAN tag or by SDN vnet", async () => {
     const [node] = nodes;
     node.write('sdn', sdnConfig({ office: 20 }));
     // As Proxmox connects a vnet to a bridge that is not VLAN-aware.

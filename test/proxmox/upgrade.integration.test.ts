@@ -13,7 +13,7 @@ server.listen('/run/ippool-agent/agent.sock');
 `;
 
 it(
-  'after an upgrade of ippool, guests in a Proxmox SDN vnet get no addresses until setup adopts them',
+  'after an upgrade from 0.3.0, existing DHCP guests in a Proxmox SDN vnet get no address from ippool until setup imports their leases',
   { skip: missingHypervisor() },
   async (t) => {
     const node = await makeNode('pve1');
