@@ -130,7 +130,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
   });
 
   for (const name of ['hv1', 'hv2', 'hv3'])
-    it(`a cluster starts new VMs at the first attempt while ${name} is off, and lets it rejoin`, async () => {
+    it(`new VMs start at the first attempt while cluster node ${name} is powered off, and the node rejoins when it boots`, async () => {
       const others = [hv1, hv2, hv3].filter((host) => host.name !== name);
       await lan.cutPower(hosts[name]);
       for (const host of others) await startNewVm(host);
@@ -173,7 +173,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     await hv1.run('virsh undefine vm99');
   });
 
-  it('the only surviving node recovers the service with all its data, even after an interruption', async () => {
+  it("disaster recovery on a cluster's only surviving node restores all data, even if the command fails midway and is repeated", async () => {
     const state = 'systemctl show -P InvocationID -P ActiveState ippool; ls /var/lib/ippool/';
     const untouched = await hv1.run(state);
     const restores = new RegExp(`Restore node-data\\S+ with ${addresses.size} allocations as of \\S+ \\(\\w+ ago`);
@@ -226,12 +226,12 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     await hv1.run(`ippool why vm${renumbered} | ${named}`);
   });
 
-  it('three hypervisors form a cluster again after a recovery', async () => {
+  it('after a disaster recovery has left a single server, three hypervisors can form a cluster again by following the guide', async () => {
     await followGuide('1. Make the first node', 'When a node fails');
     for (const host of [hv1, hv2, hv3]) await knows(host, 'hv1 hv2 hv3');
   });
 
-  it('a cluster node boots alone after a power cut, and starts its autostart VMs without the service', async () => {
+  it('if only one cluster node boots after a power cut, its autostart VMs start although the cluster has no quorum', async () => {
     const number = await startNewVm(hv2);
     await hv2.run(`virsh autostart vm${number}`);
     for (const host of [hv1, hv2, hv3]) await lan.cutPower(host);
@@ -260,7 +260,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
   it('the upgrade steps in the cluster guide succeed on a node of a three-hypervisor cluster', () =>
     followGuide('Upgrade', 'What differs'));
 
-  it('the first cluster node can be removed, although the other hosts were given its URL', async () => {
+  it('VMs still start after the removal of the cluster node whose URL was used to set up the other hosts', async () => {
     await followGuide('Remove a node', 'Replace a dead node');
     assert.match(await hv1.run('ippool status'), /a cluster of two nodes fails if either does/);
     for (const host of [hv1, hv2]) await startNewVm(host);

@@ -40,7 +40,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
   });
   after(() => Promise.all([hv1?.stop(), hv2?.stop()]));
 
-  it('cluster setup changes nothing without etcd, with a wrong address or busy port, or in a dry run', async () => {
+  it('"setup server --cluster" changes nothing in a dry run, or if etcd is missing, the peer address is wrong, or the port is in use', async () => {
     const files = await hv1.run(FILES);
     assert.match(flat(await failure(hv1, 'ippool setup server --cluster')), /apt install etcd-server/);
     // Debian's package starts an etcd of its own.
@@ -91,7 +91,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     );
   });
 
-  it("a cluster node's etcd rejects clients without a member certificate, and its certificate covers a new IP address without a restart", async () => {
+  it("a cluster node's etcd requires a client certificate, and serves valid TLS on a newly added IP address without a restart", async () => {
     const members = 'curl --http1.1 --fail --cacert /etc/ippool/server-ca.pem';
     await failure(hv1, `${members} https://10.1.0.11:7380/members`);
     await failure(hv1, `${members} https://127.0.0.1:8380/version`);
@@ -141,7 +141,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     assert.match(flat(await failure(hv1, 'ippool setup server')), /second service/);
   });
 
-  it('the last node of a cluster becomes a single server with its data', async () => {
+  it('"setup server --undo" turns a cluster\'s only remaining node into a single server with the same allocations', async () => {
     const history = await allocations(hv2);
     await hv2.run('ippool setup server --undo');
     assert.equal(await allocations(hv2), history);

@@ -63,7 +63,7 @@ describe('the hypervisor that survives the host of the service', { skip: missing
     assert.match(await failure(hv2, 'ippool setup server'), /second service[^]*setup server --restore/);
   });
 
-  it("one command recovers the service, and the failed host's VM starts elsewhere with its address", async () => {
+  it("after the server's host fails, one command restores the server on another host, where the failed host's VM starts with its address", async () => {
     const output = await hv2.run(scriptBelow('1. Restore the copies'));
     for (const heading of ['2. Reconnect the other hosts', '3. Declare the failed host dead'])
       assert.ok(output.includes(`  ${scriptBelow(heading)}\n`), output);
@@ -75,7 +75,7 @@ describe('the hypervisor that survives the host of the service', { skip: missing
     assert.match(await hv2.run(scriptBelow('1. Restore the copies')), /^Nothing to do/);
   });
 
-  it('a recovered service gives no address twice when the failed host boots again', async () => {
+  it("no address is allocated twice if the server's failed host boots again after the server was restored on another host", async () => {
     await Promise.all([hv1.boot(), hv1.until('test -e /run/wants-cable').then(() => lan.plugIn(hv1))]);
 
     // The old service would give out 10.1.0.102, which vm3 has.

@@ -117,7 +117,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.equal(await host.run('systemd-analyze verify /usr/lib/systemd/system/ippool* 2>&1'), '');
   });
 
-  it('the installed package adopts a libvirt network, whose VM keeps its address', async () => {
+  it('with the Debian package installed, a running VM keeps its address when "setup libvirt --adopt" hands its network to ippool', async () => {
     await define(host, 1, 'network', 'default');
     await host.run('virsh net-start default; virsh net-autostart default; virsh start --paused vm1');
     const ip = await lease(host, 1, 'virbr0');
@@ -154,14 +154,14 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.match(await host.run('resolvectl domain br0'), /\(br0\):$/m);
   });
 
-  it('the installed package fills in the UDP checksums of DHCP replies on each kind of bridge', async () => {
+  it('with the Debian package installed, iptables fills in the UDP checksums of DHCP replies on both NAT and LAN bridges', async () => {
     await lease(host, 1, 'virbr0');
     const rules = await host.run('iptables-legacy --table mangle --list POSTROUTING --verbose --numeric');
     for (const bridge of ['ippool0', 'virbr0', 'br0'])
       assert.match(rules, new RegExp(`^ *[1-9].* CHECKSUM .* ${bridge} `, 'm'));
   });
 
-  it('the package cannot be removed until the setup is undone, and then leaves only the data', async () => {
+  it('the Debian package can be removed only after "setup libvirt --undo", and purging it leaves ippool\'s data in place', async () => {
     assert.match(await failure(host, 'apt remove --yes ippool'), /ippool setup libvirt --undo/);
     await host.run('ippool status; virsh destroy vm2; virsh destroy vm3; ippool setup libvirt --undo');
     assert.equal(await unitsInUse(host), '');
@@ -195,19 +195,19 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
   });
   after(() => host.stop());
 
-  it('an upgrade from npm to the package changes nothing without space for a copy of the data', async () => {
+  it('upgrading an npm installation to the Debian package fails, and the old version stays up, if there is no space to back up the data', async () => {
     await host.run('mount -t tmpfs -o size=4k none /var/backups; echo > /var/backups/full');
     assert.match(await failure(host, 'apt install --yes /srv/ippool.deb'), /no room for a copy of \/var\/lib\/ippool/);
     assert.match(await host.run('umount /var/backups; ippool status'), /0\.1\.0/);
   });
 
-  it('an upgrade from npm to the package does not convert the data if the copy fails', async () => {
+  it('upgrading an npm installation to the Debian package leaves the data in its old format if backing it up fails', async () => {
     await host.run('touch /var/backups/ippool');
     assert.match(await failure(host, 'dpkg --configure ippool'), /Stop ippool\.service[^]*EEXIST/);
     assert.match(await host.run('rm /var/backups/ippool; head -n 1 /var/lib/ippool/journal-*'), /"v":5/);
   });
 
-  it('an upgrade from npm to the package restarts service and agent, but not dnsmasq or libvirt', async () => {
+  it('upgrading an npm installation to the Debian package restarts the server and the agent, but not dnsmasq or libvirt', async () => {
     const daemons = await host.run(DAEMONS);
     assert.match(await host.run('dpkg --configure ippool'), /npm uninstall/);
     for (const unit of ['ippool', 'ippool-agent'])
@@ -216,11 +216,11 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     assert.equal(await lease(host, 1, 'ippool0'), '10.20.0.2');
   });
 
-  it('an upgrade from npm to the package leaves a copy of the data that the old release can read', async () => {
+  it('upgrading an npm installation to the Debian package leaves a backup that the old release can read', async () => {
     assert.match(await host.run('/usr/local/bin/ippool list --db /var/backups/ippool/before-*'), /10\.20\.0\.2 /);
   });
 
-  it('an upgrade from npm to the package leaves no unit or hook that needs the old installation', async () => {
+  it('upgrading an npm installation to the Debian package leaves no systemd unit or hook that depends on the npm installation', async () => {
     await host.run('rm -r /usr/local/bin/* /usr/local/lib/node_modules; test ! -e /etc/systemd/system/ippool.service');
     assert.equal(await host.run('find /etc/systemd/system /etc/libvirt/hooks -xtype l'), '');
     await failure(host, `grep -r ^ExecStart=/usr/local /etc/systemd/system`);
@@ -236,7 +236,7 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     assert.equal(await complaints(host), '');
   });
 
-  it('an upgraded host follows the production checklist, and starts a VM over TLS with a token', async () => {
+  it('VMs still start on an upgraded host after the commands in the production checklist have enabled TLS and tokens', async () => {
     const lines = commandsIn(unwrappedText('docs/operate/production.md'), 'sh').flat();
     assert.match(lines.pop() ?? '', /^ippool doctor/);
     await host.run(['echo 127.0.0.1 ippool.example.com >> /etc/hosts', ...lines].join('\n'));
@@ -252,7 +252,7 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     await host.run('umount /var/backups');
   });
 
-  it('a later upgrade of the Debian package restarts the service without a token, and does not start an agent that was stopped', async () => {
+  it('upgrading the Debian package restarts the running server, and does not start an agent that was stopped', async () => {
     const invocation = await host.run('systemctl stop ippool-agent; systemctl show -P InvocationID ippool');
     await host.run('dpkg --install /srv/ippool.deb; systemctl is-active ippool');
     assert.notEqual(await host.run('systemctl show -P InvocationID ippool'), invocation);

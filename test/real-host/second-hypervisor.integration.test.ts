@@ -80,7 +80,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     }
   }
 
-  it("twenty new VMs get ippool's addresses, while the router still serves its guest and a laptop", async () => {
+  it("on a LAN with a router's DHCP server, twenty new libvirt VMs get addresses from ippool, and existing devices from the router", async () => {
     for (const number of NEW_VMS) {
       await define(hostOf(number), number, 'bridge', 'br0');
       await hostOf(number).run(`virsh start --paused vm${number}`);
@@ -117,7 +117,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     for (const number of NEW_VMS) await hostOf(number).run(`virsh 'destroy vm${number}; undefine vm${number}'`);
   });
 
-  it("ippool takes over an existing guest's lease when the router stops serving DHCP", async () => {
+  it('after the router\'s DHCP server is turned off, "setup libvirt --no-keep-dhcp" makes ippool lease an existing guest the same address', async () => {
     await lan.stopDhcp();
     for (const host of [hv1, hv2]) await host.run('ippool setup libvirt --no-keep-dhcp --filter report');
     const reply = await hv1.run(inGuest('udhcpc -q -n -f -T 20 -i eth0 -s /bin/true 2>&1'));
@@ -126,13 +126,13 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     await hv1.run('virsh destroy db1');
   });
 
-  it("on a second hypervisor, read-only commands use the agent's settings and token, and say so", async () => {
+  it("on a hypervisor that runs only the agent, read-only CLI commands use the agent's settings and token, and print a notice about it", async () => {
     assert.match(await hv2.run('ippool status 2>&1'), /\/etc\/ippool\/agent\.json[^]*ippool is ready/);
     assert.doesNotMatch(await hv1.run('ippool status 2>&1'), /agent\.json/);
     assert.match(await failure(hv2, `${AS_NOBODY} ippool why db1`), /Cannot read \/etc\/ippool\/agent\.token/);
   });
 
-  it('on a second hypervisor, a command that changes data advises ippool login, which needs only a token', async () => {
+  it('on a hypervisor that runs only the agent, "ippool release" fails and suggests a working "ippool login" command', async () => {
     const advice = await failure(hv2, 'ippool release --vm db1');
     const [login] = /ippool login \S+$/m.exec(advice) ?? assert.fail(advice);
     const token = await hv1.run('ippool token create reader --role viewer --quiet');
@@ -160,7 +160,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     assert.doesNotMatch(await hv2.run('systemctl cat ippool'), /ExecStartPre/);
   });
 
-  it('removing the service is refused while another host uses it', async () => {
+  it("dpkg refuses to purge ippool from the server's host while another host uses that server", async () => {
     await hv1.run('virsh undefine db1; ippool setup libvirt --undo');
     assert.match(await failure(hv1, 'dpkg --purge ippool'), /hv2[^]*systemctl stop ippool/);
     await hv1.run('systemctl is-active ippool');
@@ -174,7 +174,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
       await hv1.run(`systemctl is-enabled ${unit}; systemctl is-active ${unit}`);
   });
 
-  it('a hypervisor can be set up again after a purge, with the TLS settings that were kept', async () => {
+  it('a hypervisor that used TLS can be set up again after the Debian package is purged and reinstalled', async () => {
     await hv1.run(`systemctl stop ippool; dpkg --no-triggers --purge ippool; ${INSTALL}`);
     assert.equal(await unitsInUse(hv1), '');
     await hv1.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199; ippool setup server');

@@ -38,7 +38,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     ['only root can read ippool', `ln -sf /srv/node /usr/bin; chmod 750 ${FOLDER}`, /only root can read.*chmod/],
   ] as const;
   for (const [title, command, message] of UNRUNNABLE) {
-    it(`setup refuses before its first change if ${title}`, async () => {
+    it(`"ippool setup" refuses to run, and changes nothing, if ${title}`, async () => {
       await host.run(command);
       assert.match(await failure(host, `${NVM}; ${SETUP}`), message);
       assert.equal(await unitsInUse(host), '');
@@ -54,7 +54,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.equal(await unitsInUse(host), '');
   });
 
-  it('setup names the web server that uses port 8080, and accepts another port', async () => {
+  it('if another program listens on port 8080, "ippool setup" fails and names the program, but succeeds with --port 8081', async () => {
     await host.run('systemd-run --unit web busybox httpd -f -p 127.0.0.1:8080 -h /mnt');
     await host.until('curl --silent 127.0.0.1:8080');
     await host.run('systemd-run --unit tunnel busybox nc -ll -p 8099 -e true');
@@ -84,7 +84,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     await host.until(CONNECTED);
   });
 
-  it("warnings reach systemd's journal with their priority", async () => {
+  it('the agent\'s warnings appear in the systemd journal with the priority "warning"', async () => {
     const lines = (await host.run(`journalctl --output cat --priority warning --unit ippool-agent`)).trim().split('\n');
     assert.deepEqual(new Set(lines.map((line) => JSON.parse(line).level)), new Set([40]));
   });
@@ -105,7 +105,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     ],
   ] as const;
   for (const [fault, complaint, repair] of FAULTS) {
-    it(`doctor names the cause and the remedy after: ${fault}`, async () => {
+    it(`"ippool doctor" explains the problem on a host that was broken with the command: ${fault}`, async () => {
       await host.run(fault);
       assert.match(await complaints(host, NVM), complaint);
       await host.run(repair);
@@ -119,7 +119,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.equal(await host.run('ip link show type veth'), '');
   });
 
-  it('the agent lets libvirt stay stopped, and reconnects when libvirt starts again', async () => {
+  it('the agent does not restart a libvirtd that was stopped, and reconnects when libvirtd is started again', async () => {
     await host.run('systemctl stop libvirtd');
     await host.until('journalctl --unit ippool-agent | grep "libvirt has been stopped"');
     await failure(host, 'systemctl is-active libvirtd');
@@ -143,7 +143,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
       assert.ok(profile.includes(rule), rule);
   });
 
-  it('setup labels its hooks for SELinux, and first prints the changes that the policy needs', async () => {
+  it('with SELinux enforcing, "ippool setup" warns about the required policy changes, and runs restorecon on its libvirt hooks', async () => {
     // The real restorecon does nothing on a kernel without SELinux.
     await host.run(`printf '#!/bin/sh\\nls -d "$@" > /run/labeled' > /usr/sbin/restorecon; chmod +x /usr/sbin/restorecon
       rm /etc/libvirt/hooks/network.d/ippool`);
@@ -157,7 +157,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     );
   });
 
-  it("on an installed host, an address in a static DHCP entry of libvirt goes to the VM with that entry's MAC, and to no other", async () => {
+  it("ippool gives the address in a libvirt static DHCP entry to the VM with that entry's MAC, even if another VM starts first", async () => {
     await host.run(`virsh net-start default; virsh net-autostart default; ${SETUP} --adopt default`);
     await addStaticHost(3, '192.168.122.2');
     for (const number of [2, 3]) await define(host, number, 'network', 'default');
@@ -188,7 +188,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     await host.run('mv /etc/nsswitch.conf.former /etc/nsswitch.conf');
   });
 
-  it('setup tells systemd-resolved about a NAT network, and no query loops between the two', async () => {
+  it('"ippool setup" makes systemd-resolved resolve VM names in a NAT network, without a forwarding loop for unknown names', async () => {
     await installResolved(host);
     assert.match(await nameFindings(host), /^unknown: .* → run: ippool setup libvirt$/);
     assert.match(await host.run(SETUP), /^1\. Tell systemd-resolved/);
