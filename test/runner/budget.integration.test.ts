@@ -22,7 +22,7 @@ async function runUntil(fixture: Fixture, marks: readonly string[]) {
 }
 
 describe('a run with a budget', () => {
-  it('a test run with no time budget left runs only the essential files, and --resume runs the others', async (t) => {
+  it('with --budget 0, the test runner runs only the test files that are listed as essential, and --resume then runs the rest', async (t) => {
     const fixture = new Fixture(t, { 'a.test.ts': PASSES, 'b.faults.test.ts': PASSES });
     const { status, stdout } = await fixture.run([...TIERS, '--budget', '0', '--essential']);
     assert.deepEqual([status, endsIn(stdout)], [0, ['a passed']]);
@@ -30,7 +30,7 @@ describe('a run with a budget', () => {
     assert.deepEqual(endsIn((await fixture.run([...TIERS, '--resume'])).stdout), ['b passed']);
   });
 
-  it('when its time budget ends, the test runner stops ordinary files without failing, and lets essential files finish', async (t) => {
+  it("when a test run's time budget ends, files listed as essential may finish, and the others are stopped without failing the run", async (t) => {
     const outlastsB = `it('ends after b', async () => {
       const isRunning = () => fs.existsSync('/proc/' + fs.readFileSync(path('pid'), 'utf8'));
       while (fs.existsSync(path('pid')) ? isRunning() : process.uptime() < 10) await new Promise((resolve) => setTimeout(resolve, 50));
@@ -43,7 +43,7 @@ describe('a run with a budget', () => {
     assert.deepEqual(fixture.leftovers(), []);
   });
 
-  it('a run fails if a test had already failed in a file that the time budget stopped', async (t) => {
+  it("a failed test fails the test run, even if the run's time budget ends before that test's file has finished", async (t) => {
     const { status, stderr } = await runUntil(new Fixture(t, { 'a.faults.test.ts': FAILS + hangs('a') }), ['a']);
     assert.match(stderr, /a\.faults\.test\.ts: a suite > fails$/m);
     assert.equal(status, 1);

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { Budget } from './budget.ts';
 
 describe('a budget', () => {
-  it("the test runner's time budget ends earlier by the time reserved for rerunning failed files", (t) => {
+  it("the test runner subtracts the time needed to rerun failed files from the run's time budget", (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const budget = new Budget(performance.now() / 1000 + 3600, new AbortController().signal);
     for (const seconds of [600, 600]) budget.setAside(seconds);

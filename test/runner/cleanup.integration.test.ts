@@ -43,7 +43,7 @@ describe('the test runner leaves nothing behind', { skip: missingTools({ setsid:
     ['SIGINT', 130],
     ['SIGTERM', 143],
   ] as const) {
-    it(`after ${signal}, the runner cleans up, spares other processes, and keeps the results so far`, async (t) => {
+    it(`on ${signal}, the test runner kills only the processes that its tests started, and keeps the results for --resume`, async (t) => {
       const fixture = new Fixture(t, { 'a.integration.test.ts': HANGS, 'b.integration.test.ts': `it('b', () => {});` });
       const { child, printed, ended } = fixture.start(INTEGRATION);
       const bystander = spawn('sleep', ['600'], { env: { ...process.env, TMPDIR: join(fixture.folder, 'tmp') } });

@@ -25,7 +25,7 @@ function saved(fixture: Fixture, pattern: RegExp): string[] {
 }
 
 describe('a failed test', { skip: missingMachine() }, () => {
-  it("a failed test shows its hosts' logs and keeps their folders, unlike a passing test", async (t) => {
+  it("the test runner prints the logs and keeps the folders of a test's simulated hosts only if the test fails", async (t) => {
     const fixture = new Fixture(t, {
       'a.faults.test.ts': `${HOSTS}
         it('passes', async (t) => { await host(t, 'earlier'); });
@@ -46,7 +46,7 @@ describe('a failed test', { skip: missingMachine() }, () => {
     assert.deepEqual(saved(fixture, /file$|\.log$/), []);
   });
 
-  it("a test shows its hosts' logs even if only the removal of a host fails", async (t) => {
+  it("the test runner prints the logs of a test's simulated hosts even if the test fails only during teardown", async (t) => {
     const test = `${HOSTS} it('leaves a corrupt journal', async (t) => {
       const machine = await host(t, 'hv1');
       await machine.run('echo nonsense > state/snapshot-1.json');
@@ -54,7 +54,7 @@ describe('a failed test', { skip: missingMachine() }, () => {
     assert.match((await new Fixture(t, { 'a.faults.test.ts': test }).run(FAULTS)).stdout, /^ +hv1 100$/m);
   });
 
-  it('a failed test shows the log of a host that it has already stopped, even if a concurrent test passed meanwhile', async (t) => {
+  it('the test runner prints the log of a simulated host that a failed test had already stopped, even if a concurrent test has passed', async (t) => {
     const test = `${HOSTS} describe('at once', { concurrency: true }, () => {
       let onStopped, onPassed;
       const [stopped, passed] = [new Promise((resolve) => (onStopped = resolve)), new Promise((resolve) => (onPassed = resolve))];
@@ -69,7 +69,7 @@ describe('a failed test', { skip: missingMachine() }, () => {
     assert.match((await new Fixture(t, { 'a.faults.test.ts': test }).run(FAULTS)).stdout, /^ +hv1 100$/m);
   });
 
-  it('a failed test that started many servers keeps only the folders of the last 40', async (t) => {
+  it('if a failed test has started many servers, the test runner keeps the folders of only the 40 most recent servers', async (t) => {
     const test = `import { discard, evidenceFolder } from '${SUPPORT}/evidence.ts';
       it('fails', () => {
         for (let round = 100; round < 200; round++) {

@@ -24,7 +24,7 @@ describe('the test runner', () => {
     assert.match(stdout, /^ +\d+\.\d +\d+\.\d {2}.*a\.test\.ts$/m);
   });
 
-  it('the runner finishes a file and its hooks before it loads the next file into the same process', async (t) => {
+  it('the test runner finishes a test file, including its after() hooks, before it loads the next file into the same process', async (t) => {
     const test = `if (globalThis.isOpen) throw new Error('the previous file is still open');
       globalThis.isOpen = true;
       after(() => { globalThis.isOpen = false; });
@@ -65,7 +65,7 @@ describe('the test runner', () => {
     assert.deepEqual(fixture.leftovers(), []);
   });
 
-  it('the runner lets an isolated test file import a systemd unit as text', async (t) => {
+  it('a test file that runs in its own process can import a systemd unit file as a string', async (t) => {
     const test = `import unit from './a.service'; it(unit.trim(), () => {});`;
     const fixture = new Fixture(t, { 'a.integration.test.ts': test });
     writeFileSync(join(fixture.folder, 'tests/a.service'), '[Unit]\n');
@@ -85,7 +85,7 @@ describe('the test runner', () => {
     assert.ok(Number(/^ +([\d.]+) +[\d.]+ {2}total$/m.exec(stdout)?.[1]) >= 4, stdout);
   });
 
-  it('the test runner fails a test whose server leaves a journal that does not replay, also in a file run in its own process', async (t) => {
+  it('the test runner fails an integration test if replaying the ippool journal that the test leaves behind does not reproduce its data', async (t) => {
     const test = `import { open } from '${join(import.meta.dirname, '../../src/library/open.ts')}';
       it('loses its journal', async () => {
         const pool = await open({ data: path('data') });
@@ -143,11 +143,11 @@ describe('the test runner', () => {
     'ends the process': `it('exits', () => process.exit(0));`,
     // Node 24 does not cancel such a test, so only the time limit ends it.
     ...(process.version.startsWith('v20.') && {
-      'waits for what cannot happen': `it('waits', () => new Promise(() => {}));`,
+      'awaits a promise that never settles': `it('waits', () => new Promise(() => {}));`,
     }),
   };
   for (const [name, test] of Object.entries(endings)) {
-    it(`the test runner still runs the other files of a shared process after a file that ${name}`, async (t) => {
+    it(`if several test files share a process and one of them ${name}, the test runner still runs the rest`, async (t) => {
       const { stdout } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
       assert.ok(endsIn(stdout).includes('1000 FAILED'), stdout);
       assert.match(stdout, new RegExp(`^ℹ pass ${TWO_EACH - 1}$`, 'm'));

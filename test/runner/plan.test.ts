@@ -73,7 +73,7 @@ describe('the plan of a run', () => {
     );
   });
 
-  it('the runner begins with the essential files, then the folders that recent commits have changed', () => {
+  it('the test runner starts with the test files listed as essential, followed by the tests for recently changed folders', () => {
     const files = [
       'test/faults/lock.integration.test.ts',
       'test/cli/tls.integration.test.ts',
@@ -90,7 +90,7 @@ describe('the plan of a run', () => {
     assert.deepEqual(order('test/web/site.ts'), [files[0], files[2], files[1]]);
   });
 
-  it('the runner treats a change to the agent as a change to the hypervisor tests too', () => {
+  it("after a change to the agent's source, the test runner prioritizes the hypervisor tests as well as the agent's own tests", () => {
     assert.deepEqual(changedFolders(['src/agent/agent.ts', 'test/agent/site.ts', 'package.json']), [
       'test/agent/',
       'test/dnsmasq/',
@@ -144,7 +144,7 @@ describe('the schedule', () => {
     ]);
   });
 
-  it('the test scheduler adds files while the processors are idle, up to three for each core', async () => {
+  it('the test scheduler starts more test files in parallel while the CPUs are idle, up to three per core', async () => {
     assert.deepEqual((await run(tasksFor('abcdefg'), { isIdle: true })).slice(-2), ['abcdef', 'bcdefg']);
   });
 
@@ -153,16 +153,16 @@ describe('the schedule', () => {
     assert.deepEqual(await run(tasks), ['X', 'XY', 'XYa', 'YaZ']);
   });
 
-  it("the test scheduler's limit for VM and cluster tests does not apply to ordinary files", async () => {
+  it('the test scheduler may run more test files at once than there are cores if the files start no VM or cluster', async () => {
     assert.deepEqual(await run(tasksFor('abc', { kind: undefined })), ['a', 'ab', 'abc']);
   });
 
-  it('the test scheduler repeats failed files last, and alone', async () => {
+  it('the test scheduler reruns failed test files one at a time, after all other files have finished', async () => {
     const tasks = [...tasksFor('RS', { repeatedAfter: ['a failure'] }), ...tasksFor('ab')];
     assert.deepEqual(await run(tasks, { isIdle: true }), ['a', 'ab', 'R', 'S']);
   });
 
-  it('the test scheduler skips a file whose time has run out, and continues with the others', async () => {
+  it('the test scheduler skips a test file that is canceled before it starts, and runs the remaining files', async () => {
     assert.deepEqual(await run(tasksFor('ab'), { canceled: 'a' }), ['b']);
   });
 });

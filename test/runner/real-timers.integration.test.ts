@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { Fixture } from './fixture.ts';
 
 for (const kind of ['Timeout', 'Interval']) {
-  it(`a mocked clear${kind} cancels both real and mock timers`, async (t) => {
+  it(`while a test mocks timers, clear${kind} cancels both mock timers and real timers that were set earlier`, async (t) => {
     const test = `import assert from 'node:assert/strict';
       it('clears', async (t) => {
         const [fired, originals] = [[], [clearTimeout, clearInterval]];

@@ -43,7 +43,7 @@ describe('after the crash of an outside program, the runner', () => {
     'does not retry if the test itself crashed': [`process.kill(process.pid, 'SIGBUS');`, ['a FAILED'], 1],
   } as const;
   for (const [name, [test, ends, code]] of Object.entries(cases)) {
-    it(`the runner ${name}`, async (t) => {
+    it(`the test runner ${name}`, async (t) => {
       const { status, stdout } = await new Fixture(t, { 'a.faults.test.ts': test }).run(FAULTS);
       assert.deepEqual([endsIn(stdout), status], [ends, code]);
       assert.equal(/^Retried once.*\n.*test\.ts: QEMU crashed with SIG/m.test(stdout), ends.length === 2);
@@ -52,7 +52,7 @@ describe('after the crash of an outside program, the runner', () => {
 });
 
 describe('a failed integration file', () => {
-  it('a failed integration file is rerun at the end, and is listed as flaky if it then passes', async (t) => {
+  it('the test runner reruns a failed integration test file at the end, and lists it as flaky if it then passes', async (t) => {
     const files = { 'a.integration.test.ts': failsOnce(), 'b.integration.test.ts': PASSES };
     const { status, stdout } = await new Fixture(t, files).run(INTEGRATION);
     assert.deepEqual(
@@ -62,18 +62,18 @@ describe('a failed integration file', () => {
     assert.match(stdout, /^Flaky.*\n.*a\.integration\.test\.ts: fails once\n +Error: the first time$/m);
   });
 
-  it('an integration file that fails a second time fails the run', async (t) => {
+  it('a test run fails if an integration test file is retried and fails a second time', async (t) => {
     const { status, stdout } = await new Fixture(t, { 'a.integration.test.ts': FAILS }).run(INTEGRATION);
     assert.deepEqual([endsIn(stdout), status], [['a RETRY', 'a FAILED'], 1]);
     assert.doesNotMatch(stdout, /^Flaky/m);
   });
 
-  it('a failed integration file gets no third attempt after a crash', async (t) => {
+  it('the test runner retries a failing integration test file only once, even if an external program such as QEMU has also crashed', async (t) => {
     const { stdout } = await new Fixture(t, { 'a.integration.test.ts': crash('SIGABRT') + FAILS }).run(INTEGRATION);
     assert.deepEqual(endsIn(stdout), ['a RETRY', 'a FAILED']);
   });
 
-  it('a failed integration file is not repeated if five other files are already being repeated', async (t) => {
+  it('the test runner retries at most five failed integration test files in one run', async (t) => {
     const files = Object.fromEntries([...'abcdef'].map((name) => [`${name}.integration.test.ts`, failsOnce()]));
     const { status, stdout } = await new Fixture(t, files).run(INTEGRATION);
     assert.deepEqual(
@@ -83,21 +83,24 @@ describe('a failed integration file', () => {
   });
 
   const findings = {
-    'it belongs to the fault tier': ['faults', failsOnce()],
-    'it is an extended test': ['extended', failsOnce()],
-    'it is a property test': [
+    'the file contains fault-injection tests': ['faults', failsOnce()],
+    'the file is named *.extended.test.ts': ['extended', failsOnce()],
+    'the file uses random input': [
       'integration',
       `import { Random } from '${SUPPORT}/../faults/random.ts'; new Random(1); ${failsOnce()}`,
     ],
-    'a journal does not replay, even after a crash': ['integration', crash('SIGSEGV') + failsOnce(LOSES_JOURNAL)],
-    'it has compared addresses': [
+    'a test left a corrupt ippool journal, even if an external program also crashed': [
+      'integration',
+      crash('SIGSEGV') + failsOnce(LOSES_JOURNAL),
+    ],
+    'the failed assertion compared IP addresses': [
       'integration',
       failsOnce(`assert.notDeepEqual({ ip: '10.1.0.2' }, { ip: '10.1.0.2' })`),
     ],
-    'its title is about an address': ['integration', failsOnce(undefined, 'keeps its address')],
+    'the title of the failed test mentions an address': ['integration', failsOnce(undefined, 'keeps its address')],
   } as const;
   for (const [name, [suffix, test]] of Object.entries(findings)) {
-    it(`a failed file is not repeated if ${name}`, async (t) => {
+    it(`the test runner does not retry a failed test file if ${name}`, async (t) => {
       const { status, stdout } = await new Fixture(t, { [`a.${suffix}.test.ts`]: test }).run([
         ...INTEGRATION,
         ...FAULTS,

@@ -46,7 +46,7 @@ describe(
       assert.deepEqual([status, failures], [1, 'beside FAILED\n']);
     });
 
-    it('CI passes with flaky files and files that it had no time for, and lists both as warnings at the end', async () => {
+    it('CI passes, with warnings at the end, if some test files were flaky or were skipped for lack of time', async () => {
       const lists = String.raw`Not reached (1):\n  a.test.ts\n\nFlaky: passed alone:\n  b.test.ts: b\n\ntotals\n`;
       const { status, stdout } = await run(`stage tests 1 printf '${lists}'`);
       const warnings = '  Not reached (1):\n    a.test.ts\n  Flaky: passed alone:\n    b.test.ts: b\n';

@@ -48,7 +48,7 @@ describe('scripts/test-setup.sh', { skip: missingTools({ 'apt-get': 'apt', 'dpkg
     assert.match(stderr, /set IPPOOL_DEBIAN_ARCHIVE.*\n.*could not install: old\./);
   });
 
-  it('test-setup.sh takes a package that has left the mirror from the archive, if its checksum matches', (t) => {
+  it('if a Debian package is no longer on the mirror, test-setup.sh can download it from an archive, and verifies its checksum', (t) => {
     const { install, has, oldPackage, archive } = site(t);
     assert.equal(install(`cached old unpack_from_pool old.deb ${'0'.repeat(64)}`, archive).status, 1);
     assert.deepEqual([install(oldPackage, archive).status, has('old/program')], [0, true]);
@@ -72,7 +72,7 @@ describe('scripts/test-setup.sh', { skip: missingTools({ 'apt-get': 'apt', 'dpkg
     }
   });
 
-  it('test-setup.sh only lists an optional package that it cannot install, but fails for a required program', (t) => {
+  it('test-setup.sh prints a notice if it cannot install an optional package, but fails if it cannot install a required program', (t) => {
     const { install, oldPackage, archive } = site(t);
     const optional = oldPackage.replace('cached', 'optional');
     const { status, stdout } = install(optional);
@@ -115,11 +115,11 @@ const COMPUTED = {
 } as const;
 
 describe('the programs that scripts/test-setup.sh chooses', () => {
-  it('test-setup.sh installs only actionlint, Node.js, and shellcheck for .ci and for tests that need only Node', () => {
+  it('given the .ci folder and tests that need no external program, test-setup.sh installs only actionlint, Node.js, and shellcheck', () => {
     assert.deepEqual(programsFor('.ci', 'test/net').sort(), ['actionlint', 'nodejs-org-24', 'shellcheck']);
   });
 
-  it('test-setup.sh builds a release before it installs that release with npm', () => {
+  it('for the upgrade tests, test-setup.sh builds an older ippool release before it installs that release with npm', () => {
     const programs = programsFor('test/real-host/package.integration.test.ts').filter((name) =>
       name.endsWith('568267cc'),
     );

@@ -32,13 +32,13 @@ describe('the tiers', () => {
 });
 
 describe('the essential tests', () => {
-  it('the essential tests include the fault tests and the compatibility tests', () => {
+  it('the test runner treats fault-injection and compatibility tests as essential, so CI never skips them for lack of time', () => {
     assert.ok(isEssential('test/faults/kill.faults.test.ts'));
     assert.ok(isEssential('test/compatibility/hook.integration.test.ts'));
     assert.ok(!isEssential('test/faults-elsewhere/a.faults.test.ts'));
   });
 
-  it('every test that is listed as essential exists', () => {
+  it('every entry in the list of tests that CI must always run matches an existing test file', () => {
     const files = (['integration', 'faults'] as const).flatMap((tier) => filesOf(tier, 'quick', ['test']));
     const long = files.filter((file) => !needsOnlyNode(file));
     assert.deepEqual(
@@ -59,7 +59,7 @@ describe('the kind of a test', () => {
     it(`to limit concurrent VM and cluster tests, the test runner classifies ${file} as ${kind ?? 'none'}`, () =>
       assert.equal(kindOf(file), kind));
 
-  it('every helper module by which the test runner recognizes VM and cluster tests exists', () => {
+  it("the test runner's list of helper modules that start VMs or clusters names only files that exist", () => {
     assert.deepEqual(
       Object.keys(MODULES).filter((path) => !existsSync(path)),
       [],
