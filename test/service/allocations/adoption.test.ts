@@ -22,7 +22,7 @@ describe('an allocation that a VM adopts, before that is durable', () => {
     ['adopt', 'claim'],
     ['adopt', 'adopt'],
   ] as const) {
-    it(`when two VMs ask for one existing address at once, only the first VM gets the address: ${first}, then ${second}`, async () => {
+    it(`when two VMs concurrently ask to become the owner of an allocated address, only the first succeeds (${first}, then ${second})`, async () => {
       const service = await start();
       const one = service[first]('vm-1');
       await settled();
@@ -35,7 +35,7 @@ describe('an allocation that a VM adopts, before that is durable', () => {
     });
   }
 
-  it("a VM that requests an address while an existing allocation is being assigned to it gets that allocation's address", async () => {
+  it('if a VM requests an address while an existing allocation is being transferred to it, it gets that address, not a second one', async () => {
     const { adopt, allocate, durable } = await start();
     const one = adopt('vm-1');
     await settled();

@@ -42,7 +42,7 @@ describe('allocations.allocate', () => {
     assert.equal(store.commits.length, 0);
   });
 
-  it('concurrent first requests with one UUID in upper and lower case count as one owner', async () => {
+  it('concurrent allocation requests whose VM UUIDs differ only in letter case create a single allocation', async () => {
     const { allocate, commit, store } = await startService();
     const uuid = '550e8400-e29b-41d4-a716-446655440000';
     const all = [uuid, uuid.toUpperCase(), `550E8400${uuid.slice(8)}`].map((vm_id) => allocate(vm_id));
@@ -160,7 +160,7 @@ describe('allocations.allocate', () => {
     assert.equal(network.free.next(0n), 2n);
   });
 
-  it('a repeated allocation request stores a changed hostname before showing it, and writes nothing if the hostname is the same', async () => {
+  it('a hostname that a repeated allocation request changes becomes visible only after the change is stored', async () => {
     const { allocate, get, hold, commit, store } = await startService();
     await hold('a', 'old');
     assert.equal((await allocate('a')).allocation.attributes.hostname, 'old');

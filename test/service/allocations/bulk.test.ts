@@ -28,7 +28,7 @@ describe('bulk.allocate', () => {
     assert.equal(failed, 501);
   });
 
-  it('a bulk allocation request starts only 50 items at a time if each item needs a separate commit', async () => {
+  it('a bulk allocation request processes only 50 allocations at a time if the store commits each allocation separately', async () => {
     const { bulk, store, durable } = await startService('10.0.0.0/16', { atOnce: 250 });
     const requests = Array.from({ length: 600 }, (_, i) => requestOf(`vm-${i}`));
     const first = bulk.allocate(SCOPE, requests).next();
