@@ -74,7 +74,7 @@ describe('the address of a stranger', () => {
     assert.equal(app.observed.hasAddresses, false);
   });
 
-  it('a VM still gets its allocated, reserved, or recovered address even if an unknown device was seen using it', async (t) => {
+  it('a VM gets an address that is already allocated to it or reserved for it, even if an unknown device was seen using that address', async (t) => {
     const { admin, hv1, hv2, restore } = await startObservedSite(t);
     await hv1.declare(1);
     await hv1.see(seen(2, 7), seen(3, 8));
@@ -88,7 +88,7 @@ describe('the address of a stranger', () => {
   });
 
   for (const settings of [{ sticky_seconds: 600 }, { cooldown_seconds: 600, cooldown_policy: 'oldest' }] as const) {
-    it(`with ${Object.keys(settings)[0]}, a released address at which a device is seen returns to its previous owner only if the MAC matches`, async (t) => {
+    it(`with ${Object.keys(settings)[0]} set, a VM gets its released address back if its own MAC was seen using it, but not if a different MAC was`, async (t) => {
       const { admin, hv1, allocate, fill } = await startObservedSite(t);
       await admin.networks.update('lan', settings);
       const get = (vm: number) => allocate({ vm_id: `vm${vm}`, mac: macOf(vm) });
@@ -104,7 +104,7 @@ describe('the address of a stranger', () => {
     ['a router', [8, 8, 8, 8]],
     ['a faulty host', [5, 6, 7, 8]],
   ] as const) {
-    it(`if ${who} makes most of a network appear to be in use, those addresses are allocated last instead of being withheld`, async (t) => {
+    it(`if ${who} makes most of a network's addresses appear to be in use, ippool allocates them last instead of blocking them`, async (t) => {
       const { hv1, hv2, fill, drift } = await startObservedSite(t);
       await hv1.see(...macs.map((mac, at) => seen(2 + at, mac)));
       await (who === 'a router' ? hv1 : hv2).see(seen(3, 9));
@@ -116,7 +116,7 @@ describe('the address of a stranger', () => {
     });
   }
 
-  it('a released address at which a foreign MAC was seen is given out last', async (t) => {
+  it('a released address is allocated last if a device other than its owner was seen using it', async (t) => {
     const { admin, hv1, allocate, fill } = await startObservedSite(t);
     const { id } = await allocate({ mac: macOf(1) });
     await hv1.see(seen(2, 9));
@@ -124,7 +124,7 @@ describe('the address of a stranger', () => {
     assert.deepEqual(await fill(), [3, 4, 5, 6, 2]);
   });
 
-  it('an address that a provider reports in use is withheld, but only in its own VRF', async (t) => {
+  it('ippool does not allocate an address that a provider reports in use, but can allocate the same address in a different VRF', async (t) => {
     const { admin, fill, drift } = await startObservedSite(t);
     await admin.networks.add({
       name: 'twin',
@@ -146,7 +146,7 @@ describe('the address of a stranger', () => {
     assert.deepEqual(await fill(), [3]);
   });
 
-  it("an address is given out last if discovery has seen a router or the address's previous owner there", async (t) => {
+  it("a free address is allocated last, not blocked, if discovery saw only a router's proxy ARP or the previous owner's DHCP lease for it", async (t) => {
     const { app, admin, allocate, fill } = await startObservedSite(t);
     const { id } = await allocate();
     await admin.discovery.push(pushed('lease', [2]));

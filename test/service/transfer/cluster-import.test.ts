@@ -27,17 +27,17 @@ async function importCopy(t: TestContext, app: TestApp, between: () => Promise<u
 describe('an import in parts, of a network that exists', () => {
   const start = () => createTestApp({ cidr: '10.0.0.0/24', atOnce: 3, sticky_seconds: 0, cooldown_seconds: 0 });
 
-  it('an import into a cluster keeps an existing network that gets an allocation after the import was validated', async (t) => {
+  it('an import into a cluster keeps a network instead of overwriting it if the network gets its first allocation during the import', async (t) => {
     const app = await start();
     assert.deepEqual(await importCopy(t, app, () => app.allocations.allocate(SCOPE, requestOf('a'))), [200, false, 1]);
   });
 
-  it('an import into a cluster recreates a network that is deleted after the import was validated', async (t) => {
+  it('an import into a cluster creates a network again if the network that it was going to overwrite is deleted during the import', async (t) => {
     const app = await start();
     assert.deepEqual(await importCopy(t, app, () => app.networks.remove(SCOPE, 'default', false)), [200, true, 0]);
   });
 
-  it('an import into a cluster replaces a network whose last allocation is released after the import was validated', async (t) => {
+  it("an import into a cluster overwrites an existing network if the network's only allocation is released during the import", async (t) => {
     const app = await start();
     await app.allocations.allocate(SCOPE, requestOf('a'));
     assert.deepEqual(await importCopy(t, app, () => app.allocations.release(SCOPE, VM)), [200, true, 0]);

@@ -47,7 +47,7 @@ describe('the dry run of an import', () => {
     });
   }
 
-  it('a dry run of restoring an export blocks no network, and finds an address that appears twice', async () => {
+  it('a dry run of restoring an export detects an address that appears twice, and does not delay concurrent allocations', async () => {
     const service = await startService('10.0.0.0/16', { strategy: 'lowest' });
     await service.durable(service.ask('in-use', { ip: '10.0.200.1' }));
     const times = { created_at: NOW, updated_at: NOW };
@@ -66,7 +66,7 @@ describe('the dry run of an import', () => {
     assert.deepEqual(reasonsOf(await dryRun), ['ip 10.0.3.232 is in an earlier row']);
   });
 
-  it("an import's dry run does not give a row without an address the address that a later row asks for", async () => {
+  it("when an import's dry run picks a free address for a row, it avoids the addresses that later rows request", async () => {
     const { imports, durable, visible } = await startService();
     const rows = listed([requestOf('new'), requestOf('old', { ip: '10.0.0.2' })]);
     assert.deepEqual(reasonsOf(await imports.import(SCOPE, rows, true)), []);
@@ -74,7 +74,7 @@ describe('the dry run of an import', () => {
     assert.deepEqual(visible(), ['old', 'new']);
   });
 
-  it("an import's dry run reports a duplicate address or MAC without waiting for a change in flight", async () => {
+  it("an import's dry run reports rows with the same address or MAC without waiting for an unrelated allocation to be stored", async () => {
     const { imports, allocate, commit } = await startService('10.0.0.0/24', { unique_mac: true });
     const allocated = allocate('hook');
     const rows = listed([
@@ -90,7 +90,7 @@ describe('the dry run of an import', () => {
     await allocated;
   });
 
-  it("an import's dry run waits for an in-flight request for a row's address, and sees its outcome", async () => {
+  it("if a row's address is just being allocated to the same VM, an import's dry run waits, and then counts the row as unchanged", async () => {
     const { imports, allocate, commit } = await startService();
     const allocated = allocate('a');
     const dryRun = imports.import(SCOPE, listed([requestOf('a', { ip: '10.0.0.2' })]), true);

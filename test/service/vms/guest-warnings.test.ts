@@ -56,7 +56,7 @@ describe('the response that accepts a setting', () => {
     assert.equal(await warningOf('d', nic('eth0', { primary: true }), nic('eth1', { networks: ['lan6'] })), '');
   });
 
-  it('choosing a primary NIC warns if DHCP cannot give it the only default route', async () => {
+  it('declaring a VM with a primary NIC returns a warning if DHCP cannot give the default route to that NIC alone', async () => {
     const { api, add, patch, put } = await startVmSite();
     let count = 0;
     const warningOf = async (other: string, primary: object, host?: string) => {
@@ -94,7 +94,7 @@ describe('the response that accepts a setting', () => {
     assert.match(await warningIn('wan'), /only one of its IPv4/);
   });
 
-  it('a dry run has the same warnings about guest settings as the real request', async () => {
+  it('a dry run returns the same warnings as the real request about network settings that will not work in guests', async () => {
     const { patch, post, put } = await startVmSite();
     await patch('/networks/lan', { mtu: 1200 });
     const declare = (networks: string[]) => (dry: boolean) =>

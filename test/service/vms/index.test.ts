@@ -49,7 +49,7 @@ it("an indexed lookup of a VM's allocations matches a full scan after any sequen
   }
 });
 
-it("releasing all addresses of a VM searches only the VM's own networks, and lists them in the order in which they were added", async (t) => {
+it('releasing all addresses of a VM searches only the networks in which the VM has an address', async (t) => {
   const { networks, allocations, vms } = await createTestApp({ cidr: '10.1.0.0/28' });
   for (let n = 0; n < 50; n++) await networks.add(SCOPE, { cidr: parseCidr(`10.2.${50 - n}.0/24`)! }, `net-${n}`);
   for (const network of ['net-40', 'net-3', 'net-20']) {

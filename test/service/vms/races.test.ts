@@ -34,7 +34,7 @@ describe('changes of one VM on one node', () => {
     assert.deepEqual(pool.ofVm('a'), []);
   });
 
-  it('a recreated VM keeps its address if a late request to delete its previous instance arrives while the new one is being stored', async () => {
+  it('a VM that is being recreated under the same ID keeps its address if a late request to delete the old VM arrives', async () => {
     const { vmChanges, durable, pool } = await startService();
     const declare = (instance: string) => vmChanges.declare(SCOPE, declarationOf('eth0', 'default', { instance }));
     await durable(declare('old'));
@@ -44,7 +44,7 @@ describe('changes of one VM on one node', () => {
     assert.equal(pool.ofVm('a').length, 1);
   });
 
-  it("a CNI detach releases a guest's IP even if the attach is still being stored", async () => {
+  it("a CNI DEL releases a guest's IP even if the preceding CNI ADD is still being stored", async () => {
     const { attachments, durable, pool } = await startService();
     const reference = { vmId: 'container', key: 'host.key', description: 'eth0' };
     const guest = { ...reference, vmId: 'guest', host: 'hv1', guest: 'web' };
@@ -90,7 +90,7 @@ async function startTwoNodes(t: TestContext) {
 }
 
 describe('a replacement on one node, and the removal of the old instance on another', () => {
-  it("a VM's new instance keeps its address when another node deletes the old instance, in either order", async (t) => {
+  it('a VM that is recreated under the same ID keeps its address when a second cluster node concurrently deletes the old VM', async (t) => {
     const [first, second] = await startTwoNodes(t);
     const declare = (instance: string) => first.vmChanges.declare(SCOPE, declarationOf('eth0', 'lan', { instance }));
     const remove = () => second.vmChanges.remove(SCOPE, { vmId: 'a', instance: 'old' });
@@ -119,12 +119,12 @@ describe('two nodes that declare one VM at once, in different networks', () => {
     return { codes, ips: nics.flatMap(({ addresses }) => addresses.map(ipOf)) };
   }
 
-  it('when two nodes declare one VM at once, one declaration wins, and they are never mixed', async (t) => {
+  it('when two cluster nodes declare the same VM at once, the VM gets the NICs of one declaration, never a mix of both', async (t) => {
     const { codes, ips } = await race(t, {}, {});
     assert.deepEqual([codes, ips.length], [[], 1]);
   });
 
-  it('when two nodes declare one VM at once, only one host gets the VM', async (t) => {
+  it('when two cluster nodes declare the same VM on different hosts at once, one of the requests fails with host_mismatch', async (t) => {
     const { codes, ips } = await race(t, { report: { host: 'hv1' } }, { report: { host: 'hv2' } });
     assert.deepEqual([codes, ips.length], [['host_mismatch'], 1]);
   });

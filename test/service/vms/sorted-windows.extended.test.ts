@@ -59,7 +59,7 @@ describe('the pages of a sorted list of VMs', () => {
     assert.ok(mock.callCount() < 300, `${mock.callCount()} VMs were read`);
   });
 
-  it('paging through a sorted VM list stays correct after the cached part of the list has grown or become empty', async () => {
+  it('a sorted VM list returns correct pages after all of its cached VMs are deleted, and after many VMs are added', async () => {
     const { fill, page, allPages, firstIds, allocations } = await start();
     fill('web', WINDOW_SIZE + 10);
     await page(1);
@@ -69,7 +69,7 @@ describe('the pages of a sorted list of VMs', () => {
     assert.deepEqual(await allPages(700), await page());
   });
 
-  it('the cache of a sorted VM list is dropped after very many changes, and then rebuilt', async (t) => {
+  it('the cache of a sorted VM list is discarded after more than 10,000 VMs change, and the next listing is correct', async (t) => {
     const { fill, firstIds, pool } = await start();
     const watchVms = pool.watchVms.bind(pool);
     let watchers = 0;
@@ -85,7 +85,7 @@ describe('the pages of a sorted list of VMs', () => {
     assert.deepEqual(await firstIds(2), ['app-0', 'web-0']);
   });
 
-  it('a sorted VM list shows a VM that is renamed while the first page is being computed', async () => {
+  it('a VM that is renamed while the VM list is being sorted appears in the right place in the next listing', async () => {
     const { fill, firstIds, allocations } = await start();
     fill('web', 500);
     const pending = firstIds(1);
@@ -95,7 +95,7 @@ describe('the pages of a sorted list of VMs', () => {
     assert.deepEqual(await firstIds(2), ['web-1', 'web-0']);
   });
 
-  it('the pages of a sorted VM list equal a full scan, for each caller and after any change', async () => {
+  it('after random changes, reading a sorted VM list page by page returns the same VMs as reading it all at once', async () => {
     const { addStorage, page, allPages, allocations, networks, pool, pass } = await start();
     const random = new Random(SEED);
     const sometimes = <T>(value: T) => (random.below(2) === 0 ? value : undefined);

@@ -39,7 +39,7 @@ describe('the chain of a VM', () => {
     assert.deepEqual(await statuses('static'), { allocation: 'ok', dnsmasq: 'skipped', seen: 'unknown' });
   });
 
-  it('"ippool why" points out an address that may have leaked, until its VM is reported again', async (t) => {
+  it('"ippool why" says that an address may have leaked while its VM is reported missing, and stops once the VM is reported alive', async (t) => {
     const { admin, app } = await startVm(t);
     await admin.networks.add({ name: 'storage', cidr: '10.8.0.0/24' });
     const { id } = await admin.allocations.create({ network: 'storage', vm_id: 'gone' });
@@ -60,7 +60,7 @@ describe('the chain of a VM', () => {
     assert.equal((await admin.allocations.get(id)).missing_since, undefined);
   });
 
-  it('"ippool why" suspects no leak while the guest runs', async (t) => {
+  it('"ippool why" stops showing an allocation as a leak suspect once the host reports that the guest is running', async (t) => {
     const { admin, tell, statuses } = await startVm(t);
     await admin.reconcile({ live: ['other'], force: true });
     assert.equal((await statuses()).allocation, 'unknown');
@@ -77,7 +77,7 @@ describe('the chain of a VM', () => {
       assert.equal((await statuses('vm2')).dnsmasq, 'skipped');
     });
 
-  it('"ippool why" shows a guest\'s DHCP lease as unknown unless the host\'s report proves it working or broken', async (t) => {
+  it('"ippool why" rates a guest\'s DHCP lease as ok, broken, or unknown according to what the host\'s agent has reported', async (t) => {
     const { hv1, tell, statuses } = await startVm(t);
     assert.equal((await statuses()).lease, 'unknown');
     for (const [expected, state] of [
@@ -112,7 +112,7 @@ describe('the chain of a VM', () => {
     assert.equal((await admin.vms.why('vm1')).broken, 'seen');
   });
 
-  it('"ippool why" finds the refused first start of a VM by its ID, name, and MAC', async (t) => {
+  it('"ippool why" explains that a new VM was refused an address, whether it is given the VM\'s ID, host name, or MAC', async (t) => {
     const { admin, hv1 } = await startVm(t);
     for (const number of [2, 3, 4, 5]) await hv1.declare(number);
     await assert.rejects(hv1.declare(6, { hostname: 'late' }), { code: 'pool_exhausted' });
@@ -132,7 +132,7 @@ describe('the chain of a VM', () => {
     assert.match(await remedyOf('~a', 'blue'), /ippool vm restore '~a' --vrf blue/);
   });
 
-  it('"ippool why" does not blame an old refusal for the missing address of a deleted VM', async (t) => {
+  it('"ippool why" advises restoring a deleted VM, instead of blaming a start of that VM that was refused two days ago', async (t) => {
     const { admin, tell } = await startVm(t);
     await tell({ refusals: [{ vm_id: 'vm1', macs: [], text: 'No service', age: 2 * 86_400 }] });
     await admin.vms.delete('vm1');
@@ -162,7 +162,7 @@ describe('the chain of a VM', () => {
     assert.doesNotMatch(JSON.stringify(await inside.vms.why('vm3')), /hv1|hv2|registered/);
   });
 
-  it('"ippool why" also checks the site\'s DNS server', () => {
+  it('"ippool why" reports a fault if a VM\'s name could not be published to the external DNS server', () => {
     const network = { settings: { meta: { domain: 'vm.test' } } };
     const attributes = { hostname: 'web', meta: { aliases: ['www'] } };
     const subject = { scope: {}, network, ip: ADDRESS.ip, allocation: { size: 1n, attributes } };
@@ -179,7 +179,7 @@ describe('the chain of a VM', () => {
 });
 
 describe('a report about guests', () => {
-  it("a host's report on its guests is stored only if it changes what is known about an address of that host", async (t) => {
+  it("an agent's report on its guests is not stored if it repeats the previous report or concerns only addresses of other hosts", async (t) => {
     const { app, hv1, register, tell, stored } = await startVm(t);
     const hv2 = await register(2);
     await tell({ addresses: [LEASED] });
@@ -193,19 +193,23 @@ describe('a report about guests', () => {
     assert.deepEqual(stored().get('hv1')?.addresses, []);
   });
 
-  it("storing a host's guest report does not hold up other updates of the host", { timeout: 30_000 }, async (t) => {
-    const store = new MemoryStore();
-    const { admin, hv1, tell } = await startVm(t, store);
-    const commit = store.commit.bind(store);
-    const others = async () => {
-      await tell({ addresses: [LEASED] });
-      await hv1.report({ problems: ['A new problem'] });
-      await admin.hosts.declareDead('hv1', { force: true });
-    };
-    t.mock.method(store, 'commit', (events) => others().then(() => commit(events)), { times: 1 });
-    await tell({ addresses: [{ ...ADDRESS, guest: 'booting' }] });
-    assert.equal((await admin.hosts.get('hv1')).status, 'dead');
-  });
+  it(
+    "a slow write of an agent's report on its guests does not hold up other changes to the same host's record",
+    { timeout: 30_000 },
+    async (t) => {
+      const store = new MemoryStore();
+      const { admin, hv1, tell } = await startVm(t, store);
+      const commit = store.commit.bind(store);
+      const others = async () => {
+        await tell({ addresses: [LEASED] });
+        await hv1.report({ problems: ['A new problem'] });
+        await admin.hosts.declareDead('hv1', { force: true });
+      };
+      t.mock.method(store, 'commit', (events) => others().then(() => commit(events)), { times: 1 });
+      await tell({ addresses: [{ ...ADDRESS, guest: 'booting' }] });
+      assert.equal((await admin.hosts.get('hv1')).status, 'dead');
+    },
+  );
 
   it("only a host's 100 most recent refusals to start a VM are stored", async (t) => {
     const { tell, stored } = await startVm(t);
@@ -219,7 +223,7 @@ describe('a report about guests', () => {
 });
 
 describe('the declaration of a VM', () => {
-  it('declaring a VM warns if no agent will serve it', async (t) => {
+  it('declaring a VM returns a warning if DHCP will not serve the VM because its host is unknown or its NIC has no MAC', async (t) => {
     const { admin, url } = await startVm(t);
     const { secret: token } = await admin.tokens.create({ name: 'user', role: 'allocator' });
     const warningsOf = async (host?: string, mac?: string) => {
@@ -235,7 +239,7 @@ describe('the declaration of a VM', () => {
 });
 
 describe('the replacement of an address', () => {
-  it('replacing an address warns if no agent will serve the new address', async (t) => {
+  it("replacing a VM's address returns a warning if DHCP will not serve the new address because the NIC has no MAC", async (t) => {
     const { admin, url } = await startVm(t);
     await admin.vms.set('new', { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'] }] });
     const { secret: token } = await admin.tokens.create({ name: 'user', role: 'allocator' });

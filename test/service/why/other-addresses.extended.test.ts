@@ -50,7 +50,7 @@ async function start(t: TestContext, store = new MemoryStore()) {
 }
 
 describe('a lease of another DHCP server', () => {
-  it('"ippool why" and status name a lease from another DHCP server, and advise --keep-dhcp', async (t) => {
+  it('"ippool why" and "ippool status" report that a guest got its lease from a DHCP server other than ippool\'s, and suggest a fix', async (t) => {
     const { admin, hv1, run, tell, report } = await start(t);
     await tell({ ...leased('10.1.0.97'), answer: null });
     const cause = 'should have 10.1.0.100, but the DHCP server 10.1.0.1 gave it 10.1.0.97';
@@ -98,7 +98,7 @@ describe('a lease of another DHCP server', () => {
     assert.doesNotMatch(stored, /"(?:other_lease|external|past)"/);
   });
 
-  it('"ippool why" names another DHCP server only as a possible cause if a guest has a wrong address but no such lease was seen', async (t) => {
+  it('if a guest uses a wrong address of unknown origin, "ippool why" mentions a second DHCP server only as a possible cause', async (t) => {
     const { run, tell, see } = await start(t);
     await tell({ answer: null });
     await see('10.1.0.97', macOf(1));
@@ -126,7 +126,7 @@ describe('an address outside the range', () => {
     }
   });
 
-  it('"ippool why" advises recording a VM\'s new address if another DHCP server assigned it after a device took the old one', async (t) => {
+  it('"ippool why" advises recording a VM\'s new address if an external DHCP server assigned it and a different device has the old address', async (t) => {
     const { admin, run, tell, see, follow } = await startOutside(t);
     await tell({ ...OUTSIDE, guest: 'stopped', lease: undefined });
     await see(OUTSIDE.ip, macOf(9));
@@ -169,7 +169,7 @@ describe('the use of a wrong address', () => {
       assert.equal((await admin.vms.get(UUID)).nics[0].addresses[0].ip, GUEST.ip);
     });
 
-  it('"ippool why" suggests a floating address or a range for a guest that uses a wrong address', async (t) => {
+  it('if a guest uses an address that is not allocated to it, "ippool why" prints working commands to allocate a floating address or a range', async (t) => {
     const { run, catchAt, follow } = await start(t);
     await catchAt('10.1.0.150');
     const text = await run('why web1');
@@ -191,7 +191,7 @@ describe('the use of a wrong address', () => {
     assert.equal((await admin.vms.get(UUID)).nics[0].addresses.length, 2);
   });
 
-  it('"ippool why" shows a guest\'s use of a wrong address as past once the packets have stopped', async (t) => {
+  it('"ippool why" stops reporting a fault once a guest no longer sends packets from a wrong address', async (t) => {
     const { run, catchAt } = await start(t);
     await catchAt('10.1.0.150');
     assert.match(await run('why web1'), /exit 1$/);
@@ -213,7 +213,7 @@ describe('the use of a wrong address', () => {
 });
 
 describe('a conflict that an agent has seen', () => {
-  it('"ippool why" shows an address conflict as current while the other device answers, and as past two minutes later', async (t) => {
+  it('"ippool why" reports an address conflict as over once the conflicting device has not been seen for two minutes', async (t) => {
     const { app, run, see, report } = await start(t);
     for (let round = 0; round < 6; round++) await see(GUEST.ip, macOf(9));
     await report();
@@ -257,7 +257,7 @@ describe('a conflict that an agent has seen', () => {
     assert.match(await whyAfter(420_000), /Past \(7 min ago\)/);
   });
 
-  it('"ippool why" shows an address conflict between two VMs as past as soon as the offending guest stops', async (t) => {
+  it('"ippool why" reports that an address conflict between two VMs is over when the guest that used the wrong address stops', async (t) => {
     const { hv1, run, see, tell } = await start(t);
     await hv1.declare(2, { nics: [nicOf(2, 'office')] });
     await see(GUEST.ip, macOf(2));
