@@ -72,7 +72,7 @@ describe('dist/', () => {
 });
 
 describe('the compiled server', () => {
-  it('the compiled server loads no other command, and no package of a disabled feature', async () => {
+  it('the compiled server loads neither the code of CLI commands other than "serve" nor the packages of disabled features', async () => {
     const { packages, sources, builtins } = await loadedByPlainStart();
     assert.deepEqual(
       builtins.filter((name) => /^node:tls$|undici/.test(name)),

@@ -30,7 +30,7 @@ const node21 = () => join(cached('nodejs-org-21'), 'package/bin/node');
 describe('Node 21, which lacks functions of 20.19', { skip: missingProgram(node21) }, () => {
   const ippool = (...args: string[]) => spawnRun(node21(), ['src/bin.cjs', ...args], { cwd: SOURCE, env: {} });
 
-  it('on Node 21, a command still works against a server', async (t) => {
+  it('"ippool network list" works on Node 21, although the server does not support that version', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const run = ippool('network', 'list', '--server', server.url);

@@ -27,7 +27,7 @@ describe('an installation', () => {
     assert.deepEqual(bundleDependencies, Object.keys(dependencies));
   });
 
-  it('installing in a clone or in the image runs no install scripts', () => {
+  it('the setup script and the Dockerfile install npm dependencies with --ignore-scripts', () => {
     assert.match(read('scripts/setup.mjs'), /const flags = [^;]*'--ignore-scripts'/);
     assert.match(read('Dockerfile'), /npm ci .*--ignore-scripts/);
   });

@@ -72,7 +72,7 @@ describe('the tarball of `npm pack`, installed globally', () => {
     assert.deepEqual(brokenReferences(join(prefix, 'lib/node_modules/ippool'), ['dist', 'config']), []);
   });
 
-  it('the npm tarball installed in /usr/local has the runbooks where the alerts expect them', () => {
+  it('the runbook URL of each monitoring alert points to a file that exists once the npm tarball is installed in /usr/local', () => {
     const alerts = readFileSync(join(prefix, 'lib/node_modules/ippool/config/monitoring/alerts.yaml'), 'utf8');
     const links = Array.from(alerts.matchAll(/runbook_url: (\S+)/g), ([, link = '']) => link);
     assert.notDeepEqual(links, []);
