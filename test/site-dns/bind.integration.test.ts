@@ -174,7 +174,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.expect(FORWARD, marked('c', 'A', '10.88.0.4'));
   });
 
-  it("a server with an empty data folder leaves existing records in BIND, whereas clearing a network's DNS domain removes them", async (t) => {
+  it("ippool deletes its records from BIND when a network's DNS domain is cleared, but not when it starts with an empty data folder", async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD);
     await site.call('PATCH /networks/default', DOMAIN);
@@ -286,7 +286,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     );
   });
 
-  it('after a restart, ippool reads a BIND zone of many transfer messages, and sends no update because the records are unchanged', async (t) => {
+  it('after a restart, ippool reads a large zone from BIND, and sends no update if the records are already correct', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD, { network: '10.88.0.0/20' });
     await site.call('PATCH /networks/default', DOMAIN);

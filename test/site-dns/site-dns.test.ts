@@ -103,7 +103,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.sent, []);
   });
 
-  it('the DNS updater catches up with the cluster first, so that it does not delete records that another node has just added', async () => {
+  it("the DNS updater reads the cluster's latest changes before it deletes stale records, so that a newly allocated VM keeps its record", async () => {
     const { dns, state } = setUp();
     state.zone = [1, 2].flatMap(recordsOf);
     state.atBarrier = [allocated(1)];
@@ -111,7 +111,7 @@ describe('SiteDns', () => {
     assert.deepEqual(state.sent, ['-vm2.vm.test']);
   });
 
-  it('the DNS updater sends only as the leader, and compares the zone again on becoming the leader', async () => {
+  it('a node sends DNS updates only while it is the cluster leader, and rereads the zone when it becomes the leader', async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();
     state.isLeader = false;
@@ -148,7 +148,7 @@ describe('SiteDns', () => {
   });
 
   for (const code of ['NXRRSET', 'YXRRSET']) {
-    it(`the DNS updater reports a name that always gets ${code}, and retries it only once a minute`, async () => {
+    it(`if the DNS server always rejects a name with ${code}, the DNS updater reports the problem and retries only once a minute`, async () => {
       const { dns, state, apply } = setUp();
       const wait = async (seconds: number) => {
         const before = state.transfers;
@@ -170,7 +170,7 @@ describe('SiteDns', () => {
     });
   }
 
-  it('the DNS updater does not report a name that fails only because its copy of the zone is outdated', async () => {
+  it('the DNS updater does not report an NXRRSET error as a problem before it has refreshed its cached copy of the zone', async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();
     state.codes.set('vm1.vm.test', 'NXRRSET');
@@ -187,7 +187,7 @@ describe('SiteDns', () => {
     'a misspelled VRF': { vrf: 'defautl' },
   };
   for (const [name, options] of Object.entries(WRONG_POOLS)) {
-    it(`the DNS updater keeps a zone's records instead of deleting them all, and says why, if it runs with ${name}`, async () => {
+    it(`if ippool is started with ${name} by mistake, it keeps its records in the DNS zone and reports an error`, async () => {
       const { dns, state } = setUp(options);
       state.zone = [1, 2].flatMap(recordsOf);
       await dns.sync();
@@ -196,7 +196,7 @@ describe('SiteDns', () => {
     });
   }
 
-  it('the DNS updater removes leftover records from a zone once a network has a DNS domain in that zone', async () => {
+  it('the DNS updater starts deleting stale records from a zone once some network has its DNS domain in that zone', async () => {
     const { dns, state, apply } = setUp({ meta: {} });
     state.zone = recordsOf(1);
     await dns.sync();
@@ -211,7 +211,7 @@ describe('SiteDns', () => {
     ['7.0.10.in-addr.arpa', ['-old.vm.test']],
     ['1.10.in-addr.arpa', []],
   ] as const) {
-    it(`the DNS updater removes the last leftover PTR record of a reverse zone only if the zone overlaps an ippool network: ${zone}`, async () => {
+    it(`the DNS updater empties a reverse zone of stale PTR records only if the zone overlaps an ippool network: ${zone}`, async () => {
       const { dns, state } = setUp({ zone });
       const name = `${'1.'.repeat(6 - zone.split('.').length)}${zone}`;
       state.zone = [
@@ -245,7 +245,7 @@ describe('SiteDns', () => {
     assert.deepEqual([state.changes, dns.status.zones[0]?.problems], [['-10.1.0.6', '+10.0.0.1'], []]);
   });
 
-  it("if vm1.vm.test is a tenant's DNS domain, the DNS updater publishes an outside VM as vm1.vm.test, but refuses db.vm1.vm.test", async () => {
+  it("the DNS updater refuses to publish a name below a tenant's DNS domain for a VM that does not belong to that tenant", async () => {
     const { dns, state, apply, tenants } = setUp();
     apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm1.vm.test' }));
     apply(allocated(1), { ...allocated(2), hostname: 'db.vm1.vm.test' } as PoolEvent);

@@ -99,7 +99,7 @@ describe('a key file', () => {
     [KEY_TEXT + KEY_TEXT, /has 2 keys/],
   ];
   for (const [text, message] of REFUSED) {
-    it(`an invalid TSIG key file is refused without being quoted: ${text}`, () => {
+    it(`an invalid TSIG key file is refused with an error that does not reveal the secret: ${text}`, () => {
       assert.throws(() => parseKey(text, 'file'), { code: 'usage', message });
       assert.throws(() => parseKey(text, 'file'), { message: /^(?!.*dGVz)/ });
     });
