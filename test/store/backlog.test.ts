@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { Backlog } from '../../src/store/backlog.ts';
 
 describe('Backlog', () => {
-  it("the store's work queue runs short work at once if the queue is empty", () => {
+  it("the store's task queue runs a short task synchronously if no other task is waiting", () => {
     const backlog = new Backlog();
     const done: string[] = [];
     backlog.after(() => done.push('short'));
     assert.deepEqual([done, backlog.pending], [['short'], undefined]);
   });
 
-  it("the store's work queue keeps the order of all work, including work added while it pauses", async () => {
+  it("the store's task queue keeps tasks in order, including tasks that are added while a long task yields to the event loop", async () => {
     const backlog = new Backlog();
     const done: string[] = [];
     function* long(name: string) {
@@ -28,7 +28,7 @@ describe('Backlog', () => {
     assert.equal(backlog.pending, undefined);
   });
 
-  it("the store's work queue drains even if more work arrives in each event loop turn than one time slice handles", async () => {
+  it("the store's task queue catches up even if 1,000 new tasks arrive in every event loop turn", async () => {
     const backlog = new Backlog();
     backlog.add([Infinity][Symbol.iterator]());
     let [added, done] = [0, 0];

@@ -17,26 +17,26 @@ export interface Subject {
 /** The rules of the Store port for every implementation. */
 export function conformance({ name, place, forgets }: Subject): void {
   describe(`Store: ${name}`, () => {
-    it('opening an empty store passes no events to its listener', async (t) => {
+    it('opening an empty store replays no events', async (t) => {
       const { delivered } = await opened(await place(t));
       assert.deepEqual(delivered, []);
     });
 
-    it("a store's commit() resolves only after the store has passed the events to its listener", async (t) => {
+    it("a store's commit() resolves only after the store's subscriber has received the committed events", async (t) => {
       const { store, delivered } = await opened(await place(t));
       const event = allocated(1);
       await store.commit([event]);
       assert.deepEqual(delivered, [event]);
     });
 
-    it("a store does not pass a commit's events to its listener before commit() returns", async (t) => {
+    it('a store never calls its subscriber synchronously from inside commit()', async (t) => {
       const { store, delivered } = await opened(await place(t));
       const commit = store.commit([allocated(1)]);
       assert.deepEqual(delivered, []);
       await commit;
     });
 
-    it('a store delivers the events of a commit together and in their order', async (t) => {
+    it("a store's subscriber receives all events of a commit in one batch, in their original order", async (t) => {
       const { store, batches } = await opened(await place(t));
       const commits = [[allocated(1), allocated(2), allocated(3)], [allocated(4)], [allocated(5), allocated(6)]];
       await Promise.all(commits.map((events) => store.commit(events)));
@@ -48,7 +48,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       }
     });
 
-    it('a store passes each commit to its listener once, in the order of the commit() calls', async (t) => {
+    it("a store's subscriber receives each commit exactly once, in the order of the commit() calls", async (t) => {
       const { store, delivered } = await opened(await place(t));
       const resolved: number[] = [];
       const all = Array.from({ length: 100 }, async (_, n) => {
@@ -83,7 +83,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       }
     });
 
-    it('each commit that a store delivers has a higher position than the previous one, even when compared as text', async (t) => {
+    it('a store gives successive commits increasing log positions, which also sort correctly as strings', async (t) => {
       const { store, batches } = await opened(await place(t));
       const commits = Array.from({ length: 12 }, (_, n) => [allocated(3 * n), allocated(3 * n + 1)]);
       for (const events of commits.slice(0, 6)) await store.commit(events);
@@ -93,14 +93,14 @@ export function conformance({ name, place, forgets }: Subject): void {
       for (const position of positions) assert.notEqual(parsePosition(position), undefined, position);
     });
 
-    it('a store tells its listener that a commit was made locally by labeling it with the source "own"', async (t) => {
+    it('a store labels the commits made by this process as "own" when it passes them to its subscriber', async (t) => {
       const { store, batches } = await opened(await place(t));
       await Promise.all([store.commit([allocated(1)]), store.commit([allocated(2), allocated(3)])]);
       await store.commit([allocated(4)]);
       assert.deepEqual(new Set(batches.map(({ source }) => source)), new Set(['own']));
     });
 
-    it("a store's history has every delivered event, newest first", async (t) => {
+    it('a history search without filters returns every event that was committed to the store, newest first', async (t) => {
       const { store, delivered } = await opened(await place(t));
       await store.commit([allocated(1), allocated(2)]);
       await store.commit([allocated(3)]);
@@ -109,7 +109,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       assert.deepEqual(found, [...delivered].reverse());
     });
 
-    it('waiting for a store to catch up ends only after its listener has received all earlier commits', async (t) => {
+    it('once a store reports that it has caught up, its subscriber has received all earlier commits', async (t) => {
       const { store, delivered } = await opened(await place(t));
       await store.barrier();
       for (let n = 1; n <= 3; n++) {
@@ -124,7 +124,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       await assert.rejects(store.commit([allocated(1)]), { code: 'store_unavailable' });
     });
 
-    it('a store rejects a commit after close, and never delivers it', async (t) => {
+    it("a closed store rejects a commit, and does not pass the commit's events to its subscriber", async (t) => {
       const { store, delivered } = await opened(await place(t));
       await store.commit([allocated(1)]);
       await store.close();
@@ -156,7 +156,7 @@ export function conformance({ name, place, forgets }: Subject): void {
     });
 
     if (forgets !== undefined) {
-      it(`a store that does not persist its events delivers none after it is reopened: ${forgets}`, async (t) => {
+      it(`a non-persistent store replays no events when it is reopened: ${forgets}`, async (t) => {
         const start = await place(t);
         const { store } = await opened(start);
         await store.commit([allocated(1)]);
@@ -166,7 +166,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       return;
     }
 
-    it('a reopened store first delivers the whole history, once and in order, and then new events', async (t) => {
+    it('a reopened store replays all stored events to its subscriber, once and in order, before any new event', async (t) => {
       const start = await place(t);
       const expected: PoolEvent[] = [];
       for (let life = 0; life < 4; life++) {
@@ -181,7 +181,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       }
     });
 
-    it('a reopened store replays its commits in order with the source "replay", and gives new commits higher positions', async (t) => {
+    it('a reopened store labels its stored commits as "replay", and gives new commits higher log positions', async (t) => {
       const start = await place(t);
       const { store, batches: before } = await opened(start);
       for (let n = 0; n < 4; n++) await store.commit([allocated(2 * n), allocated(2 * n + 1)]);
@@ -198,7 +198,7 @@ export function conformance({ name, place, forgets }: Subject): void {
       assert.ok(next.position > last, `${next.position} after ${last}`);
     });
 
-    it('a store preserves any text in its events', async (t) => {
+    it('quotes, control characters, and unusual Unicode in events are unchanged after a store is reopened', async (t) => {
       const start = await place(t);
       const texts = [
         '"',

@@ -71,18 +71,18 @@ export function conformance({ name, place }: Subject): void {
     ['everything, newest first', {}, [9, 8, 7, 6, 5, 4, 3, 2, 1]],
     ['who had an address', { ip: '10.0.0.2' }, [6, 5, 2]],
     ['nothing for a partial address such as 10.0.0', { ip: '10.0.0' }, []],
-    ['an address inside a range', { ip: '10.0.0.20' }, [7]],
+    ['a range allocation by an address inside the range', { ip: '10.0.0.20' }, [7]],
     ['a range by its last address', { ip: '10.0.0.31' }, [7]],
-    ['nothing for an address after a range', { ip: '10.0.0.32' }, []],
+    ['nothing for the address just past the end of an allocated range', { ip: '10.0.0.32' }, []],
     ['the events of a VM', { vm_id: 'vm1' }, [8, 6, 4, 1]],
     ['nothing for an unknown VM', { vm_id: 'vm' }, []],
-    ['an allocation with a stored id', { about: { id: 'old-1', texts: [] } }, [8]],
+    ['an allocation by its ID', { about: { id: 'old-1', texts: [] } }, [8]],
     [
       'events that match either an allocation ID or an address',
       { about: { id: 'old-1', ip: '10.0.0.2', texts: [] } },
       [8, 6, 5, 2],
     ],
-    ['nothing for an unknown stored id', { about: { id: 'old', texts: [] } }, []],
+    ['nothing for an unknown allocation ID', { about: { id: 'old', texts: [] } }, []],
     ['the events of a network', { network: 'net-b' }, [8]],
     ['a VM in a network', { vm_id: 'vm1', network: 'default' }, [6, 4, 1]],
     ['only the events of the permitted networks', { within: within({ 'net-b': 0 }, {}) }, [8]],
@@ -91,7 +91,11 @@ export function conformance({ name, place }: Subject): void {
       { within: within({ 'net-b': 8001, default: 9000 }, {}) },
       [9],
     ],
-    ['all networks of a VRF from a time on', { within: within({}, { default: 7000, blue: 0 }) }, [9, 8, 7]],
+    [
+      'the events of all networks in a VRF since a given time',
+      { within: within({}, { default: 7000, blue: 0 }) },
+      [9, 8, 7],
+    ],
     ['the events of a VM only in the permitted networks', { vm_id: 'vm1', within: within({ default: 5000 }, {}) }, [6]],
     ['nothing for a network that is not permitted', { network: 'net-b', within: within({ default: 0 }, {}) }, []],
     ['nothing for an empty list of networks', { within: within({}, {}) }, []],
@@ -126,7 +130,7 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(await found(store.history, { ip: '10.0.0.1' }), []);
     });
 
-    it('a history search finds a UUID in either case', async (t) => {
+    it('a history search by VM ID is case-insensitive if the ID is a UUID', async (t) => {
       const uuid = '550e8400-e29b-41d4-a716-446655440000';
       const store = await place(t);
       await store.open(() => undefined);
@@ -137,7 +141,7 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(await found(store.history, { vm_id: 'vm-1' }), [3]);
     });
 
-    it('a history search finds a host name in any spelling, and a MAC', async (t) => {
+    it('a history search finds events by MAC, or by host name regardless of letter case and a trailing dot', async (t) => {
       const store = await place(t);
       await store.open(() => undefined);
       const spellings = [
@@ -244,7 +248,7 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it('reading the history after any position returns the later commits exactly as the store first delivered them', async (t) => {
+    it('reading the history from a log position returns all later commits with their original events and positions', async (t) => {
       const store = await place(t);
       const delivered: Delivered[] = [];
       await store.open((each) => delivered.push(each));
@@ -262,7 +266,7 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it('without a position, reading the history returns all retained events, oldest first', async (t) => {
+    it('reading the history without a starting point returns all retained events, oldest first', async (t) => {
       const { history } = await written(t);
       const sizes: number[] = [];
       for await (const { events } of history.after()) sizes.push(events.length);
@@ -301,7 +305,7 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it("a store's history that is read for certain networks only returns all of their events, and keeps the events' IDs", async (t) => {
+    it('reading the history with a network filter returns every event of that network, and keeps the original event IDs', async (t) => {
       const store = await place(t);
       const delivered: Delivered[] = [];
       await store.open((each) => delivered.push(each));
@@ -321,7 +325,7 @@ export function conformance({ name, place }: Subject): void {
       }
     });
 
-    it('a store refuses with position_gone to read its history from a position that it does not have', async (t) => {
+    it('a store refuses to read its history from an unknown log position, with the error position_gone', async (t) => {
       const { history } = await written(t);
       for (const position of ['', 'x', '1'])
         await assert.rejects(
@@ -332,7 +336,7 @@ export function conformance({ name, place }: Subject): void {
         );
     });
 
-    it('while commits are in progress, a history search returns only events that the store has already passed to its listener', async (t) => {
+    it('a history search does not return the events of commits that are still in progress', async (t) => {
       const store = await place(t);
       let delivered = 0;
       await store.open(({ events }) => (delivered += events.length));

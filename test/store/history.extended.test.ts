@@ -34,7 +34,7 @@ describe('History: memory', () => {
 });
 
 describe('History: includesAddress', () => {
-  it('an event about a range of addresses matches every address in the range, including the first and the last', () => {
+  it('a history search for any address in a range, including the first and the last, matches an event about that range', () => {
     const range = event({ ip: '172.16.0.9', end_ip: '172.16.0.12' });
     const addresses = ['172.16.0.8', '172.16.0.9', '172.16.0.12', '172.16.0.13', '::ac10:9', 'x'];
     assert.deepEqual(
@@ -43,7 +43,7 @@ describe('History: includesAddress', () => {
     );
   });
 
-  it('a history search does not treat an event about a single address as an event about a range', () => {
+  it("the history's check for whether an event's range contains an address returns false for an event that has no range", () => {
     assert.equal(includesAddress(event({ ip: '172.16.0.9' }), '172.16.0.9'), false);
   });
 });

@@ -195,7 +195,7 @@ describe('stored hosts and their held addresses', () => {
     assertFormat10(await fromJournal(t, 'fixture-v10')));
   it('hypervisor host records are read correctly from a backup of format 10', async () =>
     assertFormat10(await fromBackup('fixture-v10.gz')));
-  it("a stored host report is read back with the Proxmox node's list of guests", async (t) => {
+  it('the list of guests that a Proxmox node has reported is read back from a saved journal', async (t) => {
     const { reducers } = await fromJournal(t, 'fixture-v9-inventory');
     const [guest] = [...reducers.snapshot().events].find(({ type }) => type === 'host_reported').inventory;
     assert.deepEqual([guest.vmid, guest.left_out, guest.addresses[0].ip], ['200', 'ignored', '10.9.0.2']);

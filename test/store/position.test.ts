@@ -10,7 +10,7 @@ describe('store.position', () => {
     assert.deepEqual(positions.map(parsePosition), numbers);
   });
 
-  it('parsing a store position refuses malformed text', () => {
+  it('the parser for event log positions refuses malformed text', () => {
     for (const text of ['', '1', '-000000000000001', '00000000000000001', '000000000000000x', '9'.repeat(16)])
       assert.equal(parsePosition(text), undefined, text);
   });

@@ -90,7 +90,7 @@ describe('a damaged backup', () => {
     assert.match(messageOf(await read(failed)), /incomplete, because the backup failed: the disk failed\./);
   });
 
-  it("an empty file, a foreign file, or a later version's backup is rejected with the reason", async () => {
+  it('reading a backup fails with a specific message if the file is empty, is not an ippool backup, or comes from a later release', async () => {
     assert.match(messageOf(await read(Buffer.from(''))), /it is empty/);
     assert.match(messageOf(await read(Buffer.from('{"format":"ippool","version":1,"networks":[\n'))), /ippool import/);
     assert.match(messageOf(await read(gzipSync('PGDMP'))), /it was not written by ippool backup/);

@@ -49,7 +49,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     return { proxy, store, other, settled, delivered };
   }
 
-  it('the commit timeout is long enough for an etcd call and then a watch to time out', () => {
+  it('the commit timeout is longer than the timeouts of an etcd request and an etcd watch combined', () => {
     const reconnectMs = 500;
     assert.ok(TIME_LIMITS.etcdCallMs + TIME_LIMITS.watchSilenceMs + reconnectMs < TIME_LIMITS.commitMs);
   });
@@ -81,7 +81,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     await store.commit([allocated('vm9', '10.0.0.1')]);
   });
 
-  it('the etcd store catches up after etcd was compacted without its knowledge', async (t) => {
+  it('the etcd store catches up on missed commits even if etcd was compacted while the store was disconnected', async (t) => {
     const { proxy, store, other, settled } = await behindProxy(t, { direct: false });
     await store.commit([VM1]);
     proxy.cut();
@@ -95,7 +95,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     assert.equal((await settled()).length, 9);
   });
 
-  it('the etcd store switches to another member when its own member falls silent', async (t) => {
+  it('the etcd store switches to a different etcd member when the member that it is connected to stops responding', async (t) => {
     const { proxy, other, settled } = await behindProxy(t);
     proxy.deafen();
     await other.commit([VM1]);
@@ -103,8 +103,8 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
   });
 
   for (const [what, stop, resume] of [
-    ['has stopped', 'SIGSTOP', 'SIGCONT'],
-    ['is gone', undefined, undefined],
+    ['is frozen', 'SIGSTOP', 'SIGCONT'],
+    ['is shut down', undefined, undefined],
   ] as const) {
     it(`the etcd store refuses commits and reports itself unwritable while etcd ${what}, and accepts commits again when etcd is back`, async (t) => {
       const { store, settled } = await behindProxy(t);

@@ -113,7 +113,7 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
     await agree();
   });
 
-  it('a range allocation that reaches etcd late takes effect whole, and the node that sent it gives no part of the range to others', async (t) => {
+  it('if a range allocation reaches etcd after a timeout, the whole range is allocated, and later requests get different addresses', async (t) => {
     const { late, again, agree, heldThere } = await nodes(t);
     const { arrive, reconnect } = await late('a', 4);
     await arrive();

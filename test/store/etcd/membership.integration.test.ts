@@ -59,7 +59,7 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
   });
   after(() => site.stop());
 
-  it("if etcd rejects the removal of a member, the member list and that node's right to write are unchanged", async (t) => {
+  it('if etcd rejects the removal of a member, the member stays in the cluster, and its ippool node keeps its write access', async (t) => {
     const { membership, valueOf, write } = place(t, site);
     await write(escapedName(FENCE, 'm1'));
     const { members } = await membership.cluster();

@@ -42,7 +42,7 @@ describe('two processes of one node id', { skip: missingEtcd(), concurrency: tru
     assert.deepEqual([first.health().writable, lost], [true, []]);
   });
 
-  it('a second process can take a node ID once the first has ended, by a signal or by itself', async (t) => {
+  it('a new process can reuse a node ID without waiting if the previous process with that ID was killed or has shut down', async (t) => {
     const killed = await registered(t, OF_ENDED);
     await killed.open();
     const stopped = await registered(t, 'another-machine/1');

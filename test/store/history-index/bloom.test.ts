@@ -4,7 +4,7 @@ import { Bloom } from '../../../src/store/history-index/bloom.ts';
 
 describe('history: the filter of an index', () => {
   for (const count of [0, 1, 100, 5000, 100_000]) {
-    it(`a Bloom filter of ${count} texts contains them all, has few false positives, and is small`, async () => {
+    it(`a Bloom filter of ${count} strings contains them all, has few false positives, and is small`, async () => {
       const filter = new Bloom();
       for (let n = 0; n < count; n++) filter.add('ip', `10.0.${n >> 8}.${n & 255}`);
       const text = await filter.text();

@@ -27,7 +27,7 @@ describe('history: the spans of an index', () => {
     );
   });
 
-  it('the history index omits its list of address ranges if there are more than 1,000 distinct ones', () => {
+  it("a history file's index lists the address ranges in the file only if there are at most 1,000 distinct ranges", () => {
     const reported = (count: number) => {
       const spans = new SpanCollector();
       for (let i = 0; i < 10_000; i++) {
@@ -40,7 +40,7 @@ describe('history: the spans of an index', () => {
     assert.equal(reported(1001), undefined);
   });
 
-  it('the history index omits its list of address ranges if one range is invalid', () => {
+  it("a history file's index lists no address ranges at all if one range in the file is invalid", () => {
     const spans = new SpanCollector();
     spans.add('10.0.0.1', '10.0.0.2');
     spans.add('10.0.0.9', 'fd00::1');

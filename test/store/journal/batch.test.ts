@@ -37,7 +37,7 @@ describe('journal: group commit', () => {
     assert.ok(sizes.length <= 25, `batches of ${sizes.join(', ')}`);
   });
 
-  it('the journal writes each commit as a batch of its own if commits arrive one after another', async (t) => {
+  it('the journal writes each commit separately if the caller awaits each commit before making the next', async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
     await session.commit(added);

@@ -56,7 +56,7 @@ describe('journal: compaction', () => {
     }
   });
 
-  it('compaction keeps the previous snapshot and journal, and turns older journals into history files', async (t) => {
+  it('compaction keeps the two newest snapshots with their journals, and archives older journals as history files', async (t) => {
     const place = await Place.make(t);
     const generations: string[][] = [];
     for (const event of [added, allocated(2), allocated(3), allocated(4)]) {
@@ -92,7 +92,7 @@ describe('journal: compaction', () => {
     assert.ok(written > size * 2, `after ${written} bytes behind a snapshot of ${size}`);
   });
 
-  it('after a restart, the compaction threshold counts all journals since the snapshot', async (t) => {
+  it('journal records written before a restart count toward the size that triggers the next compaction', async (t) => {
     const place = await Place.make(t);
     const before = await place.open();
     await before.commit(added, ...allocatedAll(2, 40));
@@ -136,7 +136,7 @@ describe('journal: compaction', () => {
     assert.equal(again.pool.network('default').allocated, 2n);
   });
 
-  it('a compaction that fails for a reason other than space stops the journal, and loses nothing', async (t) => {
+  it('if a compaction fails with an I/O error other than a full disk, the journal rejects further commits, and no data is lost', async (t) => {
     const place = await Place.make(t);
     const session = await place.open({ compactBytes: 1, compactRatio: 0 });
     await mkdir(place.path('journal-1.jsonl.tmp')); // where the new journal would be written

@@ -65,7 +65,7 @@ describe('journal: two event families', () => {
     assert.deepEqual(await found(place, {}), ['ip_allocated', 'network_added']);
   });
 
-  it('events of two subsystems are read back from one journal, and from a snapshot that names both subsystems', async (t) => {
+  it('allocation events and the events of a second subsystem can share a journal and a snapshot, and both are restored at startup', async (t) => {
     const { place, files, state } = await written(t);
     assert.match(String(files.get('snapshot-3.json')), /^\{.*"families":\["pool","notes"\],"events"/);
     const { journal, reducers } = await open(place, { compact: true });
@@ -77,7 +77,7 @@ describe('journal: two event families', () => {
     await journal.close();
   });
 
-  it('a partly written commit with events of two subsystems is dropped as a whole', async (t) => {
+  it('startup discards a partly written commit entirely, even if it mixes allocation events with other kinds of events', async (t) => {
     const { place, files } = await written(t);
     const whole = files.get('journal-3.jsonl')!;
     const before = whole.toString().split('\n', 1)[0]!.length + 1;
@@ -106,7 +106,7 @@ describe('journal: two event families', () => {
     assert.deepEqual(await found(place, { network: 'default', types: ['note_added'] }), ['note_added']);
   });
 
-  it('journal verification counts the objects of each subsystem, and detects a changed snapshot', async (t) => {
+  it('"ippool journal verify" counts the stored objects of each kind, and detects a snapshot with a wrong checksum', async (t) => {
     const { place, files } = await written(t);
     const { findings, counts } = await verifyFolder(place.dir, empty());
     assert.deepEqual([findings, counts.get('allocations'), counts.get('notes')], [[], 3, 2]);
@@ -118,7 +118,7 @@ describe('journal: two event families', () => {
     assert.deepEqual([wrong?.file, wrong?.rule], ['snapshot-3.json', 'crc']);
   });
 
-  it('a journal is refused if the events of one subsystem contradict each other', async (t) => {
+  it('startup refuses a journal in which two events create the same object', async (t) => {
     const { place } = await written(t);
     const { journal } = await open(place);
     await journal.commit([noted('a', 'a second time')]);
@@ -128,7 +128,7 @@ describe('journal: two event families', () => {
     assert.deepEqual([wrong?.rule, wrong?.damage], ['event', true]);
   });
 
-  it('a repair rebuilds a damaged snapshot of two subsystems from the previous snapshot and journal', async (t) => {
+  it('"ippool journal repair" rebuilds a damaged snapshot, with every kind of object in it, from the previous snapshot and journal', async (t) => {
     const { place, files, state } = await written(t);
     const bytes = Buffer.from(files.get('snapshot-3.json')!);
     bytes.write('x', 200);
@@ -139,7 +139,7 @@ describe('journal: two event families', () => {
     await journal.close();
   });
 
-  it('a journal repair that may lose data resolves two contradictory records in favor of the later one', async (t) => {
+  it('if two records contradict each other and the user accepts data loss, "ippool journal repair" keeps the later record', async (t) => {
     const { place } = await written(t);
     const { journal } = await open(place);
     await journal.commit([noted('a', 'a second time'), released(4)]);
@@ -164,7 +164,7 @@ describe('journal: a folder with a family that this program does not know', () =
     'in the journal only': (names) => names.filter((name) => name !== 'snapshot-3.json' && name !== 'journal-3.jsonl'),
   };
   for (const [where, keep] of Object.entries(without)) {
-    it(`a data folder with events of an unknown subsystem is refused and left unchanged: ${where}`, async (t) => {
+    it(`a data folder is refused and left unchanged if it has a kind of event that this release does not know: ${where}`, async (t) => {
       const { place, files } = await written(t);
       const names = keep([...files.keys()]);
       const kept = new Map([...files].filter(([name]) => names.includes(name)));

@@ -144,7 +144,7 @@ describe('journal: folders of earlier releases', () => {
   });
 
   for (const [name, expected] of Object.entries(EXPECTED)) {
-    it(`an old data folder has the same checksums before, during, and after conversion: ${name}`, async (t) => {
+    it(`the data loaded from an old-format data folder is the same before, during, and after the format upgrade: ${name}`, async (t) => {
       const place = await copied(t, name);
       const records = (await verifyFolder(place.dir, reducersOf())).records;
       const first = await place.open();
@@ -161,7 +161,7 @@ describe('journal: folders of earlier releases', () => {
       assert.equal(verified.records, records, 'nothing is lost of the history');
     });
 
-    it(`an old data folder is converted only once: ${name}`, async (t) => {
+    it(`an old-format data folder is upgraded when it is first opened, and not again at the next start: ${name}`, async (t) => {
       const place = await copied(t, name);
       const first = await place.open();
       if (isEarlier(name)) await first.compactions(1);

@@ -112,7 +112,7 @@ describe('journal: a byte that changed', () => {
     });
   });
 
-  it('a changed byte in the previous journal does no harm, because startup does not read that file', async (t) => {
+  it('a corrupt byte in a journal that is older than the newest snapshot does not affect startup', async (t) => {
     const { place, files, state } = await written(t);
     const bytes = files.get('journal-0.jsonl')!;
     for (let offset = 0; offset < bytes.length; offset += 97) {
@@ -169,7 +169,7 @@ describe('journal: a byte that changed', () => {
 
 describe('journal: a byte that became zero in the last batch', () => {
   // Zeros from one block boundary to the next are a torn write. One byte can be that by chance, in two places only.
-  it("a zeroed byte in the journal's last write counts as corruption, unless an unwritten disk sector could explain it", async (t) => {
+  it("a zeroed byte in the journal's last record counts as corruption, except at a sector boundary where a torn write could cause it", async (t) => {
     const place = await Place.make(t);
     await place.restore(new Map());
     const path = place.path('journal-0.jsonl');

@@ -6,7 +6,7 @@ import { missingRecords } from '../../../src/store/journal/codec/format.ts';
 describe('errors of the operating system for a data folder', () => {
   const failed = (code: string) => ioError('open /d/LOCK', Object.assign(new Error(`${code}: as it says`), { code }));
 
-  it('an OS error for the data folder includes the remedy if an operator can fix it', () => {
+  it('the message for a file system error in the data folder says how to fix it, if an operator can', () => {
     for (const code of ['EACCES', 'EPERM', 'EROFS', 'EEXIST', 'ENOTDIR']) {
       const { message, details } = failed(code);
       assert.match(message, new RegExp(`^Cannot open /d/LOCK: .*[Ss]elect another folder \\(${code}\\)$`));
@@ -14,7 +14,7 @@ describe('errors of the operating system for a data folder', () => {
     }
   });
 
-  it('an OS error for the data folder keeps its original text if there is no remedy', () => {
+  it("a file system error in the data folder keeps the operating system's message if ippool has no advice for it, as with EIO", () => {
     assert.equal(failed('EIO').message, 'Cannot open /d/LOCK: EIO: as it says');
   });
 });

@@ -43,7 +43,7 @@ describe('journal: generations', () => {
     );
   });
 
-  it('without the newest snapshot, the previous snapshot and both journals give the same state', async (t) => {
+  it('if the newest snapshot is missing, startup restores the same state from the previous snapshot and the journals after it', async (t) => {
     const { place, files, state } = await written(t);
     await place.restore(without(files, 'snapshot-21.json'));
     const session = await place.open();
@@ -53,7 +53,7 @@ describe('journal: generations', () => {
     assert.deepEqual((await place.open()).state(), session.state());
   });
 
-  it('a data folder opens without its previous snapshot and journal', async (t) => {
+  it('a data folder opens with its full state if only the newest of its snapshots and journals are left', async (t) => {
     const { place, files, state } = await written(t);
     await place.restore(without(files, 'snapshot-11.json', 'journal-11.jsonl'));
     assert.deepEqual((await place.open()).state(), state);
@@ -83,7 +83,7 @@ describe('journal: generations', () => {
     await refused(place, new Map([['LOCK', files.get('LOCK')!]]), 'data_corrupt');
   });
 
-  it('a data folder is refused if a journal in the middle is truncated, even between two records', async (t) => {
+  it('a data folder is refused if an older journal that startup must replay is truncated, even at a record boundary', async (t) => {
     const { place, files } = await written(t);
     const bytes = files.get('journal-11.jsonl')!;
     const chain = without(files, 'snapshot-21.json');
@@ -139,7 +139,7 @@ describe('journal: generations', () => {
 });
 
 describe('journal: files of a later release', () => {
-  it('a journal or snapshot from a later release is refused with that reason', async (t) => {
+  it('a journal or snapshot written by a later release is refused as incompatible, not as corrupt', async (t) => {
     const { place, files } = await written(t);
     const newer = (name: string) => new Map([...files, [name, Buffer.from(asNewer(files.get(name)!.toString()))]]);
     await refused(place, newer('journal-21.jsonl'), 'data_mismatch', 'journal-21.jsonl');

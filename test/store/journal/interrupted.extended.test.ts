@@ -98,7 +98,7 @@ describe('journal: a crash in a compaction', () => {
     });
   }
 
-  it('a crash in a compaction loses nothing if the new journal has commits but no snapshot yet', async (t) => {
+  it('no data is lost if a compaction crashes after commits went to the new journal but before the snapshot is complete', async (t) => {
     const { place, after } = await folders(t, 3);
     await place.restore(after);
     const session = await place.open();

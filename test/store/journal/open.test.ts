@@ -99,7 +99,7 @@ describe('journal.open', () => {
     await place.open();
   });
 
-  it('if the caller rejects the replayed data while the journal opens, no file is changed, not even a partly written last record', async (t) => {
+  it('if startup rejects the data in a journal, such as for a mismatched network, no file in the data folder is changed', async (t) => {
     const place = await Place.make(t);
     await place.compact(added, allocated(2));
     const files = await place.files();

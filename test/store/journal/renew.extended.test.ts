@@ -96,7 +96,7 @@ describe('journal: a folder of an earlier format version', () => {
     });
   }
 
-  it('an upgraded data folder has a new journal and a snapshot before its first commit', async (t) => {
+  it('opening an old-format data folder writes a journal and a snapshot in the current format without waiting for a commit', async (t) => {
     const { place, state } = await older(t, 'records');
     const logs: string[] = [];
     let compacted: () => void;
@@ -115,7 +115,7 @@ describe('journal: a folder of an earlier format version', () => {
     assert.equal(String(after.get('snapshot-7.json')).split('\n').length - 3, state.length);
   });
 
-  it('a format upgrade rewrites an empty newest journal in the new format, and leaves its snapshot unchanged', async (t) => {
+  it('if the current journal has no records, a format upgrade rewrites that journal and leaves the snapshot unchanged', async (t) => {
     const { place, files, state } = await older(t, 'none');
     assert.equal(versionOf(files.get('journal-5.jsonl')), 1);
     await goesOn(place, state);

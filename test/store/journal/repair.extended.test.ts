@@ -30,7 +30,7 @@ async function damaged(place: Place, files: Files, name: string, change: (header
 }
 
 describe('journal: a damaged header', () => {
-  it("any damage to a journal's header is refused at startup, and repaired without loss", async (t) => {
+  it('startup refuses a journal with a corrupt byte in its header, and "ippool journal repair" fixes it without data loss', async (t) => {
     const { place, files, state } = await written(t);
     const name = 'journal-6.jsonl';
     const length = files.get(name)!.indexOf('\n');
@@ -43,7 +43,7 @@ describe('journal: a damaged header', () => {
     }
   });
 
-  it('repair loses no data if the damaged header belongs to one of several journals that follow the last snapshot', async (t) => {
+  it('if startup must replay two journals, "ippool journal repair" fixes a damaged header in either one without data loss', async (t) => {
     const { place, files, state } = await written(t);
     const chain = new Map([...files].filter(([name]) => name !== 'snapshot-6.json'));
     for (const name of ['journal-0.jsonl', 'journal-6.jsonl']) {
@@ -54,7 +54,7 @@ describe('journal: a damaged header', () => {
     }
   });
 
-  it('repair treats a journal with a damaged header and no readable record as data loss, and changes nothing unless the loss is accepted', async (t) => {
+  it('"ippool journal repair" does not touch a completely unreadable journal unless the user accepts data loss', async (t) => {
     const { place, files } = await written(t);
     for (const rest of ['', '{"v":1,"journal":"ippool","ba', '\0'.repeat(512), '\0'.repeat(300) + '"}\n']) {
       await place.restore(new Map([...files, ['journal-6.jsonl', Buffer.from(rest)]]));
@@ -80,7 +80,7 @@ describe('journal: blank lines from an editor', () => {
     'at the end': (text: string) => `${text}\n \r\n`,
     'after every line': (text: string) => text.replaceAll('\n', '\n\n'),
   })) {
-    it(`repair removes blank lines from a journal without loss: ${where}`, async (t) => {
+    it(`"ippool journal repair" removes blank lines ${where} of a journal without data loss`, async (t) => {
       const { place, state } = await edited(t, edit);
       await assert.rejects(read(place), { code: 'data_corrupt' });
       assert.deepEqual((await repairFolder(place.dir, reducersOf(), false, TIME)).lost, []);
@@ -88,12 +88,12 @@ describe('journal: blank lines from an editor', () => {
     });
   }
 
-  it('blank lines in a journal count as data loss if they are long enough to have replaced a record', async (t) => {
+  it('"ippool journal repair" treats a run of blank lines as data loss if the run is long enough to have overwritten a record', async (t) => {
     const { place } = await edited(t, (text) => text.replace(/.+\n$/, (last) => '\n'.repeat(last.length)));
     await assert.rejects(repairFolder(place.dir, reducersOf(), false, TIME), { code: 'data_corrupt' });
   });
 
-  it('blank lines in a journal do not hide a change in the record after them', async (t) => {
+  it('"ippool journal repair" detects a corrupt record that follows a blank line', async (t) => {
     const { place } = await edited(t, (text) => text.replace(/.+\n$/, (last) => `\n${last.replace('.8"', '.9"')}`));
     await assert.rejects(repairFolder(place.dir, reducersOf(), false, TIME), { code: 'data_corrupt' });
   });

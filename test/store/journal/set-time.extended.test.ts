@@ -93,7 +93,7 @@ describe('journal: setTime', () => {
     }
   });
 
-  it('journal set-time leaves a valid data folder with its history, and a usable backup of the former state', async (t) => {
+  it('"ippool journal set-time" leaves the data folder valid and its history intact, and makes a usable backup of the original data', async (t) => {
     const place = await written(t);
     const { state } = await read(place);
     const { backup = '' } = await setTime(place.dir, reducersOf(), RIGHT);
@@ -108,7 +108,7 @@ describe('journal: setTime', () => {
     assert.deepEqual(stateIn(await load(backup, reducersOf())), state);
   });
 
-  it('journal set-time changes nothing in a data folder whose times are correct', async (t) => {
+  it('"ippool journal set-time" changes nothing in a data folder whose timestamps are correct', async (t) => {
     const place = await written(t);
     const files = await place.files();
     assert.deepEqual(await setTime(place.dir, reducersOf(), AHEAD + 1), {
@@ -119,7 +119,7 @@ describe('journal: setTime', () => {
     assert.deepEqual([...(await place.files()).keys()], [...files.keys()]);
   });
 
-  it('journal set-time also corrects the times in a snapshot that no journal record follows', async (t) => {
+  it('"ippool journal set-time" corrects future timestamps even if all data is in the snapshot and the journal is empty', async (t) => {
     const place = await Place.make(t);
     await place.compact(...BEFORE, ...WHILE_AHEAD);
     const { backup = '' } = await setTime(place.dir, reducersOf(), RIGHT);

@@ -10,7 +10,7 @@ import { writeSnapshot } from '../../../src/store/journal/snapshot.ts';
 const COUNT = 80;
 
 describe('journal.writeSnapshot', () => {
-  it('writing a snapshot yields to the event loop as time passes, however few events were written', async (t) => {
+  it('writing a snapshot yields to the event loop based on elapsed time, not on the number of events written', async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-slices-'));
     t.after(() => rmSync(dir, { recursive: true, force: true }));
     let now = 0;

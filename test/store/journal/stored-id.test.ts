@@ -13,7 +13,7 @@ function ipWithId({ pool }: Session, id: string): string | undefined {
 }
 
 describe('journal: stored ids', () => {
-  it('stored allocation IDs survive a restart, an update, and compactions', async (t) => {
+  it('an explicitly assigned allocation ID survives a restart, an update of the allocation, and journal compactions', async (t) => {
     const place = await Place.make(t);
     const first = await place.open();
     await first.commit(added);

@@ -97,7 +97,7 @@ describe('journal: a last batch that is cut off', () => {
 });
 
 describe('journal: blocks that never reached the disk', () => {
-  it("zeroed disk blocks in the journal's last write count as an interrupted write, whatever follows them", async (t) => {
+  it("zeroed disk blocks within the journal's last write count as an interrupted write, even if later blocks of that write are intact", async (t) => {
     const { place, text } = await writtenLarge(t);
     const { bytes, lastBatch } = text;
     const starts = [lastBatch, ...boundaries(bytes.length).filter((at) => at > lastBatch)];

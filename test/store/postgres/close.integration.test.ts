@@ -18,7 +18,7 @@ describe('a closed engine of PostgreSQL', { skip: missingPostgres() }, () => {
     return found?.count;
   };
 
-  it('a closed PostgreSQL engine opens no new connection, which would keep the process alive', async () => {
+  it('after the PostgreSQL store is closed, queries fail instead of opening a connection that would keep the process alive', async () => {
     const engine = site.engine();
     await engine.open();
     await engine.last();

@@ -79,7 +79,7 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
       comesToTheSame(format));
   }
 
-  it('PostgreSQL accepts a commit whose precondition names an undefined quota, but rejects one that names an unknown uniqueness rule', async () => {
+  it("the PostgreSQL store ignores a commit's check against an undefined quota, but rejects a commit with an unknown uniqueness check", async () => {
     const claims: Claim[] = [['count', 'x', 1], ['own', 'other/x', 'key']]; // prettier-ignore
     const units = claims.map((claim): CommitUnit => ({ on: 1024, claims: [claim], changes: [], events: [] }));
     const { admitted } = await judged([
@@ -90,7 +90,7 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
   });
 
   for (const seed of [1, 2, 3, 4, 5, 6]) {
-    it(`PostgreSQL accepts the same records of a random cluster log as a node, and reaches the same state: seed ${seed}`, async () => {
+    it(`given a random log of commits, PostgreSQL's SQL validation accepts the same commits as a node's in-memory validation: seed ${seed}`, async () => {
       const [log, reader] = [new RandomLog(seed), new Reader()];
       for (let step = 0; step < 80; step++) log.grow();
       for (const document of log.documents) reader.see(document);

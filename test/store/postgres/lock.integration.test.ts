@@ -36,7 +36,7 @@ describe('the lock that orders all changes', { skip: missingPostgres() }, () => 
     await store.barrier();
   });
 
-  it("a node that waited for PostgreSQL's write lock then reads the records of other nodes", async (t) => {
+  it("after waiting for PostgreSQL's write lock, a node receives the records that other nodes wrote in the meantime", async (t) => {
     t.mock.timers.enable({ apis: ['setInterval'] }); // no poll
     const schema = site.schema();
     const engine = site.engine(schema);
@@ -70,7 +70,7 @@ describe('the lock that orders all changes', { skip: missingPostgres() }, () => 
     assert.deepEqual(delivered, ['log/other']);
   });
 
-  it("disconnected clients do not keep waiting for PostgreSQL's write lock", async (t) => {
+  it('a PostgreSQL session does not keep waiting for the write lock after its ippool node has timed out and disconnected', async (t) => {
     const schema = site.schema();
     const engine = site.engine(schema);
     t.after(() => engine.close());

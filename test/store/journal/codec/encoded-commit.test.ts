@@ -12,7 +12,7 @@ describe('a commit that was encoded in advance', () => {
     [1000, 0],
     [1001, 99_500],
   ] as const) {
-    it(`encoding a commit of ${count} events in advance gives the same journal lines as encoding them one by one after record ${before}`, () => {
+    it(`encoding ${count} events as a whole gives the same journal lines as encoding them one by one, in a journal of ${before} records`, () => {
       const events = Array.from({ length: count }, (_, n) => {
         const [vm_id, ip] = [`${TEXTS[n % TEXTS.length]}-${n}`, `10.0.${n >> 8}.${n % 256}`];
         return { type: 'ip_allocated', network: 'n', ip, vm_id, nic: '', at: 1, actor: 'a', request_id: 'r' };

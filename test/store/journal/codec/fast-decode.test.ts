@@ -104,7 +104,7 @@ describe('journal.FastDecoder', () => {
     assert.equal(new FastDecoder().event(lineOf(twice)), undefined);
   });
 
-  it("the journal's fast decoder agrees with JSON.parse or declines, after any change to an event's text", () => {
+  it("given randomly mutated JSON, the journal's fast decoder returns either the same event as JSON.parse or no result", () => {
     const form = new FastDecoder();
     let known = 0;
     fc.assert(
@@ -121,7 +121,7 @@ describe('journal.FastDecoder', () => {
     assert.ok(known > sized(75, 1500), `${known} known`);
   });
 
-  it("the journal's fast decoder either returns the same record as the general decoder, or leaves the record to it", () => {
+  it("given a randomly mutated record, the journal's fast decoder returns either the same result as the general decoder or no result", () => {
     const form = new FastDecoder();
     let known = 0;
     const crc = fc.nat();

@@ -36,12 +36,12 @@ async function assertOpensOnlyMatches(place: Place, history: History): Promise<v
 }
 
 describe('history: a search by host name, by MAC, or without some types', () => {
-  it('a search by host name, MAC, or type opens only the history segments that have a match', async (t) => {
+  it('a history search by host name, MAC, or event type opens only the history files that contain a match', async (t) => {
     const place = await written(t);
     await assertOpensOnlyMatches(place, await stillHistory(place));
   });
 
-  it('a history search by host name parses few records of the current journal besides its matches, even after a restart', async (t) => {
+  it('a history search by host name does not parse the journal records of other host names, even after a restart', async (t) => {
     const place = await Place.make(t);
     const journal = place.journal({});
     await journal.open(() => undefined);
@@ -73,7 +73,7 @@ describe('history: a search by host name, by MAC, or without some types', () => 
     await assertOpensOnlyMatches(place, history);
   });
 
-  it("the store keeps an earlier release's index file if its history file is truncated and cannot be indexed again", async (t) => {
+  it("the store keeps a history file's old-format index if the file is truncated, because a new index cannot be built", async (t) => {
     const place = await written(t);
     await makeEarlier(place);
     const before = await place.files();

@@ -24,7 +24,7 @@ async function start(t: TestContext, events: readonly object[]) {
 }
 
 describe("history: JSON.parse, which makes V8's table of strings grow", () => {
-  it('reading allocations from the history needs no JSON.parse, in either direction', async (t) => {
+  it('allocation events are read from the history without the cost of JSON.parse, both oldest first and newest first', async (t) => {
     const events = [1, 2, 3].map((n) => eventOf('ip_allocated', n));
     const { history, parsed } = await start(t, events);
     assert.deepEqual(await found(history, {}), [3, 2, 1]);
@@ -34,7 +34,7 @@ describe("history: JSON.parse, which makes V8's table of strings grow", () => {
     assert.equal(parsed(), 0);
   });
 
-  it('the history parses only the event types that a reader asks for, and their IDs stay the same', async (t) => {
+  it('reading the history with an event type filter parses only the matching events, and returns their original IDs', async (t) => {
     const events = ['ip_updated', 'ip_released', 'ip_updated', 'ip_allocated'].map(eventOf);
     const { history, parsed } = await start(t, events);
     const read = [];
@@ -44,7 +44,7 @@ describe("history: JSON.parse, which makes V8's table of strings grow", () => {
     assert.equal(parsed(), 1);
   });
 
-  it('the history parses only the records of the actor or request that a search names', async (t) => {
+  it('a history search by user or by request ID parses only the matching records', async (t) => {
     // The last one is an allocation, because the journal reads it in the background.
     const events = [1, 2, 3, 4].map((n) => eventOf(n < 4 ? 'ip_released' : 'ip_allocated', n));
     events[1].actor = 'b"ért';

@@ -219,7 +219,7 @@ describe('history: a segment', () => {
     assert.deepEqual(await start(10_000 * day), []);
   });
 
-  it('history retention is measured from the newest event in any file', async (t) => {
+  it('if the clock is far ahead and the journals are unreadable, history files expire relative to the newest readable event', async (t) => {
     const place = await written(t);
     const kept = async (auditRetentionMs: number) => {
       await tidied(place, { now: 1e15, auditRetentionMs });

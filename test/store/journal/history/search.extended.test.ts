@@ -113,7 +113,7 @@ describe('history: a search', () => {
     }
   });
 
-  it('a history search finds a split, merge, or move under each network involved, even if the index does not list that network', async (t) => {
+  it("a history search for any network involved in a split, merge, or move finds that event, even if the file's index omits the network", async (t) => {
     const place = await Place.make(t);
     const parts = [{ network: 'part', cidr: '10.9.0.0/25' }];
     const reshaped = {
@@ -139,7 +139,7 @@ describe('history: a search', () => {
     for (const query of queries) assert.deepEqual(await found(past, query), [2]);
   });
 
-  it('after a restart, only the first history search by network has to read the journal file that the previous process wrote', async (t) => {
+  it('after a restart, the first history search by network scans the current journal, and later searches skip it if it has no match', async (t) => {
     const place = await written(t);
     const journal = place.journal({});
     await journal.open(() => undefined);

@@ -120,7 +120,7 @@ async function assertReadsKept(history: History): Promise<void> {
 }
 
 describe('history: thinning', () => {
-  it('removing duplicate host reports from the history keeps all other events, and the first and last report of each identical series', async (t) => {
+  it("deduplicating a history file keeps the first and last of an agent's identical status reports, and all other events", async (t) => {
     const place = await written(t);
     assert.equal(await thin(place), REPEATS.size);
     await assertReadsKept(historyOf(place.dir));
@@ -129,7 +129,7 @@ describe('history: thinning', () => {
     assert.equal(await thin(place), 0);
   });
 
-  it('after repeated host reports are dropped from the history, a listing can continue from any record, even a dropped one', async (t) => {
+  it("a history cursor stays valid even if it points to an agent's status report that was removed as a duplicate", async (t) => {
     const place = await written(t);
     await thin(place);
     const history = historyOf(place.dir);
@@ -142,7 +142,7 @@ describe('history: thinning', () => {
     }
   });
 
-  it('a history search stays correct if repeated host reports are dropped from a file whose index it has already read', async (t) => {
+  it('a history search with a cached index stays correct after duplicate status reports of agents are removed from the file', async (t) => {
     const place = await written(t);
     const { bytes, places } = (await readIndex(place.dir, segmentOf(place)))!;
     const began = new JournalHistory(place.dir, () => ({ base: 0, bytes, places: new Map([[0, places]]) }));
@@ -153,7 +153,7 @@ describe('history: thinning', () => {
     for (const history of [began, ...cached]) await assertReadsKept(history);
   });
 
-  it('the history survives a crash between dropping repeated host reports from a file and writing its new index', async (t) => {
+  it('the history survives a crash after duplicate status reports of agents are removed from a file but before the file is reindexed', async (t) => {
     const place = await written(t);
     const index = await readFile(place.path('history-0.index.json'));
     await thin(place);
@@ -164,7 +164,7 @@ describe('history: thinning', () => {
     assert.deepEqual(await place.files(), whole);
   });
 
-  it('a lost record is still detected in a history file from which repeated host reports were dropped', async (t) => {
+  it('a missing line in a history file is detected even after duplicate status reports of agents were removed from the file', async (t) => {
     const place = await written(t);
     await thin(place);
     const lines = (await readFile(place.path(SEGMENT), 'utf8')).split(/(?<=\n)/);
@@ -175,7 +175,7 @@ describe('history: thinning', () => {
     }
   });
 
-  it('duplicate host reports are not removed from a history file that is damaged or in an old format, or if the cleanup is aborted', async (t) => {
+  it("removing agents' duplicate status reports leaves a history file unchanged if the file is damaged or has an old format", async (t) => {
     const place = await written(t);
     const text = await readFile(place.path(SEGMENT), 'utf8');
     const unchangedBy = async (content: string, work: () => Promise<unknown>) => {
@@ -192,7 +192,7 @@ describe('history: thinning', () => {
     await unchangedBy(text, () => assert.rejects(thin(place, AbortSignal.abort()), { name: 'AbortError' }));
   });
 
-  it("repeated host reports are dropped when a journal becomes history, and each host's latest report survives a restart", async (t) => {
+  it("archiving a journal removes agents' duplicate status reports, but each agent's latest report survives a restart", async (t) => {
     const place = await Place.make(t);
     const first = await place.open();
     await Promise.all(COMMITS.map((events) => first.journal.commit(events)));
@@ -216,7 +216,7 @@ describe('history: thinning', () => {
     assert.deepEqual(await notesOf(place.dir), []);
   });
 
-  it('the log names a damaged history file from which repeated host reports cannot be dropped', async (t) => {
+  it("a warning names a history file that is too damaged for agents' duplicate status reports to be removed from it", async (t) => {
     const place = await written(t);
     await place.compact(allocated(4));
     const text = await readFile(place.path(SEGMENT), 'utf8');
@@ -229,7 +229,7 @@ describe('history: thinning', () => {
     assert.deepEqual(logs, [['warn', SEGMENT]]);
   });
 
-  it('a history file from which version 0.4.0 has dropped repeated host reports is still readable', async () => {
+  it("a history file is readable after ippool 0.4.0 has removed agents' duplicate status reports from it", async () => {
     await assertReadsKept(historyOf(FIXTURE));
     assert.deepEqual(await notesOf(FIXTURE), []);
   });

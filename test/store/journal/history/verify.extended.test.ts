@@ -38,7 +38,7 @@ describe('journal verify and repair: the history', () => {
       (place) => change(place, 'history-0.jsonl', headOf(), headOf(FORMAT_VERSION + 1)),
       'history-0.jsonl',
     ],
-    ['a file in the place of another', (place) => swap(place), 'history-5.jsonl'],
+    ['a misplaced file', (place) => swap(place), 'history-5.jsonl'],
   ];
   for (const [what, spoilIt, file] of faults) {
     it(`"ippool journal verify" reports ${what} in the history as a non-fatal problem, and the data folder still opens`, async (t) => {
