@@ -15,7 +15,8 @@ services:
     # until then, any client that can connect can change allocations.
     ports:
       - '127.0.0.1:${IPPOOL_PORT:-8080}:8080'
-    # ippool writes only to this folder, so the read-only container needs no tmpfs.
+    # The server writes only to this folder, so the read-only container needs no tmpfs.
+    # `ippool restore` from a pipe also needs a writable TMPDIR.
     volumes:
       - ippool-data:/var/lib/ippool
     read_only: true
