@@ -81,7 +81,7 @@ describe('--otlp', () => {
     }
   });
 
-  it('--otlp sends a span for each call of a provider', async (context) => {
+  it('a server started with --otlp sends an OpenTelemetry span for each call that it makes to a cloud provider', async (context) => {
     const collector = await startCollector();
     context.after(() => collector.close());
     const server = await startServer({ args: ['--memory', '--otlp', collector.url] });
@@ -97,7 +97,7 @@ describe('--otlp', () => {
     );
   });
 
-  it('--otlp names the optional package if it is missing', async () => {
+  it('a server started with --otlp exits and names the npm package to install if the OpenTelemetry exporter is missing', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-alone-'));
     try {
       const started = startServer({
