@@ -87,7 +87,8 @@ describe('net.parseCidr', () => {
 
 describe('net.enclosingNetwork', () => {
   for (const text of refused) {
-    it(`enclosingNetwork refuses ${JSON.stringify(text)}`, () => assert.equal(enclosingNetwork(text), undefined));
+    it(`finding the network of an address in CIDR notation refuses the invalid input ${JSON.stringify(text)}`, () =>
+      assert.equal(enclosingNetwork(text), undefined));
   }
 
   const table: readonly [string, string][] = [
@@ -102,12 +103,12 @@ describe('net.enclosingNetwork', () => {
     ['ffff::ffff/1', '8000::/1'],
   ];
   for (const [text, expected] of table) {
-    it(`enclosingNetwork finds ${expected} around ${text}`, () =>
+    it(`the network of the address ${text} is computed as ${expected}`, () =>
       assert.equal(formatCidr(enclosingNetwork(text)!), expected));
   }
 
   for (const family of FAMILIES) {
-    it(`enclosingNetwork clears exactly the host bits, IPv${family}`, () => {
+    it(`finding the network of an IPv${family} address in CIDR notation clears exactly the host bits`, () => {
       fc.assert(
         fc.property(address(family), fc.integer({ min: 0, max: BITS[family] }), (value, length) => {
           const hosts = BigInt(BITS[family] - length);

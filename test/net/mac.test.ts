@@ -85,7 +85,7 @@ describe('net.firstAttemptIn', () => {
     ['blue', 1_098_775_271],
     ['green', 9_369_183],
   ] as const) {
-    it(`MAC derivation in the VRF ${vrf} starts from the constant ${attempt}, so that derived MACs stay the same across versions`, () => {
+    it(`the seed for deriving MACs from IPs in the VRF ${vrf} is always ${attempt}, so that MACs stay the same across versions`, () => {
       assert.equal(firstAttemptIn(vrf), attempt);
     });
   }
@@ -143,7 +143,7 @@ describe('net.macOf', () => {
     );
   });
 
-  it('a MAC derived from an IPv4 address begins with 02:69 on the first attempt, but never on a retry or for IPv6', () => {
+  it('a MAC derived from an IP address begins with 02:69 only for IPv4, and only if it is not a retry after a collision', () => {
     fc.assert(
       fc.property(asked, ([family, address, attempt]) => {
         const mac = deriveMac(family, address, attempt);
@@ -178,7 +178,7 @@ describe('net.macOf', () => {
     assert.equal(given.size, 50_000);
   });
 
-  it('derived MACs spread over all first octets of their range', () => {
+  it('MACs derived from IPv6 addresses are spread evenly over the eight first octets from 82 to f2', () => {
     const seen = new Map<string, number>();
     for (let host = 0n; host < 8000n; host++) {
       const first = deriveMac(6, (0x20010db8n << 96n) | host, 0).slice(0, 2);

@@ -74,7 +74,7 @@ describe('net.normalizeRanges', () => {
     ['keeps IPv4 and IPv6 ranges apart', '::,0.0.0.1,0.0.0.0,::1', '0.0.0.0-0.0.0.1,::-::1'],
   ];
   for (const [what, given, expected] of table) {
-    it(`normalizeRanges ${what}`, () => {
+    it(`normalizing a list of IP ranges ${what}`, () => {
       const ranges = given.split(',').map((text) => parseRange(text)!);
       assert.equal(normalizeRanges(ranges).map(formatRange).join(), expected);
     });
