@@ -74,7 +74,7 @@ describe('people who sign in with OpenID Connect', () => {
     assert.deepEqual(warnings, [{ user: 'oidc:a@example.com', identities: ['okta#00u1', 'okta#a@example.com'] }]);
   });
 
-  it('an ID token that was issued to another client starts no session', async () => {
+  it('an OpenID Connect ID token that was issued to a client other than ippool cannot start a session', async () => {
     const authenticator = await peopleOf();
     const claims = { aud: [site.clientId, 'other'], roles: 'viewer' };
     await authenticator.bySession(await site.sign({ ...claims, azp: site.clientId }));

@@ -11,7 +11,7 @@ describe('the claims of a person', () => {
     assert.equal(principalOf({ sub: '1', roles: 'write' }, names).role, 'operator');
   });
 
-  it("a user's claims can add the approver role to another role", () => {
+  it('an OpenID Connect user can have the approver role in addition to the operator or auditor role', () => {
     const rolesOf = (...roles: string[]) => {
       const { role, isApprover } = principalOf({ sub: '1', roles }, names);
       return [role, isApprover];
@@ -22,7 +22,7 @@ describe('the claims of a person', () => {
     assert.deepEqual(rolesOf('operator'), ['operator', undefined]);
   });
 
-  it('an OpenID Connect token identifies a person by issuer and subject, unless a client program obtained it for itself', () => {
+  it("an OpenID Connect token counts as a person's token unless its subject is the client application itself", () => {
     const claims = { iss: 'https://login.test', sub: '1', preferred_username: 'alice', roles: 'admin' };
     assert.equal(principalOf({ ...claims, client_id: 'cli', azp: 'cli' }, names).person, 'https://login.test#1');
     assert.equal(principalOf({ ...claims, client_id: '1' }, names).person, undefined);
@@ -46,7 +46,7 @@ describe('the claims of a person', () => {
     assert.equal(principalOf(dotted, { ...names, role: 'https://example.com/roles' }).role, 'viewer');
   });
 
-  it('if groups are mapped to roles, a group named like a role grants nothing', () => {
+  it('if OpenID Connect groups are explicitly mapped to roles, an unmapped group named "admin" grants no access', () => {
     const roles = new Map([['netops', 'operator' as const]]);
     assert.equal(principalOf({ sub: '1', roles: ['netops'] }, { ...names, roles }).role, 'operator');
     assert.throws(() => principalOf({ sub: '1', roles: ['admin'] }, { ...names, roles }), { code: 'forbidden' });
@@ -67,7 +67,7 @@ describe('the claims of a person', () => {
     }
   });
 
-  it("a user's claims cannot inject characters into the log, or impersonate a token's name", () => {
+  it('an OpenID Connect user\'s name is logged in printable ASCII with the prefix "oidc:", so it cannot pass for the name of an API token', () => {
     const { actor } = principalOf({ sub: '1', preferred_username: 'Zoë\n\u001b[31m\ud800', roles: 'viewer' }, names);
     assert.match(actor, /^oidc:[\x21-\x7e]+$/);
   });

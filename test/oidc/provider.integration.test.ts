@@ -66,7 +66,7 @@ describe('the OpenID Connect provider', () => {
     await assert.rejects(verify(provider, old), { code: 'unauthorized' }, 'a key that is gone signs nothing');
   });
 
-  it('the identity provider cannot redirect the service elsewhere for its keys', async () => {
+  it("the server does not follow an HTTP redirect when it fetches the identity provider's signing keys", async () => {
     const other = await startProvider('http://127.0.0.1:1/login/callback');
     try {
       const metadata = await (await fetch(`${site.issuer}/.well-known/openid-configuration`)).text();
@@ -82,7 +82,7 @@ describe('the OpenID Connect provider', () => {
     }
   });
 
-  it("the identity provider's key URL must use the provider's own protocol", async () => {
+  it("the server rejects an identity provider's signing keys if the jwks_uri is a data: URL", async () => {
     const { token, key } = await signed('planted');
     const jwks_uri = `data:application/json,${JSON.stringify({ keys: [key] })}`;
     site.replace((_, response) => {
@@ -104,7 +104,7 @@ describe('the OpenID Connect provider', () => {
 
   const faults: Readonly<Record<string, RequestListener>> = {
     'does not respond': () => undefined,
-    'responds without an end': (_, response) => {
+    'sends an endless response': (_, response) => {
       response.setHeader('Content-Type', 'application/json');
       const write = () => {
         while (!response.destroyed && response.write(' '.repeat(65_536)));
@@ -112,8 +112,8 @@ describe('the OpenID Connect provider', () => {
       response.on('drain', write);
       write();
     },
-    'responds with a page': (_, response) => response.end('<html>'),
-    'has no such issuer': (_, response) => response.writeHead(404).end(),
+    'responds with HTML': (_, response) => response.end('<html>'),
+    'responds with 404': (_, response) => response.writeHead(404).end(),
   };
   for (const [what, listener] of Object.entries(faults)) {
     it(`a request with an OpenID Connect token fails promptly with login_unavailable if the identity provider ${what}`, async (t) => {
