@@ -48,7 +48,7 @@ describe('the Debian package', { skip }, () => {
   });
   after(() => machine.stop());
 
-  it('the Debian package installs without enabling a unit, and names the next command', async () => {
+  it('installing the Debian package enables no systemd unit, and suggests running ippool setup next', async () => {
     assert.match(await succeed(INSTALL), /^Next, .*ippool setup libvirt/m);
     assert.equal(await succeed(ENABLED), '');
     assert.equal(await succeed('dpkg --verify ippool'), '');
@@ -81,7 +81,7 @@ describe('the Debian package', { skip }, () => {
     assert.match(await succeed(`zsh -f -c ${quoted(zsh)}`), /ippool doctor END/);
   });
 
-  it('the Debian package can be upgraded on a host that is set up, and leaves the systemd units enabled', async () => {
+  it("upgrading the Debian package on a configured hypervisor leaves ippool's systemd units enabled", async () => {
     await setOnly('setup.json', '{"segments":[{"bridge":"br0"}]}');
     await succeed(`systemctl enable ${UNITS.join(' ')}; ${INSTALL}`);
     assert.equal(await succeed(ENABLED), `${UNITS.join('\n')}\n`);
@@ -120,7 +120,7 @@ describe('the Debian package', { skip }, () => {
     assert.equal(await succeed(ENABLED), `${UNITS.join('\n')}\n`);
   });
 
-  it('removing the Debian package from a host that serves no network removes its units, and even a purge keeps the data', async () => {
+  it('removing the Debian package removes its programs and systemd units, but even a purge keeps the data and the configuration', async () => {
     await setOnly('setup.json', '{"segments":[]}');
     await succeed('ippool network add 10.1.0.0/24 --db /var/lib/ippool');
     const checksums = 'find /etc/ippool /var/lib/ippool -type f -exec cksum {} + | sort';
@@ -135,7 +135,7 @@ describe('the Debian package', { skip }, () => {
     assert.equal(await succeed(checksums), data);
   });
 
-  it('the Debian package enables nothing when it is installed after a purge', async () => {
+  it('installing the Debian package again after a purge enables no systemd unit', async () => {
     await succeed(INSTALL);
     assert.equal(await succeed(ENABLED), '');
   });

@@ -13,9 +13,14 @@ const conda = (major: number) => join(cached(`nodejs-conda-${major}`), 'bin/node
 const CASES: readonly [name: string, flags: () => string[], exitCode: number, message: RegExp][] = [
   ['an old Node.js', () => ['--node', conda(18)], 1, /is Node.js 18\.\S+ but ippool needs 20\.19.* --node/],
   ['a Node.js with shared libraries', () => ['--node', conda(22)], 1, /not self-contained: it needs .*libuv.* --node/],
-  ['another program', () => ['--node', '/bin/true'], 1, /\/bin\/true is not a Node.js binary/],
-  ['a missing binary', () => ['--node', 'missing/node'], 1, /missing\/node is not a Node.js binary/],
-  ['a missing license', () => ['--node-license', 'missing/LICENSE'], 1, /not in missing\/LICENSE.* --node-license/],
+  ['a --node binary that is not Node.js', () => ['--node', '/bin/true'], 1, /\/bin\/true is not a Node.js binary/],
+  ['a --node path that does not exist', () => ['--node', 'missing/node'], 1, /missing\/node is not a Node.js binary/],
+  [
+    'a --node-license path that does not exist',
+    () => ['--node-license', 'missing/LICENSE'],
+    1,
+    /not in missing\/LICENSE.* --node-license/,
+  ],
   ['an unknown flag', () => ['--fast'], 2, /'--fast'[^]*Usage: npm run package/],
 ];
 

@@ -158,7 +158,7 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     await stop(run);
   });
 
-  it('a release finds an optional package where `npm install --global --prefix` puts it', async (t) => {
+  it('the packaged ippool command finds an optional npm dependency in the folder where `npm install --global --prefix` puts it', async (t) => {
     const collector = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
     t.after(() => collector.close());
     await once(collector, 'listening');
