@@ -8,7 +8,7 @@ describe('forecast', () => {
     ['generated', generatedCases, 0.5],
     ['recorded', recordedCases, 0.8],
   ] as const) {
-    it(`on ${name} series, the usage forecast is more accurate than assuming 10 % growth a month or none, and its 90 % interval holds`, (t) => {
+    it(`on ${name} usage data, the forecast beats assuming zero or 10 % monthly growth, and its 90 % interval holds about 90 % of the outcomes`, (t) => {
       for (const days of [30, 90]) {
         const result = backtest(casesOf(days), days);
         t.diagnostic(`${days} days: ${textOf(result)}`);
@@ -29,7 +29,7 @@ describe('forecast', () => {
     assert.deepEqual(flat?.reaches(11), { earliest: Infinity, expected: Infinity, latest: Infinity });
   });
 
-  it('the usage forecast gives 0 days until a usage level that a network has just jumped to, although the trend is flat', () => {
+  it("if a network's usage has just jumped to 250 allocations, the forecast says that 250 is reached in 0 days", () => {
     const jumped = forecast([...Array.from({ length: 60 }, () => 10), 250, 250]);
     assert.deepEqual(jumped?.reaches(250), { earliest: 0, expected: 0, latest: 0 });
   });

@@ -64,7 +64,7 @@ function planned(used: number, lengths: readonly number[], strategy: PlanStrateg
 }
 
 describe('place', () => {
-  it('the planner places every network that fits, as an exhaustive search does', () => {
+  it('the network planner finds room for all requested networks whenever an exhaustive search does', () => {
     let [all, some] = [0, 0];
     for (const used of USED)
       for (const lengths of listsOf(LENGTHS, 4, true)) {
@@ -93,7 +93,7 @@ describe('place', () => {
     assert.ok(all > 100 && some > 100, `${all} ${some}`);
   });
 
-  it("when space is short, the planner places networks in its strategy's order, and refuses only those that no longer fit", () => {
+  it('when space is short, the network planner places networks by priority or by size, as requested, and refuses only those that no longer fit', () => {
     const differing = new Set<string>();
     for (const used of USED.slice(0, 4))
       for (const lengths of listsOf([29, 30, 31], 4)) {
