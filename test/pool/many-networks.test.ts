@@ -54,7 +54,7 @@ describe('a pool with many networks', () => {
     assert.equal(formatted.mock.callCount(), 2); // created_at and updated_at
   });
 
-  it("a snapshot copies a network's state only when the network is first read or changed", (t) => {
+  it("a snapshot does not copy a network until the snapshot's reader reaches that network or the network changes", (t) => {
     const pool = poolOf(20);
     const captured = t.mock.method(Network.prototype, 'snapshotView');
     const events = snapshotOf(pool)[Symbol.iterator]();
@@ -68,7 +68,7 @@ describe('a pool with many networks', () => {
     events.return?.();
   });
 
-  it('an export of one network pauses for other requests while it skips thousands of other networks', () => {
+  it('exporting one network out of thousands proceeds in small steps, so that it does not block other requests', () => {
     const pool = poolOf(3000);
     const sections = exportOf(pool, { now: ORIGIN.at, includes: (id) => id === 'n2999' });
     const pieces = [...exportText(Object.entries(sections))];

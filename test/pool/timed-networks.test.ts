@@ -16,8 +16,8 @@ const HALVES = [
 
 const CASES: Record<string, [events: PoolEvent[], timed: string[]]> = {
   'an allocation without a lease': [[PLAIN], []],
-  'a lease': [[LEASE], ['a']],
-  'a lease by an update': [[PLAIN, { ...LEASE, type: 'ip_updated' }], ['a']],
+  'the creation of a lease': [[LEASE], ['a']],
+  'an update that turns an allocation into a lease': [[PLAIN, { ...LEASE, type: 'ip_updated' }], ['a']],
   'a renewal': [[LEASE, { ...LEASE, type: 'ip_updated', expires_at: 20 }], []],
   'a shortened lease': [
     [
@@ -26,9 +26,9 @@ const CASES: Record<string, [events: PoolEvent[], timed: string[]]> = {
     ],
     ['a'],
   ],
-  'the release of the last lease': [[LEASE, { type: 'ip_released', ...OWNER }], []],
+  "the release of a network's only lease": [[LEASE, { type: 'ip_released', ...OWNER }], []],
   'a reservation that expires': [[{ ...RESERVATION, expires_at: 9 }], ['a']],
-  'a split that moves a lease': [
+  'a network split that moves a lease': [
     [LEASE, { type: 'networks_reshaped', cidr: SETTINGS.cidr, parts: HALVES, ...ORIGIN }],
     ['b'],
   ],
@@ -37,7 +37,7 @@ const CASES: Record<string, [events: PoolEvent[], timed: string[]]> = {
 
 describe('the networks in which something expires', () => {
   for (const [name, [events, timed]] of Object.entries(CASES)) {
-    it(`the index of networks in which something will expire is correct after ${name}`, () => {
+    it(`the index of networks that have expiring leases or reservations is correct after ${name}`, () => {
       const pool = new AddressSpace();
       pool.apply({ type: 'network_added', ...SETTINGS, ...ORIGIN });
       for (const event of events) {

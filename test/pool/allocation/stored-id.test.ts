@@ -42,7 +42,7 @@ function placeOf(pool: AddressSpace, id: string): string | undefined {
 }
 
 describe('a stored id', () => {
-  it('an explicit allocation ID replaces the ID derived from the address, and stays when attributes change', () => {
+  it('an allocation with an explicit ID is found by that ID, not by an ID derived from its address, and keeps the ID when it is updated', () => {
     const pool = twoNetworks();
     const derived = ids.ofDerived({ vrf: 'default', ip: '10.0.0.9', allocated_at: origin.at });
     apply(pool, allocated('10.0.0.9', { id: 'old-1' }));
@@ -89,7 +89,7 @@ describe('a stored id', () => {
 
   const wrong = ['', '.', '..', '-a', 'a/b', 'a b', 'ä', 'a\n', 'x'.repeat(129)];
   for (const id of wrong) {
-    it(`the stored allocation ID ${JSON.stringify(id.slice(0, 9))} is refused`, () => {
+    it(`an allocation event with the invalid allocation ID ${JSON.stringify(id.slice(0, 9))} is refused`, () => {
       assert.ok(violation(twoNetworks(), allocated('10.0.0.9', { id })));
       assert.ok(contradictionOf(twoNetworks(), [allocated('10.0.0.9', { id })]));
       assert.equal(isAllocationId(id), false);

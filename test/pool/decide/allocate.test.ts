@@ -76,7 +76,7 @@ describe('decideAllocate, a requested address', () => {
     assert.equal(network.cooldown.cooling, 0n);
   });
 
-  it('a request for a specific address or count is refused if the VM already has a different allocation', () => {
+  it('a VM that already has an allocation in a network is refused if it asks for a different address or a different number of addresses', () => {
     const { setting, network } = busy();
     setting.allocate(network, 'r', { count: 3 });
     const details = { network: 'n', ip: '10.0.0.5', vm_id: 'a' };
@@ -102,7 +102,7 @@ describe('decideAllocate, a prefix', () => {
     return { setting, network: setting.add('n', 'fd00::/112') };
   };
 
-  it('a requested prefix is refused if it is not aligned', () => {
+  it('a request for a specific IPv6 prefix is refused if its first address is not aligned to the prefix length', () => {
     const { setting, network } = six();
     assert.deepEqual(
       refusalOf(() => setting.decide(network, 'x', { ip: 'fd00::12', prefixLength: 126 })),
@@ -128,7 +128,7 @@ describe('decideAllocate, a prefix', () => {
     );
   });
 
-  it("requesting an IP with a resized network's prefix length allocates one address, or the whole network if the IP is its first", () => {
+  it('after an IPv6 network is resized to a /112, a request for a host address with prefix length 112 allocates one address, not a prefix', () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::100/120');
     const resize = (cidr: string) =>
@@ -140,7 +140,7 @@ describe('decideAllocate, a prefix', () => {
     assert.equal(setting.allocate(network, 'b', { ip: 'fd00::180', prefixLength: 121 }), 'fd00::180-fd00::1ff');
   });
 
-  it('a VM that has a prefix gets an error when it asks for a range of the same size, and the other way round', () => {
+  it('a VM that has a delegated IPv6 prefix gets "address_mismatch" if it asks for a plain range of the same size, and vice versa', () => {
     const { setting, network } = six();
     setting.allocate(network, 'prefix', { prefixLength: 126 });
     setting.allocate(network, 'range', { count: 4 });

@@ -208,7 +208,7 @@ describe('decideUpdateNetwork', () => {
     assert.deepEqual(refusal, { code: 'network_in_use', details: { network: 'n', count: 3, allocations } });
   });
 
-  it('shrinking a network is refused if its allocation ranges would no longer fit', () => {
+  it('shrinking a network is refused if the IP ranges that it is configured to allocate from would no longer fit', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/24', { ranges: rangesOf(['10.0.0.10-10.0.0.200']) });
     const decide = (wish: NetworkSpec) => decideUpdateNetwork(setting.pool, network, wish, setting.origin);
@@ -219,7 +219,7 @@ describe('decideUpdateNetwork', () => {
     assert.equal(decide(to('10.0.0.0/25', { ranges: [] })).length, 1);
   });
 
-  it('a network grows in both directions, and every address stays valid', () => {
+  it('enlarging a network at both ends keeps its allocations, and makes the added addresses available', () => {
     const { setting, network, decide } = used();
     setting.apply(decide(to('10.0.0.0/24')));
     assert.equal(network.byOwner(ownerOf('a')) && network.ipAt(network.byOwner(ownerOf('a'))!.offset), '10.0.0.70');

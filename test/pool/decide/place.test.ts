@@ -26,7 +26,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'd'), '10.0.0.24');
   });
 
-  it('an allocation from a reservation skips an address that is fixed to another MAC, and fails if no other address is left', () => {
+  it("a VM does not get an address from its reservation if the network's fixed_macs setting ties that address to a different MAC", () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/28', {
       meta: { fixed_macs: { '10.0.0.4': '52:54:00:00:00:04', '10.0.0.8': '52:54:00:00:00:08' } },
@@ -51,7 +51,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(refusalOf(() => setting.decide(network, 'a', { ip: '10.0.0.3', count: 2 })).code, 'address_reserved');
   });
 
-  it('a VM whose large IPv6 reservation lies outside the allocation ranges gets an address from those ranges instead', () => {
+  it('a VM gets an unreserved address if its IPv6 reservation lies outside the ranges that the network allocates from', () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/64', { ranges: rangesOf(['fd00::8000:0:0:0/65']) });
     setting.reserve(network, 'r', 'fd00::/65', 'a');
@@ -68,7 +68,7 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'a', { prefixLength: 126 }), 'fd00::44-fd00::47');
   });
 
-  it("the prefix at an IPv6 network's first address is not delegated to another VM while it is being allocated or in cool-down", () => {
+  it('the first prefix of an IPv6 network is not delegated while its addresses are being allocated to another VM or are in cool-down', () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/120', { cooldown_seconds: 60 });
     network.freeSpace.earmark(0n, 0n);
@@ -124,7 +124,7 @@ describe('decideAllocate, the choice of a place', () => {
 });
 
 describe('a reservation for any NIC of a VM', () => {
-  it('a reservation for any NIC of a VM is not chosen for a floating address', () => {
+  it("an address that is reserved for a VM without naming a NIC becomes the VM's fixed address, not its floating address", () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/24');
     setting.reserve(network, 'r', '10.0.0.50', 'alder');

@@ -28,7 +28,7 @@ interface Known {
   readonly reserved: string[];
 }
 
-it(`deleting and restoring networks matches a simple model, seed ${SEED}`, () => {
+it(`randomly deleting and restoring networks gives the same result as a reference model, seed ${SEED}`, () => {
   const seen = { restored: 0, refused: 0, forgotten: 0 };
   for (let round = 0; round < sized(30, 200); round++) {
     const random = new Random(SEED + round);

@@ -44,7 +44,7 @@ describe('Network.reshape', () => {
     ['fewer exclusions', { excluded: rangesOf(['10.0.0.31-10.0.0.39']) }, [], [30]],
     ['another gateway', { gateway: parseAddress('10.0.0.9')! }, [9], [1]],
     ['no gateway', { gateway: null }, [], [1]],
-    ['ranges', { ranges: rangesOf(['10.0.0.0-10.0.0.252']) }, [253, 254], []],
+    ['a limited allocation range', { ranges: rangesOf(['10.0.0.0-10.0.0.252']) }, [253, 254], []],
   ];
   for (const [what, wish, less, more] of changes) {
     it(`updating a network to have ${what} adjusts its set of free addresses without rebuilding the set`, () => {

@@ -52,7 +52,7 @@ describe('a stale change in a replay', () => {
     assert.match(after(allocated('a'), adopted('a', 'b')).admit(released('c')) ?? '', REFUSAL);
   });
 
-  it("replaying the journal tolerates a handover or release that names an address's previous owner because of a race", () => {
+  it("replaying the journal tolerates a release or a change of owner that, because of a race, names the address's previous owner", () => {
     const replay = after(allocated('a'), adopted('a', 'b'), adopted('a', 'c'), released('b'));
     assert.equal(replay.tolerated.length, 2);
   });
@@ -72,7 +72,7 @@ describe('a stale change in a replay', () => {
 describe('a stale change after a snapshot', () => {
   const start = () => afterSnapshotOf(allocated('a'), released('a'));
 
-  it('replaying the journal treats the handover of an IP that was released just before the snapshot as a new allocation', () => {
+  it('if the journal gives a new owner to an IP that was released just before the last snapshot, the replay treats that as a new allocation', () => {
     const replay = start();
     assert.equal(replay.admit(adopted('a', 'b')), undefined);
     assert.deepEqual(
@@ -81,17 +81,17 @@ describe('a stale change after a snapshot', () => {
     );
   });
 
-  it('replaying the journal refuses a duplicate release of an address if it comes too long after the snapshot to be a race', () => {
+  it('replaying the journal refuses a second release of an address if it is dated a minute after the snapshot that includes the first release', () => {
     assert.match(start().admit(released('a', { at: LATER })) ?? '', REFUSAL);
   });
 
-  it('replaying the journal refuses a duplicate release of an address if it follows a record written long after the snapshot', () => {
+  it("replaying the journal refuses to release an address that is free in the snapshot once the replay is a minute past the snapshot's time", () => {
     const replay = start();
     replay.force({ ...allocated('b', '10.0.0.6'), at: LATER });
     assert.match(replay.admit(released('a')) ?? '', REFUSAL);
   });
 
-  it('replaying the journal refuses a release whose allocation is dated after the snapshot but is missing from the journal', () => {
+  it('replaying the journal refuses a release that refers to an allocation found in neither the snapshot nor the journal after it', () => {
     assert.match(start().admit(released('a', { at: NOW + 2, allocated_at: NOW + 1 })) ?? '', REFUSAL);
   });
 });

@@ -26,6 +26,6 @@ describe('heldForOf', () => {
     ['ignores a reservation that expires', { expires_at: 1 }, undefined],
   ];
   for (const [what, changes, hosts] of rows)
-    it(`the lookup of the hosts that may still use a released IP ${what}`, () =>
+    it(`finding the hosts that must confirm the release of a held address ${what}`, () =>
       assert.deepEqual(heldForOf({ ...EARLIER_HOLD, ...changes }), hosts));
 });

@@ -14,7 +14,7 @@ describe('the check of a commit that adds and removes networks', () => {
     ['an allocation in a removed network', [removed, allocated], false],
   ];
   for (const [what, events, isSound] of cases) {
-    it(`transaction validation ${isSound ? 'permits' : 'rejects'} ${what}`, () => {
+    it(`the consistency check ${isSound ? 'permits' : 'rejects'} a transaction with ${what}`, () => {
       const pool = new AddressSpace();
       pool.apply(added);
       assert.equal(contradictionOf(pool, events) === undefined, isSound);

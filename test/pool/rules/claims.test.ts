@@ -17,7 +17,7 @@ import { sized } from '../../support/size.ts';
 const EPOCH = 1_767_225_600_000;
 
 describe(`claims, seed ${SEED}`, () => {
-  it('a cluster accepts every change based on current data, and refuses an outdated change that would corrupt the state', () => {
+  it('a cluster accepts every change that a node computed from current data, and refuses one from stale data if it would corrupt the state', () => {
     const [seen, counts] = [new Set<string>(), { admitted: 0, refused: 0 }];
     for (let round = 0; round < sized(40, 120); round++) {
       const random = new Random(SEED + round);
@@ -119,7 +119,7 @@ describe('the claims of a network with a subnet for each VM', () => {
 });
 
 describe('the claims of an import that keeps a UUID in both cases', () => {
-  it('a cluster accepts only one of two concurrent addresses for an uppercase VM UUID that already exists in lowercase', () => {
+  it('if two concurrent requests allocate an address for one uppercase VM UUID, a cluster accepts only one, even if the UUID also exists in lowercase', () => {
     const uuid = '3f2b8c1e-7a4d-4e9b-b1c6-5d0e9f8a7b6c';
     const log = new UnitLog();
     const origin = { at: EPOCH, actor: 'test', request_id: 'q' };

@@ -49,7 +49,7 @@ describe('violation', () => {
     'a sticky address that is allocated': { type: 'ip_remembered', ...of('vm-b', '10.0.0.5'), sticky_until: 9 },
     'allocating a free address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.7') },
     'an excluded address, allocated before the exclusion': { type: 'ip_allocated', ...of('vm-b', '10.0.0.20') },
-    'another nic of the same VM': { type: 'ip_allocated', ...of('vm-a', '10.0.0.7', 'eth2') },
+    'an allocation for a second NIC of a VM': { type: 'ip_allocated', ...of('vm-a', '10.0.0.7', 'eth2') },
     'a hostname change by the VM that owns the IP': { type: 'ip_updated', ...of('vm-a', '10.0.0.5'), hostname: 'web' },
     'a release by the owner': { type: 'ip_released', ...of('vm-a', '10.0.0.5') },
     'changed network settings': {
@@ -191,7 +191,11 @@ describe('violation', () => {
       key: 'k',
     },
     'an update of a part of a range': { type: 'ip_updated', ...of('vm-r', '10.0.0.100'), hostname: 'x' },
-    'an update from the middle of a range': { type: 'ip_updated', ...of('vm-r', '10.0.0.101'), hostname: 'x' },
+    'an update that identifies an allocated range by an IP in its middle': {
+      type: 'ip_updated',
+      ...of('vm-r', '10.0.0.101'),
+      hostname: 'x',
+    },
     'a release that extends beyond the allocated range': {
       type: 'ip_released',
       ...of('vm-r', '10.0.0.100'),
@@ -216,9 +220,12 @@ describe('violation', () => {
     'allocating the broadcast address': { type: 'ip_allocated', ...of('vm-b', '10.0.0.255') },
     'allocating the gateway': { type: 'ip_allocated', ...of('vm-b', '10.0.0.1') },
     'an address that another VM holds': { type: 'ip_allocated', ...of('vm-b', '10.0.0.5') },
-    'an address that another nic holds': { type: 'ip_allocated', ...of('vm-a', '10.0.0.5', 'eth2') },
+    'allocating an address that another NIC of the VM holds': {
+      type: 'ip_allocated',
+      ...of('vm-a', '10.0.0.5', 'eth2'),
+    },
     'allocating the same address to a VM twice': { type: 'ip_allocated', ...of('vm-a', '10.0.0.5') },
-    'a second address of the same nic': { type: 'ip_allocated', ...of('vm-a', '10.0.0.7') },
+    'a second address for one NIC': { type: 'ip_allocated', ...of('vm-a', '10.0.0.7') },
     'a hostname change by a VM that does not own the IP': {
       type: 'ip_updated',
       ...of('vm-b', '10.0.0.5'),
@@ -231,7 +238,7 @@ describe('violation', () => {
     },
     'a hostname change for a free address': { type: 'ip_updated', ...of('vm-a', '10.0.0.7'), hostname: 'web' },
     'a release by a non-owner': { type: 'ip_released', ...of('vm-b', '10.0.0.5') },
-    'a release by another nic': { type: 'ip_released', ...of('vm-a', '10.0.0.5', 'eth1') },
+    'a release that names the wrong NIC of the VM': { type: 'ip_released', ...of('vm-a', '10.0.0.5', 'eth1') },
     'a release of a free address': { type: 'ip_released', ...of('vm-a', '10.0.0.7') },
     'a round-robin position outside the network': { type: 'cursor_moved', network: 'default', ip: '10.0.1.9' },
   };

@@ -46,7 +46,7 @@ function rebuilt(events: Iterable<PoolEvent>): AddressSpace {
 }
 
 describe('snapshotOf', () => {
-  it('a snapshot has no events if ippool has no networks', () =>
+  it("a snapshot of ippool's state is empty if no network has been added", () =>
     assert.deepEqual([...snapshotOf(new AddressSpace())], []));
 
   it('a snapshot contains several networks with their settings, NICs, and host names', () => {
@@ -73,7 +73,7 @@ describe('snapshotOf', () => {
     assert.equal(allocate(rebuilt(snapshotOf(pool)), 'n0', 'e'), allocate(pool, 'n0', 'e'), 'an empty pool, too');
   });
 
-  it('a snapshot preserves the time of the last event, even if that event left no other trace', () => {
+  it('a snapshot preserves the time of the latest change, even if that change was a release or the deletion of a network', () => {
     const pool = poolOf(['10.0.0.0/28']);
     allocate(pool, 'n0', 'a');
     const held = pool.network('n0').byOwner({ vm_id: 'a', nic: '' })!;
@@ -96,7 +96,7 @@ describe('snapshotOf', () => {
     assert.equal(copy.network('n0').free.has(copy.network('n0').offsetOf(ip)!), false);
   });
 
-  it('a snapshot has the state at the moment of the call, however late its events are read', () => {
+  it('a snapshot shows the state at the moment it was taken, even if allocations change while it is being read', () => {
     const pool = poolOf(['10.0.0.0/28', '10.1.0.0/28']);
     allocate(pool, 'n0', 'a', 'web');
     allocate(pool, 'n1', 'b');
@@ -167,7 +167,7 @@ describe('snapshotOf', () => {
     assert.deepEqual(copy.network('n0').reservations, network.reservations);
   });
 
-  it('after a snapshot, round robin still starts at the first address if all earlier addresses were requested explicitly', () => {
+  it('loading a snapshot does not move the round-robin position to an address that a VM had requested explicitly', () => {
     const pool = poolOf(['10.0.0.0/28']);
     allocate(pool, 'n0', 'a', undefined, '', { ip: '10.0.0.9' });
     const copy = rebuilt(snapshotOf(pool));
@@ -186,7 +186,7 @@ describe('snapshotOf', () => {
     assert.deepEqual([...snapshotOf(copy)], [...snapshotOf(pool)]);
   });
 
-  it('a snapshot remembers that the former owner of a released address has since got another address', () => {
+  it('if a VM releases an address and then gets a different address, loading a snapshot does not offer the released address to the VM again', () => {
     const pool = poolOf(['10.0.0.0/28'], { cooldown_seconds: 60 });
     const first = allocate(pool, 'n0', 'a');
     release(pool, 'n0', 'a');
@@ -210,7 +210,7 @@ describe('snapshotOf', () => {
     for (const one of [pool, copy]) assert.equal(allocate(one, 'n0', 'd'), '10.0.0.5');
   });
 
-  it('a snapshot can be loaded after a network has shrunk past its round-robin position and its addresses in cool-down', () => {
+  it('a snapshot can be loaded after a network has shrunk so that a recently released range of addresses no longer fits in it', () => {
     const pool = poolOf(['10.0.0.0/28'], { cooldown_seconds: 60 });
     allocate(pool, 'n0', 'a', undefined, '', { count: 8 });
     release(pool, 'n0', 'a');

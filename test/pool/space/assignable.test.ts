@@ -4,7 +4,7 @@ import { parseCidr } from '../../../src/net/cidr.ts';
 import { Assignable } from '../../../src/pool/space/assignable.ts';
 
 describe('Assignable.including', () => {
-  it("finding an owner's assignable IPs examines only that owner's reservations", () => {
+  it('finding the IPs that a VM may be given does not scan the reservations of all other VMs', () => {
     let looked = 0;
     const reservations = Array.from({ length: 1000 }, (_, at) => ({
       id: `r${at}`,

@@ -122,7 +122,7 @@ describe('Cooldown', () => {
     assert.equal(cooldown.cooling, 0n);
   });
 
-  it('the cool-down table uses the later of two releases that cover the same address', () => {
+  it('if two released IP ranges overlap, the shared addresses get the cool-down of the later release', () => {
     const cooldown = emptyCooldown();
     cooldown.add({ ...owner(1), offset: 0n, last: 9n, cooling_until: 100, sticky_until: 0 });
     cooldown.cool({ ...owner(2), offset: 4n, last: 5n, cooling_until: 50, sticky_until: 0 });

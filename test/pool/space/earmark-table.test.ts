@@ -4,7 +4,7 @@ import { EarmarkTable } from '../../../src/pool/space/earmark-table.ts';
 
 describe('EarmarkTable', () => {
   for (const length of [4, 300]) {
-    it(`the table of IP ranges that are being allocated lists ${length} entries in order, and omits entries that are removed`, () => {
+    it(`the table of allocations in progress stays sorted by IP when ${length} entries are added and some are removed`, () => {
       const table = new EarmarkTable();
       const all = Array.from({ length }, (_, index) => ({ offset: BigInt(2 * index), last: BigInt(2 * index + 1) }));
       for (const earmark of all.toReversed()) table.add(earmark);

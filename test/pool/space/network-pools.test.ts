@@ -107,7 +107,7 @@ describe('pools in a network', () => {
       (_, i) => Number(firstHost(cidr) - cidr.base) + i,
     );
 
-    it(`pools in ${cidrText} give the addresses that a naive model expects, in two VRFs`, () => {
+    it(`random allocations from the pools of ${cidrText}, in two VRFs, get the same addresses as in a reference model`, () => {
       const property = fc.property(fc.tuple(pools, pools), commands, (firsts, steps) => {
         let setting = new Setting();
         const models = { red: new Model(hosts), blue: new Model(hosts) };

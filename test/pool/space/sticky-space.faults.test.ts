@@ -4,7 +4,7 @@ import { MAX_STICKY } from '../../../src/pool/space/cooldown.ts';
 import { Setting } from '../setting.ts';
 
 describe('sticky addresses', () => {
-  it('addresses kept for previous owners (sticky) are forgotten, oldest first, when VMs with new IDs come and go all day', () => {
+  it('a network remembers a limited number of previous owners of sticky addresses, and forgets the oldest first', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/30', { sticky_seconds: 600 });
     for (let n = 0; n <= MAX_STICKY + 10; n++) {

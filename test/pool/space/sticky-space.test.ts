@@ -42,12 +42,12 @@ describe('sticky addresses', () => {
   for (const [what, cidr, settings, spec, round] of [
     ['single addresses', '10.0.0.0/29', {}, {}, 6],
     ['the addresses of a pool', '10.0.0.0/29', { pools }, { pool: 'web' }, 3],
-    ['addresses that have cooled', '10.0.0.0/29', { cooldown_seconds: 1 }, {}, 6],
+    ['addresses whose cool-down has ended', '10.0.0.0/29', { cooldown_seconds: 1 }, {}, 6],
     ['subnets', '10.0.0.0/28', { subnet_length: 30 }, {}, 4],
     ['ranges', '10.0.0.0/29', {}, { count: 2 }, 3],
     ['prefixes', 'fd00::/62', {}, { prefixLength: 64 }, 4],
   ] as const) {
-    it(`short-lived VMs cycle through all addresses kept for previous owners (sticky) instead of reusing the same one: ${what}`, () => {
+    it(`if only sticky addresses are left, successive short-lived VMs get each in turn instead of the same one, tested with ${what}`, () => {
       const setting = new Setting();
       const network = setting.add('n', cidr, { sticky_seconds: 600, ...settings });
       const given = Array.from({ length: 4 * round }, (_, n) => {
@@ -61,7 +61,7 @@ describe('sticky addresses', () => {
     });
   }
 
-  it('an address kept for its previous owner stays first in line for reuse if the request that chose it fails', () => {
+  it('if a request chooses the oldest sticky address and then fails, the next request gets that address', () => {
     const { setting, network } = filled('10.0.0.0/29', ['a', 'b', 'c', 'd', 'e', 'f']);
     for (const vm of ['c', 'a', 'f']) setting.release(network, vm);
     network.freeSpace.earmark(3n, 3n);

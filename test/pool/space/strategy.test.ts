@@ -111,7 +111,7 @@ describe('pickRun', () => {
     ['dense', false],
     ['sparse', true],
   ] as const) {
-    it(`the search for consecutive free IPs (pickRun) gives the same result as an exhaustive search, ${name}`, () => {
+    it(`the search for consecutive free IPs in a ${name} set gives the same result as an exhaustive search`, () => {
       const low = fc.constantFrom(0n, -7n, 2n ** 70n);
       const count = fc.integer({ min: 1, max: 9 });
       fc.assert(

@@ -81,7 +81,7 @@ function start(subnet_length: number, more: object = {}) {
   return { pool, network: pool.network('n') };
 }
 
-it('exactly the unused per-VM subnets are free, after any sequence of changes', () => {
+it('after random changes to a network that gives each VM its own subnet, exactly the unused subnets count as free', () => {
   const settings = fc.record({ cooldown_seconds: fc.constantFrom(0, 3), sticky_seconds: fc.constantFrom(0, 6) });
   const steps = fc.array(step, { minLength: 10, maxLength: 40 });
   const property = fc.property(fc.integer({ min: 29, max: 31 }), settings, steps, (length, more, steps) => {

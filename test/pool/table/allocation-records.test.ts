@@ -43,7 +43,7 @@ const allocation = fc
 const step = fc.record({ op: fc.constantFrom('add', 'add', 'replace', 'delete'), nth: fc.nat(), allocation });
 
 describe('AllocationRecords', () => {
-  it('packed allocation records return every field while other records are added and deleted', () => {
+  it('an allocation in the compact in-memory format is read back unchanged after other allocations are added and deleted', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
         const records = new AllocationRecords();

@@ -69,7 +69,7 @@ for (const [kind, space] of Object.entries(SPACES)) {
       );
     });
 
-    it('a snapshot of the allocation table returns nothing more once it has been read to the end, even after a new allocation', () => {
+    it('an iterator over a snapshot of the allocations stays exhausted after it ends, even if an allocation is added', () => {
       const table = new AllocationTable(new AllocationRecords(), space, 3);
       const put = (at: number) =>
         table.put(new Allocation({ vm_id: `vm${at}`, nic: '' }, BigInt(at), BigInt(at), 1, {}));
@@ -135,8 +135,8 @@ function inOrder(model: Map<bigint, Allocation>): Allocation[] {
 }
 
 describe('AllocationTable, read while the network changes', () => {
-  for (const [kind, last] of Object.entries({ pages: 1023n, sorted: 2n ** 64n })) {
-    it(`iterating over allocations continues correctly when the network is resized and entries are deleted meanwhile: ${kind}`, () => {
+  for (const [kind, last] of Object.entries({ '1,024 IPs': 1023n, 'over 2^64 IPs': 2n ** 64n })) {
+    it(`iterating over allocations continues correctly if the network grows to ${kind} and allocations are deleted meanwhile`, () => {
       const records = new AllocationRecords();
       const table = new AllocationTable(records, { first: 0n, last: 255n }, 3);
       const give = (at: bigint) => new Allocation({ vm_id: `vm-${at}`, nic: '' }, at, at, 1, {});

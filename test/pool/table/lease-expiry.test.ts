@@ -79,7 +79,7 @@ describe('LeaseExpiry', () => {
     assert.ok(standing.looked < 2000, `${standing.looked} deadlines were left`);
   });
 
-  it('the expiry queue has one entry after 100,000 changes that leave the expiry the same', () => {
+  it('updating a lease 100,000 times without changing its expiry time leaves only one entry in the expiry queue', () => {
     const standing = new Standing();
     for (let turn = 0; turn < 100_000; turn++) standing.put(lease(0, 5));
     standing.end(0n);
@@ -88,7 +88,7 @@ describe('LeaseExpiry', () => {
     assert.equal(standing.looked, 1);
   });
 
-  it('the expiry queue lists a lease once even if it is recreated with the same expiry, and does little extra work', () => {
+  it('a lease that is repeatedly released and recreated with the same expiry time is reported as expired only once', () => {
     const standing = new Standing();
     for (let turn = 0; turn < 12_000; turn++) {
       standing.end(BigInt(turn % 2000));

@@ -7,7 +7,7 @@ import { snapshotOf } from '../../../src/pool/snapshot/snapshot.ts';
 const ORIGIN = { at: 1, actor: 'ci', request_id: 'r' };
 const IN = { network: 'default', nic: '', ...ORIGIN };
 
-it('the counts of addresses per host, per token, and of leak suspects stay correct through releases and a snapshot', () => {
+it('the address counts for each host and token, and the number of leak suspects, stay correct after loading a snapshot and after releases', () => {
   const pool = new AddressSpace();
   const events: PoolEvent[] = [
     { type: 'network_added', network: 'default', cidr: '10.0.0.0/24', excluded: [], strategy: 'lowest', ...ORIGIN },

@@ -19,7 +19,7 @@ function isMatch({ role, site, labels = {} }: Metadata, filter: MetadataMatch): 
 }
 
 describe('pool.matching', () => {
-  it('the metadata index finds the same networks as a full scan, whatever has changed', () => {
+  it('after random changes, the index of networks by role, site, and label finds the same networks as a full scan', () => {
     const random = seededRandom(19);
     const pick = <T>(values: readonly T[]) => values[Math.floor(random() * values.length)] as T;
     const metadata = () => ({

@@ -51,7 +51,7 @@ it(`after random changes, the network tree nests networks and containers as a re
   );
 });
 
-it('the network tree lists a VRF until its last container is removed', () => {
+it('a VRF that has only containers disappears from the list of VRFs when all of them are deleted', () => {
   const pool = new AddressSpace();
   const apply = (events) => events.forEach((event) => pool.apply(event));
   for (const family of [4, 6]) {
