@@ -8,7 +8,7 @@ describe('the limit of the heap', () => {
     assert.equal(heapLimit('--max-old-space-size=64 --expose-gc --max_old_space_size=128'), 128 * 2 ** 20);
   });
 
-  it("the heap limit is V8's own if no flag sets it", () => {
+  it('the server uses the heap limit that V8 reports if --max-old-space-size is absent or 0', () => {
     for (const flags of ['', '--max-old-space-size=0'])
       assert.equal(heapLimit(flags), getHeapStatistics().heap_size_limit);
   });

@@ -31,7 +31,7 @@ for (const replace of [replaceFile, replaceFileSync]) {
       assert.deepEqual(readdirSync(folder), ['file']);
     });
 
-    it("replacing a file does not write through a link that has the temporary file's name", async (t) => {
+    it('atomically replacing a file does not follow a symlink that is at the path of the temporary file', async (t) => {
       const { folder, path } = setUp(t);
       const other = join(folder, 'other');
       writeFileSync(other, 'other');
