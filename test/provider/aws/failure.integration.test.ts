@@ -15,7 +15,7 @@ import { EVERYTHING, IRELAND, providerOfFake, SHOP } from './site.ts';
 
 describe('failures of AWS', () => {
   for (const fault of ['throttled', 'transient', 'cut'] as const) {
-    it(`reading AWS gives the same result if every third response is ${fault}, with no SDK retries`, async (t) => {
+    it(`AWS discovery gives the same result if every third request fails with a "${fault}" fault, and ippool, not the SDK, does the retries`, async (t) => {
       const { provider, fake, context } = await providerOfFake(t, EVERYTHING);
       const undisturbed = await readSite(provider);
       context.attempts.length = 0;
@@ -30,13 +30,13 @@ describe('failures of AWS', () => {
 
   const page = (status: number, body: string): Reply => ({ status, headers: { 'content-type': 'text/html' }, body });
   const rows = [
-    ['the page of a proxy', page(200, '<html><body>Sign in</body></html>'), 'transient'],
+    ["a proxy's sign-in page", page(200, '<html><body>Sign in</body></html>'), 'transient'],
     ['an empty response', page(200, ''), 'transient'],
-    ['a 404 from another server', page(404, '<html>Not found</html>'), 'denied'],
+    ['an HTML 404 page', page(404, '<html>Not found</html>'), 'denied'],
     ['a 502 without XML', page(502, 'Bad Gateway'), 'transient'],
   ] as const;
   for (const [name, reply, expected] of rows) {
-    it(`AWS: ${name} is classified as ${expected}, and never as an empty list`, async (t) => {
+    it(`AWS discovery treats ${name} as a "${expected}" failure, and never as an empty list of resources`, async (t) => {
       const { provider, fake } = await providerOfFake(t);
       fake.intercept = ({ action }) => (action.startsWith('ec2:') ? reply : undefined);
       for (const kind of ['network', 'subnet', 'address'] as const) {
@@ -86,7 +86,7 @@ describe('failures of AWS', () => {
 });
 
 describe('credentials of AWS', () => {
-  it('AWS credentials come from a secret, and a new key takes effect at once', async (t) => {
+  it('the AWS provider reads its credentials from a stored secret, and uses a new access key as soon as the secret changes', async (t) => {
     const secrets = { key: JSON.stringify(KEY) };
     const { provider } = await providerOfFake(t, { credentials: 'key' }, { secrets });
     delete process.env.AWS_ACCESS_KEY_ID;
@@ -100,10 +100,10 @@ describe('credentials of AWS', () => {
 
   const secrets = {
     'is not JSON': 'top-secret',
-    'is quoted by AWS': JSON.stringify({ ...KEY, AccessKeyId: 'OTHER', SessionToken: 'top-secret' }),
+    "is echoed in AWS's response": JSON.stringify({ ...KEY, AccessKeyId: 'OTHER', SessionToken: 'top-secret' }),
   };
   for (const [name, key] of Object.entries(secrets)) {
-    it(`AWS credentials are not shown if the secret ${name}`, async (t) => {
+    it(`an error from the AWS provider does not reveal the credentials if the secret that stores them ${name}`, async (t) => {
       const { provider } = await providerOfFake(t, { credentials: 'key' }, { secrets: { key } });
       await assert.rejects(provider.validate(never()), { failure: 'denied', message: /^(?!.*top-secret)/ });
     });

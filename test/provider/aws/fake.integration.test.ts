@@ -64,7 +64,7 @@ function assertParameter(model: Model, shape: string, [first, ...rest]: string[]
 }
 
 describe('the fake of AWS', () => {
-  it("the fake AWS sends what the SDK's model describes, and the SDK reads all of it", async (t) => {
+  it("the AWS SDK reads every field of the responses from the tests' fake AWS server", async (t) => {
     const { fake } = await providerOfFake(t);
     fake.pageSize = PAGE_SIZES.max;
     const ec2 = new EC2({ region: 'eu-west-1' });
@@ -92,7 +92,7 @@ describe('the fake of AWS', () => {
     return;
   }
 
-  it("the fake AWS receives and sends only what botocore's model describes", async (t) => {
+  it("discovery's requests to the fake AWS server, and the responses, conform to botocore's definition of the AWS API", async (t) => {
     const { provider, fake, calls } = await providerOfFake(t, EVERYTHING);
     fake.messages = ['{}'];
     await readSite(provider);
@@ -113,7 +113,7 @@ describe('the fake of AWS', () => {
     }
   });
 
-  it("the fake AWS also follows botocore's model for calls that make changes", async (t) => {
+  it("write requests to the fake AWS server, and the responses, conform to botocore's definition of the AWS API", async (t) => {
     const site = await writableAws();
     t.after(site.close);
     const resultOf = site.fake.resultOf.bind(site.fake);

@@ -51,7 +51,7 @@ function assertOnce(log: readonly Arrival[], cidrs: readonly string[]): void {
 
 // With runKillPoints, the first entry of a log is the creation of somebody else's subnet.
 describe('AWS, with a node that is killed at every point', () => {
-  it('at whichever step ippool is killed, it creates each AWS subnet once and deletes no other, despite throttling and stale reads', async (t) => {
+  it('at whichever step ippool is killed, it creates each AWS subnet once and deletes only its own subnets, despite throttling and stale reads', async (t) => {
     const site = await writableAws();
     const { log, close } = await tap((change) => change % 3 === 1);
     t.after(() => close().then(site.close));

@@ -98,7 +98,7 @@ describe('AWS in moto', { skip: missingMoto() }, () => {
     { throttled: NO_FAULTS, transient: NO_FAULTS, denied: NO_FAULTS },
   );
 
-  it('the event pattern in config/ sends an AWS event from EventBridge to SQS in moto', async () => {
+  it('the supplied EventBridge pattern forwards a CreateSubnet event to SQS, but not a CreateVolume event, in the AWS emulator moto', async () => {
     const events = async (action: string, input: object) => {
       const headers = {
         'content-type': 'application/x-amz-json-1.1',

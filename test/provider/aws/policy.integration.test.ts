@@ -18,7 +18,7 @@ function statementsOf(file: string): Statement[] {
 const actionsOf = (file: string) => statementsOf(file).flatMap(({ Action }) => Action);
 
 describe('policies for AWS', () => {
-  it('the AWS read policy lists exactly the calls that the provider makes', async (t) => {
+  it('the supplied IAM policies for discovery list exactly the AWS actions that ippool needs', async (t) => {
     const { provider, fake, calls } = await providerOfFake(t, EVERYTHING);
     fake.messages = ['{}'];
     await provider.validate(never());
@@ -47,7 +47,7 @@ describe('policies for AWS', () => {
     assert.deepEqual(new Set(needed.map(({ action }) => action)), new Set(actionsOf('aws-write-policy.json')));
   });
 
-  it("without ippool's ownership tag, the AWS write policy allows only CreateSubnet", () => {
+  it('the supplied AWS IAM write policy allows creating subnets, but allows changing only resources that have the "ippool" tag', () => {
     const unconditional = statementsOf('aws-write-policy.json').filter(
       ({ Condition }) =>
         Condition?.Null?.['aws:ResourceTag/ippool'] !== 'false' && !Condition?.StringEquals?.['ec2:CreateAction'],

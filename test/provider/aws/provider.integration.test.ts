@@ -88,7 +88,7 @@ describeProvider('a fake of AWS', async () => {
 });
 
 describe('resources of AWS', () => {
-  it('AWS listings omit resources that have failed, were removed, or have no addresses yet', async (t) => {
+  it('AWS discovery omits resources that have failed, were removed, or have no addresses yet', async (t) => {
     const { provider } = await providerOfFake(t, EVERYTHING);
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'network', IRELAND)), NETWORKS);
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'subnet', IRELAND)), SUBNETS);
@@ -100,7 +100,7 @@ describe('resources of AWS', () => {
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'network', IRELAND)), NETWORKS.slice(1));
   });
 
-  it("a shared AWS VPC belongs to its owner's account, and each interface to its own account", async (t) => {
+  it('AWS discovery lists a shared VPC under the account that owns the VPC, and each network interface under the account that owns the interface', async (t) => {
     const { provider } = await providerOfFake(t, { accounts: `${HOME},${SHOP}`, ...ROLE });
     const at = { ...IRELAND, account: `aws:${SHOP}` };
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'network', at)), []);
@@ -111,7 +111,7 @@ describe('resources of AWS', () => {
     assert.deepEqual(resourcesOf(await pagesOf(provider, 'address', IRELAND)), ADDRESSES);
   });
 
-  it('discovery of a shared AWS VPC includes the network interfaces of other accounts that ippool does not read itself', async (t) => {
+  it('discovery of a shared AWS VPC includes network interfaces that belong to accounts not configured in ippool', async (t) => {
     const { provider } = await providerOfFake(t);
     const addresses = resourcesOf(await pagesOf(provider, 'address', IRELAND));
     assert.deepEqual(
@@ -130,7 +130,7 @@ describe('accounts of AWS', () => {
     assert.equal(await provider.validate(never()), `arn:aws:iam::${HOME}:user/ippool`);
   });
 
-  it("the AWS accounts are the organization's active members, each with its enabled regions", async (t) => {
+  it('AWS discovery lists the active accounts of an AWS organization, each with its enabled regions', async (t) => {
     const { provider } = await providerOfFake(t, EVERYTHING);
     assert.deepEqual(await collect(provider.accounts(never())), [
       { key: `aws:${HOME}`, name: 'home', regions },
@@ -144,7 +144,7 @@ describe('accounts of AWS', () => {
     assert.deepEqual(calls, []);
   });
 
-  it('an AWS account whose IAM role is refused is still listed with all regions, and other accounts are listed normally', async (t) => {
+  it('if AWS refuses to let ippool assume the IAM role in one account, discovery still lists that account and the other accounts', async (t) => {
     const { provider } = await providerOfFake(t, { ...ROLE, accounts: `${SHOP},${HOME}`, external_id: 'wrong' });
     assert.deepEqual(await collect(provider.accounts(never())), [
       { key: `aws:${SHOP}`, regions: ['ap-east-1', 'eu-west-1', 'me-south-1', 'us-east-1'] },

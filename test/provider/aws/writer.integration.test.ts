@@ -32,7 +32,7 @@ async function open(t: TestContext) {
 }
 
 describe('the writer of AWS', () => {
-  it("the AWS writer creates a subnet with its name and all tags in one request, in the role's account", async (t) => {
+  it('ippool creates an AWS subnet with its name and all tags in one request, in the account of the assumed IAM role', async (t) => {
     const { writer, inspect, calls, creation } = await open(t);
     const action = { ...creation, tags: { team: 'R&D <1>' } };
     const { next } = await inspect(action);
@@ -49,7 +49,7 @@ describe('the writer of AWS', () => {
     assert.deepEqual(writer.callsOf(action), [{ operation: 'CreateSubnet', detail }]);
   });
 
-  it('the AWS writer waits until a subnet is available, and reports a failed one, which can be deleted', async (t) => {
+  it('ippool waits for a new AWS subnet to become available, and reports an error if the subnet\'s state is "failed"', async (t) => {
     const { writer, inspect, content, creation } = await open(t);
     await (await inspect(creation)).next!.send(randomUUID(), never());
     const { isPending, next, subnet } = await inspect(creation);
@@ -61,14 +61,14 @@ describe('the writer of AWS', () => {
     assert.deepEqual(content.Subnets, []);
   });
 
-  it('the AWS writer creates an IPv6-only subnet', async (t) => {
+  it('ippool can create an IPv6-only subnet in AWS', async (t) => {
     const { writer, creation } = await open(t);
     const action = { ...creation, cidr: '2001:db8:0:1::/64' };
     const { cidrs, gateway, reserved } = (await carryOut(writer, action)).subnet!;
     assert.deepEqual({ cidrs, gateway, reserved }, { cidrs: [action.cidr], ...writer.reservedIn(action) });
   });
 
-  it("an AWS subnet's IPv6 range counts as in use only by the network interfaces in that subnet that have IPv6", async (t) => {
+  it("the check before removing an AWS subnet's IPv6 range counts only that subnet's network interfaces that have IPv6 addresses", async (t) => {
     const { writer, inspect, create, content, onlyRange: cidr } = await open(t);
     const target = await create();
     await carryOut(writer, { kind: 'add_range', ...target, cidr, name: 'six' });
@@ -85,7 +85,7 @@ describe('the writer of AWS', () => {
     ['transient', 'transient', 0],
     ['cut', 'transient', 1],
   ] as const) {
-    it(`the AWS writer does not repeat a request whose response is ${fault}, and reports ${failure}`, async (t) => {
+    it(`if a request to create an AWS subnet meets a "${fault}" fault, the provider reports a "${failure}" failure and does not resend the request`, async (t) => {
       const { inspect, fake, content, creation } = await open(t);
       const { next } = await inspect(creation);
       let requests = 0;
@@ -96,7 +96,7 @@ describe('the writer of AWS', () => {
     });
   }
 
-  it('the AWS writer passes on why AWS refuses a change', async (t) => {
+  it("if AWS refuses to create or delete a subnet, ippool's error includes the reason that AWS gave", async (t) => {
     const { writer, create, occupy, creation } = await open(t);
     const target = await create();
     const other = { ...creation, mark: randomUUID() };
@@ -108,7 +108,7 @@ describe('the writer of AWS', () => {
     await refuses({ kind: 'delete_subnet', ...target }, /DependencyViolation: .* has dependencies/);
   });
 
-  it('the AWS writer sends no request if the tags are already correct', async (t) => {
+  it('ippool sends no write request to AWS if a subnet already has the desired tags', async (t) => {
     const { writer, create, calls } = await open(t);
     const target = await create();
     calls.length = 0;
@@ -116,7 +116,7 @@ describe('the writer of AWS', () => {
     assert.deepEqual(calls.filter(isChange), []);
   });
 
-  it('the AWS writer refuses an invalid or out-of-scope action without a request, and names the field', async (t) => {
+  it('ippool refuses an invalid change to an AWS subnet without calling AWS, and names the invalid field', async (t) => {
     const { writer, inspect, calls, creation } = await open(t);
     const target = targetOf(creation, { id: 'subnet-1' });
     const many = Object.fromEntries(Array.from({ length: 49 }, (_, n) => [`t${n}`, '']));

@@ -44,7 +44,7 @@ function withoutDefaults(all: readonly object[]): unknown {
 }
 
 describe("the fake of Azure, for Microsoft's client", () => {
-  it("the fake Azure has the pages and fields that Microsoft's client expects", async (t) => {
+  it("Microsoft's Azure SDK can list all virtual networks and interfaces from the tests' fake Azure server", async (t) => {
     const { client, fake } = await open(t);
     assert.deepEqual(withoutDefaults(await collect(client.virtualNetworks.listAll())), flatten(fake.networks));
     assert.deepEqual(withoutDefaults(await collect(client.networkInterfaces.listAll())), flatten(fake.interfaces));

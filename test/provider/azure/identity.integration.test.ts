@@ -67,7 +67,7 @@ describe('the identity of a server in Azure', () => {
     assert.equal(await provider.validate(never()), `workload identity ${PRINCIPAL.clientId}`);
   });
 
-  it('the error names the variables that an Azure workload identity lacks', async (t) => {
+  it("if the environment variables for an Azure workload identity are missing, the provider's error names them", async (t) => {
     const { provider } = await open(t, 'workload', () => json(404, {}));
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /AZURE_FEDERATED_TOKEN_FILE/ });
   });

@@ -42,12 +42,12 @@ const SITE: Located[] = [
 describeProvider('a fake of Azure', async () => ({ ...(await openSite()), expected: SITE }));
 
 describe('listings of Azure', () => {
-  it('Azure listings have each resource in its region, and omit those without an address yet', async (t) => {
+  it('Azure discovery lists each resource under its region, and omits resources that have no address yet', async (t) => {
     const { provider } = await providerOfFake(t);
     assert.deepEqual(await readSite(provider), SITE);
   });
 
-  it('Azure listings have every address of a block that is assigned to an interface', async (t) => {
+  it('Azure discovery lists every address of a CIDR block that is assigned to a network interface', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     fake.interfaces[0]!.properties.ipConfigurations = [{ properties: { privateIPAddress: '10.1.1.16/28' } }];
     assert.deepEqual(
@@ -74,7 +74,7 @@ describe('listings of Azure', () => {
     await assert.rejects(pagesOf(provider, 'network', EUROPE, `virtualNetworks:${fake.origin}/`), refusal);
   });
 
-  it('Azure listings do not mistake a response that is not from Azure for an empty list or a deleted subscription', async (t) => {
+  it('Azure discovery treats a 200 or 404 response with the body {} as a failure, not as an empty list or a deleted subscription', async (t) => {
     const { provider, fake } = await providerOfFake(t);
     await provider.validate(never());
     for (const status of [200, 404]) {
@@ -99,7 +99,7 @@ describe('tokens of Azure', () => {
     assert.equal(await issuedBy(57), 3);
   });
 
-  it('Azure tokens come from the current secret, which is never shown or sent without TLS', async (t) => {
+  it('the Azure provider uses a changed client secret at once, and never sends the secret without TLS', async (t) => {
     const { provider, secrets, fake } = await providerOfFake(t);
     assert.equal(await provider.validate(never()), `service principal ${PRINCIPAL.clientId}`);
     secrets.principal = secrets.principal.replace(PRINCIPAL.clientSecret, 'outdated');

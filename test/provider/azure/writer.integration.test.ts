@@ -21,7 +21,7 @@ async function open(t: TestContext) {
 }
 
 describe('the writer of Azure', () => {
-  it('the Azure writer does not replace an existing subnet of the same name', async (t) => {
+  it('when ippool creates an Azure subnet, it does not overwrite an existing subnet of the same name', async (t) => {
     const { writer, fake, creation } = await open(t);
     const { properties } = fake.networks[2]!;
     const before = structuredClone(properties.subnets!);
@@ -83,12 +83,12 @@ describe('the writer of Azure', () => {
     assert.deepEqual(await deletion('shop-(eu)/deleted/web'), {});
   });
 
-  it('the Azure writer changes no network outside the region of the action', async (t) => {
+  it('ippool refuses to create an Azure subnet if the VNet is not in the requested region', async (t) => {
     const { inspect, creation } = await open(t);
     await assert.rejects(inspect({ ...creation, region: 'eastus' }), { failure: 'denied', message: /in westeurope/ });
   });
 
-  it('the Azure writer refuses an invalid or out-of-scope action without a request, and names the field', async (t) => {
+  it('ippool refuses an invalid change to an Azure subnet without calling Azure, and names the invalid field', async (t) => {
     const { writer, inspect, calls, creation } = await open(t);
     const deletion = (id: string) => ({ kind: 'delete_subnet', ...targetOf(creation, { id }) }) as const;
     const rows: [string, ProviderAction][] = [
