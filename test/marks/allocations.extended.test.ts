@@ -26,7 +26,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       assert.deepEqual(await site.ips(''), ['10.2.0.2']);
     });
 
-    it('a labeled address of a CNI container is still refused to a second host, and is still released by DEL', async () => {
+    it("after a user labels a CNI container's address, a CNI ADD from a second host is refused, and a CNI DEL releases the address", async () => {
       const site = await startMarkSite();
       await site.cni('ADD', 'hv1').expect(200);
       await label(site, '10.1.0.2');
@@ -35,7 +35,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       assert.deepEqual(await site.ips(''), []);
     });
 
-    it("after a user labels a recreated VM's address, a DELETE with the old ?instance= still does not release it", async () => {
+    it("a late request to delete an earlier instance of a recreated VM does not release the VM's address, even if a user has labeled the address", async () => {
       const site = await startMarkSite();
       for (const instance of ['old', 'new']) await site.declare(`t?instance=${instance}`, [nic('eth0')]);
       await label(site, '10.1.0.2');
@@ -43,7 +43,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       assert.deepEqual(await site.ips(''), ['10.1.0.2']);
     });
 
-    it("labeling an OVN workload's allocation keeps the workload in its OVN cluster's list", async () => {
+    it("an OVN cluster keeps listing a workload after a user labels the workload's allocation", async () => {
       const site = await startMarkSite();
       await site.register('east');
       const { body } = await site.ovn('post', 'east/allocations', { workload_id: 'shop/pod', owner: 'shop/vm' });
@@ -99,7 +99,7 @@ describe('the marks of an allocation', () => {
     assert.deepEqual((await site.edit({ labels: null })).body.labels, MARKS);
   });
 
-  it('replacing an internal label whose long value was split over two labels removes the second part', async () => {
+  it("if an internal label's long value continues in a second label, setting a short value removes the second label", async () => {
     const site = await start();
     await site.edit({ labels: { 'ovn/owner': 'a'.repeat(255), 'ovn/owner.2': 'b' } });
     assert.equal((await site.edit({ labels: null })).body.labels['ovn/owner.2'], 'b');
@@ -144,7 +144,7 @@ describe('the marks of an allocation', () => {
 });
 
 describe('labels on a linked VM', () => {
-  it('deleting a libvirt domain releases the address that the agent added to an imported VM, even if a user has labeled it', async (t) => {
+  it("if a libvirt domain adds a NIC to an imported VM, deleting the domain releases that NIC's address, even after a user has labeled it", async (t) => {
     const { admin, register } = await startHostSite(t);
     const [uuid, identity] = ['abcdef00-0000-4000-8000-000000000001', machineOf(1)];
     const hosts = (await register(1, { identity, networks: ['lan'] })).client.hosts.as(identity);

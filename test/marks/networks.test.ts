@@ -15,7 +15,7 @@ describe('new labels of a network', () => {
     }
   });
 
-  it("deleting a prefix through the NetBox API restores the network's original gateway, even if its labels were replaced", async () => {
+  it("deleting a prefix through the NetBox API undoes the NetBox client's change of the gateway, even if a user has relabeled the network", async () => {
     const site = await startMarkSite();
     const { id } = (await site.netbox('post', 'prefixes/', { prefix: '10.2.0.0/24' })).body;
     await site.netbox('post', 'ip-addresses/', { address: '10.2.0.254/24', description: 'gateway' }).expect(201);
@@ -50,7 +50,7 @@ describe('new tags of a network', () => {
     assert.deepEqual((await site.all('/networks/blue-ipv4')).tags, ['prod', 'ovn:east']);
   });
 
-  it('replacing a network\'s tags also removes "ovn:" tags if OVN does not manage the network\'s VRF', async () => {
+  it('in a VRF that OVN does not manage, replacing a network\'s tags removes a tag such as "ovn:east" like any other tag', async () => {
     const site = await startMarkSite();
     await site.patch('/networks/lan', { tags: ['ovn:east'] });
     assert.deepEqual((await site.patch('/networks/lan', { tags: ['prod'] })).body.tags, ['prod']);
@@ -58,7 +58,7 @@ describe('new tags of a network', () => {
 });
 
 describe('a merge of networks with different marks', () => {
-  it('merging networks fails if an internal label differs, names that label, and succeeds after its removal', async () => {
+  it('two networks cannot be merged while only one of them has the internal label "local-to", and the error names that label', async () => {
     const site = await startMarkSite();
     await site.add('10.7.0.0/25', { network_name: 'Rack 1', labels: TEAM });
     await site.add('10.7.0.128/25', { network_name: 'Rack 2', labels: { ...TEAM, 'local-to': 'hv1' } });
@@ -70,7 +70,7 @@ describe('a merge of networks with different marks', () => {
 });
 
 describe('the tags of a cloud subnet', () => {
-  it("a network's internal labels are not copied to its cloud subnet's tags, and tags with the same names are not drift", async () => {
+  it("a network's internal labels are neither copied to its cloud subnet's tags nor compared with those tags for drift", async () => {
     const lab = await startLab();
     await lab.realized('10.0.1.0/24', 'web', { labels: { ...TEAM, 'local-to': 'hv1' } });
     const [subnet] = lab.subnets();
@@ -94,7 +94,7 @@ describe("the console's form", () => {
 });
 
 describe('a pool that an operator has named netbox-vms', () => {
-  it("a NetBox client can delete its own range, but not an operator's pool named netbox-vms", async () => {
+  it('a NetBox client can delete an IP range that it created, but not a pool that an operator created with the name "netbox-vms"', async () => {
     const site = await startMarkSite();
     await site.patch('/networks/lan', { pools: [{ name: 'netbox-vms', range: '10.1.0.10-10.1.0.19' }] });
     await site.netbox('post', 'ip-ranges/', { start_address: '10.1.0.20/24', end_address: '10.1.0.29/24' }).expect(201);
