@@ -73,7 +73,7 @@ describe('a restored backup', { skip: missingPostgres() || missingEtcd() }, () =
     ['PostgreSQL', () => ['--postgres', site.postgres.url], ['--node-id', 'a']],
   ];
   for (const [name, place, args] of stores) {
-    it(`a server serves a backup that was restored to ${name}, and the data keeps its checksum through another backup and restore`, async (t) => {
+    it(`a server starts from a backup that was restored to ${name}, and a further backup and restore keeps the data unchanged`, async (t) => {
       const restored = await run('restore', FIXTURE, ...place());
       assert.deepEqual(restored.summary, FIXTURE_SUMMARY);
       const offline = await run('backup', join(dir, 'offline.gz'), ...place());

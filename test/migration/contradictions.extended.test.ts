@@ -122,7 +122,7 @@ describe('a cluster with a contradiction', () => {
     assert.deepEqual(await fromCluster(cluster, (await Place.make(t)).dir, allReducers(), 0), expected);
   });
 
-  it('a backup or a data migration fails with "data_corrupt" if the cluster\'s log has a conflict that no known old bug explains', async (t) => {
+  it('a backup or a data migration fails with "data_corrupt" if the cluster\'s log has conflicting allocations that cannot be repaired', async (t) => {
     const { commits } = await folderOf(t, 'two-takeovers');
     const cluster = await logOf(t, [...commits, [{ ...commits.at(-1)![0], vm_id: 'second-owner' }]]);
     const { dir } = await Place.make(t);

@@ -84,7 +84,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.equal(crashes, 7, 'two marks, the first segment, the state, the history, its index, and the snapshot');
   });
 
-  it("converting etcd's legacy layout resumes after kill -9 of the server", async (t) => {
+  it("the conversion of etcd data from ippool's old format resumes after the server is killed with SIGKILL", async (t) => {
     const prefix = await legacyPrefix();
     const recorded = recordedOf(LEGACY, 'etcd');
     const args = ['--etcd', site.etcd.endpoints.join(), '--etcd-prefix', prefix];
@@ -167,12 +167,12 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
   });
 
   const refusals = [
-    ['a legacy node runs', 'node/a', 'data_locked', /node a/],
-    ['a key of the state is damaged', 'ip/default/ac100063', 'data_corrupt', /ip\/default\/ac100063/],
-    ['a key of the history is damaged', 'ev/ffffffffffff/a/b/c', 'data_corrupt', /ev\/ffffffffffff/],
+    ['a node of the old version is running', 'node/a', 'data_locked', /node a/],
+    ['a stored allocation is corrupt', 'ip/default/ac100063', 'data_corrupt', /ip\/default\/ac100063/],
+    ['a stored history event is corrupt', 'ev/ffffffffffff/a/b/c', 'data_corrupt', /ev\/ffffffffffff/],
   ] as const;
   for (const [what, key, code, message] of refusals) {
-    it(`converting etcd's legacy layout changes nothing if ${what}`, async (t) => {
+    it(`converting etcd data from ippool's old format fails and changes nothing if ${what}`, async (t) => {
       const prefix = await legacyPrefix([...KEYS, [key, '{']]);
       const keys = await keysAt(prefix);
       await assert.rejects(convert(site.client(t), prefix, 10_000), { code, message });
@@ -180,7 +180,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     });
   }
 
-  it('a node neither converts nor starts on etcd data that an earlier release left in the middle of a migration', async (t) => {
+  it('a node refuses to start, and leaves etcd unchanged, if an earlier version of ippool left a data migration unfinished', async (t) => {
     const prefix = await legacyPrefix([...KEYS, ['moving', '0123456789abcdef']]);
     const keys = await keysAt(prefix);
     await convert(site.client(t), prefix);
@@ -189,7 +189,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await keysAt(prefix), keys);
   });
 
-  it('legacy etcd data is not overwritten by a migration or a restore', async (t) => {
+  it("a data migration or a restore does not overwrite etcd data that is in ippool's old format", async (t) => {
     const prefix = await legacyPrefix();
     const engine = site.engine(prefix);
     t.after(() => engine.close());

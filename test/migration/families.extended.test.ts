@@ -17,7 +17,7 @@ import { NoteReducer, noted } from '../store/note-reducer.ts';
 import { MemoryEngine } from '../store/replicated/memory-engine.ts';
 
 describe('a migration of several event families', () => {
-  it('a migration moves the data of every subsystem to a cluster, and back', async (t) => {
+  it('migrating from a data folder to a cluster and back preserves other kinds of stored data as well as allocations', async (t) => {
     const [from, to] = [await Place.make(t), await Place.make(t)];
     const registry = new Reducers([new PoolReducer(), new NoteReducer()]);
     const events = [added, allocated(2), noted('a', 'first')];
@@ -42,7 +42,7 @@ describe('a migration of several event families', () => {
     assert.deepEqual([...(await load(to.dir, allReducers())).snapshot().events], table.snapshot());
   });
 
-  it('a release that does not know one kind of stored data refuses to migrate it, and changes nothing', async (t) => {
+  it('an older version of ippool refuses to migrate a kind of data that it does not know, and creates no target folder', async (t) => {
     const [from, to] = [await Place.make(t), await Place.make(t)];
     const registry = new Reducers([new PoolReducer(), new NoteReducer()]);
     await createDataFolder(

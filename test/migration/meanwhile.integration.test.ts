@@ -51,7 +51,7 @@ describe('a migration from etcd', { skip: missingEtcd() }, () => {
     assert.equal(allocations, 1);
   });
 
-  it('a migration from etcd is refused if a node started and committed during the read', async (t) => {
+  it('migrating data out of etcd is refused if an ippool node starts and allocates an address while the data is being read', async (t) => {
     const start = async (prefix: string) => {
       const late = site.store(t, { prefix, node: 'late' });
       await late.open(() => undefined);

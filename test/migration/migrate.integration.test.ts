@@ -57,7 +57,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     assert.match(stderr, NO_HISTORY, 'the warning comes before the copy');
   });
 
-  it('ippool migrate moves the state back from etcd, and prints the same checksums', async () => {
+  it('ippool migrate moves data from etcd back to a folder, and prints the checksums of the original data', async () => {
     const { code, stdout, stderr } = await back(join(folder, 'back'));
     assert.equal(code, 0, stderr);
     assert.ok(stdout.includes(moved.allocationsSum), stdout);
@@ -68,7 +68,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     assert.deepEqual(after, before);
   });
 
-  it('ippool migrate refuses a folder that contains data', async () => {
+  it('ippool migrate refuses a target folder that already contains data', async () => {
     const { code, stderr } = await back(source);
     assert.equal(code, 78);
     assert.ok(stderr.includes(source));
@@ -97,7 +97,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     await alone.stop();
   });
 
-  it('ippool migrate moves addresses in cool-down of a network that has shrunk, in both directions', async () => {
+  it('ippool migrate moves data out of etcd and back in even if a network was shrunk while some of its addresses were in cool-down', async () => {
     const prefix = ['--etcd-prefix', '/shrunk/'];
     assert.equal((await there(source, ...prefix)).code, 0);
     const args = ['--etcd', etcd.endpoints.join(','), ...prefix, '--node-id', 'a'];
@@ -123,7 +123,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     assert.deepEqual(JSON.parse(again.stdout), JSON.parse(stdout));
   });
 
-  it('no server starts from a partial migration, and an interrupted migration starts over', async () => {
+  it('after an interrupted migration to etcd, the server refuses to start, and running ippool migrate again succeeds', async () => {
     const prefix = ['--etcd-prefix', '/half/'];
     await write('/half/log/segment/0000000001', 'migration that was interrupted');
     const started = await runCli(['serve', '--port', '0', '--etcd', etcd.endpoints.join(','), ...prefix]);

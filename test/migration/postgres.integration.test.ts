@@ -57,7 +57,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.equal((await there('one')).code, 78, 'it has data');
   });
 
-  it('ippool migrate moves the state back from PostgreSQL, with the same checksums and export', async () => {
+  it('data that ippool migrate moves from PostgreSQL back to a folder is identical to the original data', async () => {
     const { code, stderr, summary } = await back('one', 'back');
     assert.equal(code, 0, stderr);
     assert.deepEqual(summary, moved);
@@ -92,7 +92,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.deepEqual(await rows('one'), [counts]);
   });
 
-  it('no node starts from a partial PostgreSQL migration, and an interrupted migration starts over', async () => {
+  it('after an interrupted migration to PostgreSQL, the server refuses to start, and running ippool migrate again succeeds', async () => {
     const large = join(folder, 'large');
     await createDataFolder(large, { families: ['pool'], events: many() }, '2026-01-01T00:00:00.000Z');
     const words = ['migrate', '--from', large, '--to-postgres', site.postgres.url, '--postgres-schema', 'half'];
@@ -118,7 +118,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.deepEqual(await rows('half'), [counts]);
   });
 
-  it('ippool migrate refuses two sources, or a source and a target of the same kind', async () => {
+  it('ippool migrate refuses a command line with two sources, or with PostgreSQL as both source and target', async () => {
     const url = site.postgres.url;
     for (const words of [
       ['--from', source, '--from-postgres', url, '--to-etcd', 'http://127.0.0.1:1'],

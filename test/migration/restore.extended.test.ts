@@ -8,7 +8,7 @@ import { Place } from '../store/journal/place.ts';
 import { reducersOf } from '../support/reducers.ts';
 
 describe('a restored data folder', () => {
-  it('after a restore, resuming the event stream from a position at or after the backup is refused with "position_gone"', async (t) => {
+  it('after a backup is restored, a client that resumes the event stream from a position in the lost history is refused with "position_gone"', async (t) => {
     const place = await Place.make(t);
     const backup = await loadBackup(FIXTURE, reducersOf());
     await restoreFolder(backup, place.dir, 0, undefined);
