@@ -16,7 +16,7 @@ const MAX_BODY_LINE = 69;
 const MIN_SHARED_FIELDS = 8;
 const INPUT_HEADS = ['name', 'in', 'type', 'description'];
 /** The index names these statuses once for all calls. */
-const USUAL_ERRORS = [400, 403, 413, 415, 503, 507];
+const USUAL_ERRORS = [400, 401, 403, 413, 415, 429, 500, 503, 507];
 const USUAL_RATE_CLASSES = { get: 'read', other: 'network' };
 const USUAL_GET_ROLES = 'viewer, approver, allocator, operator, admin';
 
