@@ -37,7 +37,7 @@ describe('take_over: false', () => {
     assert.equal((await list())[0]?.host, 'h2');
   });
 
-  it('an allocation with take_over: false accepts a VM without a host, and a migrating VM only from the target host', async () => {
+  it('once a VM is migrating, /ip/allocate with take_over: false gets 409 on the source host and succeeds on the target host', async () => {
     const { allocate, run } = await start();
     await allocate({ vm_id: 'a' }).expect(201);
     await run();
@@ -46,7 +46,7 @@ describe('take_over: false', () => {
     await run({ host: 'h2' });
   });
 
-  it('take_over: false lets only one of several hosts start the same VM at once', async () => {
+  it('if several hosts call /ip/allocate for one VM at once with take_over: false, one succeeds and the rest get 409', async () => {
     const { allocate } = await start();
     const responses = await Promise.all(['h1', 'h2', 'h3'].map((host) => allocate({ ...RUN, host })));
     assert.deepEqual(responses.map(({ status }) => status).sort(), [201, 409, 409]);
@@ -54,7 +54,7 @@ describe('take_over: false', () => {
 });
 
 describe('the lifetime of an allocation', () => {
-  it("a release with if_lifetime=run gets 409 unless the VM's latest request asked for an IP that lasts only until the VM stops", async () => {
+  it('a release with ?if_lifetime=run frees an IP that was requested only until the VM stops, and gets 409 for a permanent IP', async () => {
     const { run, end, list } = await start();
     assert.equal((await run({ lifetime: 'kept' })).lifetime, 'kept');
     for (const query of ['', '&network=*'])
@@ -88,7 +88,7 @@ describe('the lifetime of an allocation', () => {
       api.patch(`/api/v1/allocations/${id}`).send({ vm_id: 'b', force: true }),
   };
   for (const [name, take] of Object.entries(takers)) {
-    it(`an allocation made for one run of a VM becomes an ordinary allocation after ${name}`, async () => {
+    it(`an allocation that was requested only until its VM stops becomes permanent after ${name}`, async () => {
       const site = await start();
       const { ip } = await site.run();
       const response = await take(site, (await site.list())[0]?.id ?? '');
@@ -101,7 +101,7 @@ describe('the lifetime of an allocation', () => {
     });
   }
 
-  it('a release with if_lifetime=run still frees an allocation made for one run of a VM after its description is edited', async () => {
+  it('editing the description of an allocation that lasts only until its VM stops does not make the allocation permanent', async () => {
     const { api, run, list, end } = await start();
     await run();
     await api
@@ -122,7 +122,7 @@ describe('the lifetime of an allocation', () => {
     assert.equal((await list('host=h2'))[0]?.lifetime, 'kept');
   });
 
-  it('a release with if_lifetime=run still frees an allocation made for one run of a VM after an export and an import', async () => {
+  it('exporting and importing an allocation that lasts only until its VM stops does not make the allocation permanent', async () => {
     const [source, target] = [await start(), await start()];
     await source.run();
     const exported = (await source.api.get('/api/v1/export').expect(200)).body as object;
@@ -163,7 +163,7 @@ describe('the filters host and lifetime', () => {
     assert.deepEqual(idsOf(await list('host=h1&status=released')), ['kept']);
   });
 
-  it('the host filter refuses an empty value, which would list the VMs of all hosts', async () => {
+  it('GET /allocations refuses an empty ?host= instead of listing the allocations of all hosts', async () => {
     const { api } = await start();
     assertError(await api.get('/api/v1/allocations?host='), 400, 'invalid_request', 'host');
     assertError(await api.get('/api/v1/allocations?lifetime=long'), 400, 'invalid_request', 'lifetime');

@@ -30,7 +30,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     assert.equal((again.body as { error: string }).error, 'IP not found'); // clients of the Rust ippool read it
   });
 
-  it("a release by VM ID gets 404 that lists the VM's addresses if they are all on named NICs or in other networks", async () => {
+  it('if a VM has no address on an unnamed NIC in the default network, /ip/release answers 404 and lists the addresses that the VM does have', async () => {
     const { api } = await start();
     const lan = await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
     await api
@@ -85,7 +85,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     assert.equal(await ipOf('vm-1'), '172.16.0.3');
   });
 
-  it('a release is refused if ?ip= is invalid, repeated, or follows a thousand other parameters', async () => {
+  it('/ip/release refuses an invalid or repeated ?ip=, and does not overlook ?ip= at the end of a very long query string', async () => {
     const { api, ipOf } = await start();
     for (const ip of ['', 'x', '172.16.000.2', '0xac100002', '2886729730', '172.16.2', '::ffff:172.16.0.02']) {
       assertError(await api.delete(`/api/v1/ip/release/vm-1?ip=${ip}`), 400, 'invalid_address', 'ip');

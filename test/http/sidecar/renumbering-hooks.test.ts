@@ -19,7 +19,7 @@ describe('a hook that names a renumbered network', () => {
     assertError(await post('/ip/allocate', { vm_id: 'vm-2' }), 409, 'network_draining');
   });
 
-  it('during a renumbering, a hook may request addresses in both the old and the new network', async () => {
+  it('while a network is renumbered, /ip/allocate returns addresses for a request that lists both the old and the new network', async () => {
     const { begin, post, confirm } = await start();
     const both = async (vm_id: string) => {
       const { body } = await post<DualAllocation>('/ip/allocate', { vm_id, networks: ['default', 'new'] });
@@ -32,7 +32,7 @@ describe('a hook that names a renumbered network', () => {
     assert.deepEqual(await both('vm-3'), ['10.2.0.4', '10.2.0.4']);
   });
 
-  it('in a renumbering, a release by VM frees both addresses, and a release by address only one', async () => {
+  it("during a renumbering, releasing by VM ID frees the VM's old and new addresses, but releasing by IP frees only that IP", async () => {
     const { begin, remove, ips } = await start();
     await begin();
     assertError(await remove('/ip/release/vm-2?host=hv-9'), 409, 'host_mismatch');
@@ -41,7 +41,7 @@ describe('a hook that names a renumbered network', () => {
     assert.deepEqual(await ips(''), ['10.2.0.3']);
   });
 
-  it('in a renumbering, a hook renews and migrates both addresses of a VM', async () => {
+  it('during a renumbering, a lease renewal or a change of host applies to both the old and the new address of a VM', async () => {
     const { give, begin, post, pass, remove, ipsOf } = await start();
     const { id } = await give({ network: 'default', vm_id: 'vm-3', host: 'hv-1', ttl: 60 });
     await begin();
@@ -69,14 +69,14 @@ describe('a hook that names a renumbered network', () => {
     assert.match(await hook('vm-1'), /^10\.1\./);
   });
 
-  it("during a renumbering, a request that selects a network by site returns the VM's old address, although both networks match", async () => {
+  it("while a network is renumbered into another at the same site, an allocation request by site returns the VM's address in the old network", async () => {
     const { add, patch, begin, post } = await start();
     await patch('/networks/default', { site: 'ams1' });
     await begin({ to: (await add('10.0.0.0/24', { site: 'ams1' })).id });
     assert.equal((await post('/allocations', { vm_id: 'vm-1', select: { site: 'ams1' } })).body.ip, '10.1.0.2');
   });
 
-  it('while a VM is renumbered back to its first network, a hook gets the current address, and a release frees both', async () => {
+  it('while a VM is being renumbered from network B back to A, /ip/allocate returns its address in B, and a release frees its addresses in both', async () => {
     const { begin, confirm, post, work, hook, remove, ipsOf } = await start();
     await begin();
     await confirm('vm-1');
@@ -89,7 +89,7 @@ describe('a hook that names a renumbered network', () => {
     assert.deepEqual(await ipsOf('vm-1'), []);
   });
 
-  it("requests that a renumbering forwards to the new network respect that network's quota, even if concurrent", async () => {
+  it('while a network is renumbered, concurrent allocations for new VMs cannot exceed the quota of the target network', async () => {
     const { patch, begin, confirm, networkPicker, ips } = await start({ max_addresses: 3 });
     await patch('/networks/default', { site: 'ams1' });
     await begin();
@@ -98,7 +98,7 @@ describe('a hook that names a renumbered network', () => {
     assert.equal((await ips('?network=new')).length, 3);
   });
 
-  it('/ip/allocate for two networks that are both renumbered into a third returns the same new IP for each', async () => {
+  it('while network A is renumbered into B, and B into C, a new VM that requests IPs in A and B gets a single IP in C', async () => {
     const { add, begin, confirm, post } = await start();
     await begin();
     await confirm('vm-1', 'vm-2');
@@ -114,7 +114,7 @@ describe('a hook that names a renumbered network', () => {
     );
   });
 
-  it('if a VM that was reported missing starts during a renumbering, POST /reconcile releases neither its old nor its new address', async () => {
+  it('during a renumbering, the cleanup of leaked addresses spares the old and new address of a VM that seemed gone but has started again', async () => {
     const { begin, post, hook, pass, ipsOf } = await start();
     const reconcile = async () => {
       const { status, text } = await post('/reconcile', { live: ['vm-2'], dry_run: false });

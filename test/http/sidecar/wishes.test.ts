@@ -31,7 +31,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
   }
 
   describe(`ip in POST ${path}`, () => {
-    it('/ip/allocate grants a preferred address to a new VM, without changing which address the next VM gets', async () => {
+    it('/ip/allocate gives a new VM the address that it asks for, and automatic allocation continues from where it was', async () => {
       const { allocate } = await start();
       const first = await allocate({ vm_id: 'a', ip: '172.16.0.99' });
       assert.deepEqual([first.ip, first.warnings], ['172.16.0.99', undefined]);
@@ -83,7 +83,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal((await allocate({ vm_id: 'gone', ip: '172.16.0.91' })).ip, '172.16.0.91');
     });
 
-    it("a VM cannot get another VM's sticky address by preferring it, and the previous owner may prefer a different address", async () => {
+    it('/ip/allocate does not grant a requested address that is sticky for another VM', async () => {
       const { allocate, api, refusalOf } = await start();
       await api.patch('/api/v1/networks/default').send({ sticky_seconds: 600 }).expect(200);
       await allocate({ vm_id: 'a', ip: '172.16.0.90' });
@@ -100,7 +100,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal((await allocate({ vm_id: 'b', ip: '172.16.0.84' })).ip, '172.16.0.84');
     });
 
-    it('a preferred address is not granted if another device was seen there', async () => {
+    it('/ip/allocate does not grant a requested address that another device has been seen using', async () => {
       const { allocate, pool, refusalOf, strangers } = await start();
       const at99 = ({ first }: { first: bigint }) =>
         pool.network('default').ipAt(first) === '172.16.0.99' ? first : undefined;
@@ -146,7 +146,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       }
     });
 
-    it('in a network with a fixed MAC for each address, /ip/allocate ignores a conflicting IP or MAC in the request, with a warning', async () => {
+    it('if a network ties each address to a MAC and /ip/allocate asks for a different pairing, the IP or the MAC is ignored with a warning', async () => {
       const { allocate, api } = await start({ cidr: '10.0.0.0/29' });
       const fixed_macs = { '10.0.0.2': MAC, '10.0.0.3': OTHER_MAC, '10.0.0.4': '52:54:00:00:00:03' };
       await api
@@ -179,7 +179,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       });
     }
 
-    it('a request for several networks uses its preferred address in the network that contains it, and one MAC in all', async () => {
+    it('a dual-stack /ip/allocate that asks for a specific IPv6 address gets that address and a free IPv4 address, both with the same MAC', async () => {
       const { allocate, post } = await start();
       await post('networks', { name: 'v6', cidr: 'fd00::/64' });
       const body = { vm_id: 'a', networks: ['default', 'v6'], ip: 'FD00::99', mac: 'auto' };
@@ -195,7 +195,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal(warnings, undefined);
     });
 
-    it("a preferred IP or MAC does not tell a host's token about the VMs of other hosts", async () => {
+    it('if a host token requests the IP or MAC of a VM on another host, the warning does not name that VM', async () => {
       const { allocate, api, post } = await start();
       await allocate({ vm_id: 'secret-vm', host: 'h2', ip: '172.16.0.99', mac: MAC });
       const { secret: admin } = (await post('tokens', { name: 'admin', role: 'admin' })).body as { secret: string };

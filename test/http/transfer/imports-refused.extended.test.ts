@@ -35,7 +35,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     await api.post('/api/v1/import').send({ networks: [] }).expect(200);
   });
 
-  it('an import is rejected if a network overlaps another network or has its name', async () => {
+  it('an import is rejected if two networks would overlap or have the same name', async () => {
     const { refused } = await startIntake();
     const networks = [
       { cidr: '172.16.0.0/16' },
@@ -54,7 +54,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     ]);
   });
 
-  it('an import is refused if an address is already allocated, even by an earlier row', async () => {
+  it('an import is refused if it lists an address twice, or lists an address that already belongs to another owner', async () => {
     const { refused } = await startIntake();
     const rows = {
       networks: [{ cidr: '10.1.0.0/24', name: 'vms' }],
@@ -89,7 +89,7 @@ describe('POST /api/v1/import refuses everything and names each row', () => {
     ]);
   });
 
-  it('an import is refused if an owner appears twice or already has another address', async () => {
+  it("an import is refused if it lists a VM's NIC twice in one network, or if that NIC already has a different address there", async () => {
     const { refused } = await startIntake();
     const allocations = [
       { ip: '172.16.0.9', vm_id: 'vm-1' },

@@ -110,7 +110,7 @@ describe('POST /api/v1/import', () => {
     }
   });
 
-  it('an import updates existing allocations, and keeps the settings of existing networks', async () => {
+  it('an import updates the attributes of existing allocations, but keeps the settings of existing networks unchanged', async () => {
     const { taken, get } = await startIntake();
     const rows = {
       networks: [{ cidr: '172.16.0.0/24', name: 'other', strategy: 'lowest' }],

@@ -26,7 +26,7 @@ async function site() {
 const IP = '172.16.0.2';
 
 describe('the address of a VM that migrates from host a to host b', () => {
-  it('a migrating VM keeps its address when the source stops it after the target started it', async () => {
+  it('a migrating VM keeps its address if the source host sends a release after the VM has started on the target host', async () => {
     const { report, stopped, runsOn } = await site();
     assert.deepEqual(await report({ host: 'a' }), [201, IP]);
     assert.deepEqual(await report({ host: 'b', migrating: true }), [200, IP]);
@@ -74,7 +74,7 @@ describe('the address of a VM that migrates from host a to host b', () => {
 });
 
 describe('the release of a VM', () => {
-  it('a release says which addresses the VM still has, and network=* releases them all', async () => {
+  it("the response of /ip/release lists the VM's remaining addresses, and ?network=* releases the VM's addresses in all networks", async () => {
     const { send } = await site();
     const six = await send.post('/api/v1/networks').send({ cidr: 'fd00::/64', name: 'six' });
     const network_id = (six.body as { id: string }).id;

@@ -22,7 +22,7 @@ const exported = (rows: { networks: unknown[]; allocations?: unknown[] }) => ({
 });
 
 describe('POST /api/v1/import of an export', () => {
-  it('restoring an export refuses networks with impossible settings', async () => {
+  it('importing an export is refused if a network has a duplicate name or an invalid setting, such as an unusable gateway', async () => {
     const { refused } = await startIntake();
     const networks = [
       network('a', '10.1.0.0/24', { name: 'vms' }),
@@ -47,7 +47,7 @@ describe('POST /api/v1/import of an export', () => {
     ]);
   });
 
-  it('restoring an export refuses allocations with impossible times, leases, or prefixes', async () => {
+  it('importing an export is refused if an allocation has an invalid timestamp, lease time, or prefix length', async () => {
     const { refused } = await startIntake();
     const allocations = [
       allocation('10.1.0.1', { allocated_at: '9999-01-01' }),
@@ -65,7 +65,7 @@ describe('POST /api/v1/import of an export', () => {
     ]);
   });
 
-  it('importing an export from a machine whose clock is ahead keeps allocation IDs and host names, and ends no lease early', async () => {
+  it('importing an export from a machine whose clock is ahead does not make existing leases expire early', async () => {
     const { taken, give, get, post } = await startIntake();
     const leased = await give({ network: 'default', vm_id: 'leased', ttl: 60 });
     const allocated_at = new Date(Date.parse(leased.allocated_at) + 300_000).toISOString();
@@ -79,7 +79,7 @@ describe('POST /api/v1/import of an export', () => {
     assert.equal((await get<NetworkAllocation[]>('/allocations?vm_id=leased')).body.length, 1);
   });
 
-  it('restoring an export replaces an unused network whose ID and CIDR belong to two different networks in the export', async () => {
+  it('importing an export replaces an empty network on the server that has the ID of one imported network and the CIDR of another', async () => {
     const { taken, post, get } = await startIntake();
     const { id } = (await post<Network>('/networks', { cidr: '10.9.0.0/24' })).body;
     const networks = [network('x', '10.9.0.0/24'), network(id, '10.1.0.0/24'), network('y', '10.2.0.0/24')];
@@ -92,7 +92,7 @@ describe('POST /api/v1/import of an export', () => {
     ]);
   });
 
-  it('restoring an export is refused if it lists an existing network and also a second network with the same ID or CIDR', async () => {
+  it('importing an export is refused if two of its networks share an ID or a CIDR, even if one of the two is already on the server', async () => {
     const { refused, post, get } = await startIntake();
     const { id } = (await post<Network>('/networks', { cidr: '10.9.0.0/24' })).body;
     const kept = (await get<{ networks: { id: string }[] }>('/export')).body.networks.filter((each) => each.id === id);

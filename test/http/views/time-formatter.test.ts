@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { TimeFormatter } from '../../../src/http/views/time-formatter.ts';
 
 describe('TimeFormatter', () => {
-  it('TimeFormatter matches toISOString, whichever time it formatted before', () => {
+  it("the API's caching timestamp formatter gives the same text as Date.toISOString for consecutive timestamps in any order", () => {
     const formatter = new TimeFormatter();
     // They include the time before 1970 and the years with more than four digits.
     for (const second of [0, 1_767_225_600_000, 253_402_300_800_000]) {
@@ -13,7 +13,7 @@ describe('TimeFormatter', () => {
     }
   });
 
-  it('TimeFormatter throws for an invalid time, and continues to work', () => {
+  it("the API's timestamp formatter throws for an invalid time, and formats the next valid time correctly", () => {
     const formatter = new TimeFormatter();
     for (const at of [Number.NaN, 9e15, 9e15]) assert.throws(() => formatter.format(at), RangeError);
     assert.equal(formatter.format(1), '1970-01-01T00:00:00.001Z');

@@ -18,7 +18,7 @@ describe('the aliases and the PTR name of a VM', () => {
     assert.deepEqual(namesIn(await declare('web', [...nics, nic('eth2')], { aliases: null, ptr: '' })), NONE);
   });
 
-  it("a VM's DNS aliases and PTR name apply to all its addresses, except floating ones and those with another host name", async () => {
+  it("a VM's DNS alias resolves to all the VM's addresses, except floating addresses and addresses with a host name of their own", async () => {
     const { declare, give, patch, vm } = await startVmSite();
     await patch('/networks/lan', { domain: 'vm.test' });
     await declare('web', [nic('eth0')], { hostname: 'web' });

@@ -52,7 +52,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(await both({ primary_networks: [] }), ['eth0', '10.1.0.0/24', '10.2.0.0/24']);
   });
 
-  it("if the network that provides a VM's gateway is exchanged for another, the primary NIC uses the new network's gateway", async () => {
+  it("if a PUT of a VM replaces the network that provides the VM's default gateway, the replacement network provides the gateway", async () => {
     const { add, declare } = await startVmSite();
     await add('10.3.0.0/24', { name: 'wan2', gateway: 'first' });
     await declare('web1', [nic('eth0', { networks: ['lan', 'wan'], primary_networks: ['wan'] })]);
@@ -62,7 +62,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(primaryOf(await declare('web1', [extended], { replace: true })), ['eth0', '10.3.0.0/24']);
   });
 
-  it('a primary NIC stays primary when it is renamed, but moving its address to another NIC does not make that NIC primary', async () => {
+  it("a VM's primary NIC stays primary when renamed, but a second NIC does not become primary by receiving the primary NIC's address", async () => {
     const { declare, patch, vm } = await startVmSite();
     const { nics } = await declare('web1', [eth0, { ...eth1, primary: true }]);
     const path = `/allocations/${nics[1]!.addresses[0]!.allocation_id}`;
@@ -79,7 +79,7 @@ describe('the primary NIC', () => {
     assert.deepEqual(primaryOf(await vm('web2')), []);
   });
 
-  it("PUT of a VM is refused if two NICs are primary, or if the primary network is not the NIC's or has no gateway", async () => {
+  it('PUT of a VM is refused if the default route is assigned to two NICs, to a network that the NIC is not in, or to a network without a gateway', async () => {
     const { put, add } = await startVmSite();
     await add('10.3.0.0/24', { name: 'storage', gateway: 'none' });
     const refused = async (field: string, ...nics: object[]) =>

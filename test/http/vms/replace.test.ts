@@ -19,7 +19,7 @@ async function start(more = {}) {
 }
 
 describe('replacing an address', () => {
-  it('replacing an address keeps the attributes, and reserves the old address until a user frees it', async () => {
+  it("changing a VM's address keeps the allocation's attributes, and reserves the old address until a user deletes the reservation", async () => {
     const { replace, stored, post, remove, give, pass } = await start({ ttl: 600, role: 'web' });
     const before = stored();
     pass(1000);
@@ -33,7 +33,7 @@ describe('replacing an address', () => {
     await give(other);
   });
 
-  it('a VM whose address was replaced and then released gets the original address back only if no other is free', async () => {
+  it("after a VM's address is changed from A to B and B is released, the VM's next allocation returns A only if nothing else is free", async () => {
     const { replace, patch, remove, give } = await start();
     const restart = async () => {
       await remove('/ip/release/web?network=*');
@@ -49,7 +49,7 @@ describe('replacing an address', () => {
     assert.equal(await restart(), OLD);
   });
 
-  it('a VM gets its replacement address back after a release, even if that address is in a pool', async () => {
+  it('with sticky addresses, a VM that was moved to an address inside a pool gets that address again after releasing it', async () => {
     const { replace, patch, remove, give } = await start();
     const pools = [{ name: 'static', range: '10.1.0.40-10.1.0.60' }];
     assert.equal((await patch('/networks/lan', { sticky_seconds: 600, pools })).status, 200);
@@ -58,7 +58,7 @@ describe('replacing an address', () => {
     assert.equal((await give({ network: 'lan', vm_id: 'web' })).ip, NEW);
   });
 
-  it("replacing a VM's address can be previewed, repeated, and undone, even in a network with a cool-down and a full quota", async () => {
+  it("a VM's address can be changed and then changed back, even in a network that has a cool-down and has reached its quota", async () => {
     const { replace, reserved, patch, ips } = await start();
     assert.equal((await patch('/networks/lan', { cooldown_seconds: 600, max_addresses: 1 })).status, 200);
     assert.deepEqual(ipsOf((await replace([NEW], {}, '?dry_run=true')).body), { '': [NEW] });
@@ -129,7 +129,7 @@ describe('replacing an address', () => {
     assert.equal((await replace([NEW])).status, 200);
   });
 
-  it('replacing an address while renaming the NIC keeps the MAC, and reserves the old address', async () => {
+  it("a PUT of a VM that renames a NIC and changes its address keeps the NIC's MAC, and reserves the old address", async () => {
     const { declare, put, reserved } = await start();
     await declare('web', [nic('net0')]);
     const unspecific = await put('web', { nics: [nic('net0', { networks: ['wan'] })], replace: true });
@@ -138,7 +138,7 @@ describe('replacing an address', () => {
     assert.deepEqual([nics[0].mac, await reserved()], [MAC, [OLD]]);
   });
 
-  it('replacing an address is refused if the old address has a reservation that expires', async () => {
+  it("changing a VM's address is refused if the current address lies in a temporary reservation", async () => {
     const { post, replace } = await start();
     await post('/networks/lan/reservations', { range: OLD, vm_id: 'web', reason: 'brief', ttl: 60 });
     assert.equal((await replace([NEW])).body.code, 'reservation_overlap');
@@ -151,14 +151,14 @@ describe('replacing an address', () => {
     assert.equal((await put('web', { nics, replace: true })).body.code, 'invalid_request');
   });
 
-  it('a NIC with several addresses and no MAC is refused a replacement address that requires a fixed MAC', async () => {
+  it('changing the IPv4 address of a dual-stack NIC without a recorded MAC is refused if the network ties the new address to a MAC', async () => {
     const { patch, give, replace } = await start({ mac: null });
     await give({ network: 'lan6', vm_id: 'web' });
     await patch('/networks/lan', { fixed_macs: { [NEW]: MAC } });
     assert.equal((await replace([NEW])).body.code, 'address_mismatch');
   });
 
-  it("replacing a VM's address warns if the NIC keeps the old address's fixed MAC, because no other VM can then use that address", async () => {
+  it("changing a VM's address gives a warning if the NIC keeps a MAC that the network ties to the old address", async () => {
     const { patch, put, post, remove, replace } = await start({ nic: 'eth0' });
     const changed = await patch('/networks/lan', { ranges: [OLD, NEW], fixed_macs: { [OLD]: MAC } });
     assert.equal(changed.status, 200, changed.text);
@@ -176,7 +176,7 @@ describe('replacing an address', () => {
     assert.equal((await other()).body.ip, OLD);
   });
 
-  it('a replacement address that requires a different MAC is refused, and the error shows how to change the IP and the MAC together', async () => {
+  it("changing a VM's address is refused if the new address is tied to a different MAC, and the error shows how to change the MAC too", async () => {
     const { patch, put, replace } = await start({ nic: 'eth0' });
     await patch('/networks/lan', { fixed_macs: { [OLD]: MAC, [NEW]: OTHER_MAC } });
     const { code, error } = (await replace([NEW])).body;
@@ -186,13 +186,13 @@ describe('replacing an address', () => {
     assert.deepEqual([ipsOf(body), body.nics[0].mac, headers.warning], [{ eth0: [NEW] }, OTHER_MAC, undefined]);
   });
 
-  it('a NIC with mac=auto and no MAC yet gets a MAC derived from its replacement address', async () => {
+  it('if a PUT changes the address of a NIC that has no MAC and sets mac=auto, the MAC is derived from the new address', async () => {
     const { declare } = await start({ mac: null });
     const { nics } = await declare('web', [nic('eth0', { ips: [NEW], mac: 'auto' })], { replace: true });
     assert.equal(nics[0].mac, '02:69:0a:01:00:32');
   });
 
-  it('PUT of a VM changes an existing address only with replace=true, which also allows another network', async () => {
+  it("PUT of a VM needs replace=true to change a NIC's address, and the new address may be in a different network", async () => {
     const { declare, put, stored, reserved } = await start();
     const replaced = await declare('web', [nic('eth0', { ips: [NEW] })], { replace: true, hostname: 'new' });
     assert.deepEqual(ipsOf(replaced), { eth0: [NEW] });

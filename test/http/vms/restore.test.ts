@@ -12,7 +12,7 @@ async function start() {
 }
 
 describe('restoring a VM', () => {
-  it('restoring a VM brings back its addresses, ranges, prefixes, and metadata during a cool-down', async () => {
+  it('restoring a deleted VM brings back all its allocations with their metadata, even while the addresses are in their cool-down', async () => {
     const { give, remove, restore, pool, patch, ips, pass } = await start();
     await patch('/networks/lan', { cooldown_seconds: 600 });
     await give({ network: 'lan', vm_id: 'web', count: 4, tags: ['a'], description: 'd', labels: { b: 'c' }, ttl: 60 });
@@ -42,7 +42,7 @@ describe('restoring a VM', () => {
     ]);
   });
 
-  it('a VM is not restored if one of its addresses is taken, and the error names the new owners', async () => {
+  it('a deleted VM cannot be restored if other VMs now have any of its addresses, and the error names those VMs', async () => {
     const { give, remove, restore, ips } = await start();
     await remove('/vms/web');
     await give({ network: 'lan', vm_id: 'db', hostname: 'sql', ip: LAN });
@@ -54,7 +54,7 @@ describe('restoring a VM', () => {
     );
   });
 
-  it('restoring a VM obeys unique MACs, quotas, and the status of a network', async () => {
+  it('restoring a deleted VM fails if it would exceed a quota, duplicate a MAC that must be unique, or allocate in a deprecated network', async () => {
     const { give, remove, restore, patch } = await start();
     await remove('/vms/web');
     await give({ network: 'lan', vm_id: 'db', mac: MAC });
@@ -68,7 +68,7 @@ describe('restoring a VM', () => {
     }
   });
 
-  it('restoring a deleted VM is refused if its ID is in use again, was never used, or last had a lease that expired', async () => {
+  it('restoring a VM is refused if the VM currently exists, has never existed, or ended because its lease expired', async () => {
     const { declare, remove, restore, pass } = await start();
     assert.deepEqual(
       [(await restore()).code, (await restore('nobody')).code],
@@ -90,7 +90,7 @@ describe('restoring a VM', () => {
     assert.equal((await restore()).code, 'network_not_found');
   });
 
-  it('restoring a deleted VM keeps to the networks that the token may access, and ignores a VM with the same ID in another VRF', async () => {
+  it('restoring a deleted VM with a limited token brings back only the addresses in networks that the token may access', async () => {
     const { add, give, remove, restore, limit, wan } = await start();
     await remove('/vms/web');
     const blue = await add('10.1.0.0/24', { vrf: 'blue' });

@@ -40,7 +40,7 @@ describe('GET /api/v1/vms', () => {
     assert.equal(await ids(/\?([^>]+)>/.exec(link)?.[1] ?? ''), 'b');
   });
 
-  it("the VM list reads each VM's addresses only once, and skips addresses without a VM", async (t) => {
+  it('when the server sorts the VM list, a VM with 20 addresses causes no more lookups than any other VM', async (t) => {
     const { give, ids } = await startVms();
     for (let n = 0; n < 20; n++) await give({ network: 'storage', vm_id: 'router', nic: `eth${n}` });
     const { mock } = t.mock.method(Network.prototype, 'ofVm');
@@ -49,7 +49,7 @@ describe('GET /api/v1/vms', () => {
     assert.deepEqual([readsOf('router'), readsOf('')], [readsOf('mail'), 0]);
   });
 
-  it("a VM's address shows its host name only if that differs from the VM's host name", async () => {
+  it("GET /vms/{id} includes a hostname field on an address only if the value differs from the VM's own host name", async () => {
     const { body } = await (await startVms()).get<Vm>('/vms/a');
     assert.deepEqual(
       body.nics.flatMap(({ addresses }) => addresses.map(({ hostname }) => hostname)),

@@ -50,7 +50,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(await ips(`?mac=${mac}`), ['10.2.0.2']);
   });
 
-  it('PUT of a VM releases omitted addresses only if an earlier PUT allocated them, and never releases a floating address', async () => {
+  it('PUT of a VM releases the addresses of NICs that it no longer lists, but not floating addresses or addresses that were allocated separately', async () => {
     const { declare, give } = await startVmSite();
     await declare('a', [nic('eth0'), nic('eth1', WAN), nic('eth2', { ips: ['10.1.0.9'] })]);
     await give({ network: 'lan', vm_id: 'a', nic: 'extra', ip: '10.1.0.50' });
@@ -63,7 +63,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(vm), { eth0: ['10.1.0.2'], extra: ['10.1.0.50'], ha: ['10.2.0.9'] });
   });
 
-  it('PUT of a VM does not release an omitted address that has become floating or now belongs to another VM', async () => {
+  it("removing a NIC with a PUT of the VM does not release the NIC's address if that address has become floating or moved to another VM", async () => {
     const { declare, post, patch } = await startVmSite();
     const before = await declare('a', [nic('vip'), nic('eth1', WAN)]);
     await post('/allocations', { network: 'lan', vm_id: 'a', nic: 'vip', ip: '10.1.0.2', floating: true });
@@ -72,7 +72,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await declare('b', [nic('eth0')])), { eth0: ['10.1.0.3'], eth1: ['10.2.0.2'] });
   });
 
-  it('PUT of a VM assigns an address that a hook allocated to the NIC with the same MAC, and keeps its ID, host, and labels', async () => {
+  it('if a VM already has an address for a MAC, a PUT of the VM reuses that allocation for the NIC with that MAC', async () => {
     const { declare, give, get } = await startVmSite();
     const { id } = await give({ network: 'lan', vm_id: 'a', mac: MAC, host: 'hv1', labels: { team: 'web' } });
     const vm = await declare('a', [nic('eth0', { mac: 'auto' }), nic('eth1', { mac: MAC })]);
@@ -97,7 +97,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await vm('web')), { eth0: ['10.1.0.2'], eth1: ['10.1.0.3'], '': ['10.1.0.4'] });
   });
 
-  it('PUT of a VM assigns an existing address without a NIC name to a NIC, unless the address has a different MAC', async () => {
+  it('if a VM has an address with no NIC name, a PUT of the VM reuses the address for a listed NIC, unless their MACs differ', async () => {
     const { declare, give } = await startVmSite();
     await give({ network: 'lan', vm_id: 'a' });
     await give({ network: 'wan', vm_id: 'b', mac: OTHER_MAC });
@@ -163,7 +163,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.deepEqual(dry, { ...(await declare('a', [nic('eth1', WAN)])), dry_run: true });
   });
 
-  it('PUT of a VM renews a lease only with ttl, and replaces one that has expired', async () => {
+  it("PUT of a VM renews the VM's lease only if the request has a ttl, and makes a new allocation if the lease has expired", async () => {
     const { declare, pass, get } = await startVmSite();
     const endOf = async (more: object) => (await declare('a', [nic('eth0')], more)).nics[0]!.addresses[0]!.expires_at;
     const first = await endOf({ ttl: 60 });
@@ -176,7 +176,7 @@ describe('PUT /vms/{vm_id}', () => {
     assert.equal(await endOf({}), null);
   });
 
-  it('PUT of a VM treats a UUID in either case as one VM', async () => {
+  it('PUT of a VM treats the uppercase and lowercase forms of a UUID as the same VM', async () => {
     const { declare, get, remove, ips } = await startVmSite();
     await declare(UUID.toUpperCase(), [nic('eth0')]);
     const vm = await declare(UUID, [nic('eth0'), nic('eth1', WAN)]);
@@ -220,7 +220,7 @@ describe('a VM on a host', () => {
   const NICS = [nic('eth0')];
   const placeOf = ({ host, migrating_to }: Vm) => [host, migrating_to];
 
-  it("PUT of a VM with a different host gets 409 without a migration, unless force is set, which moves all the VM's addresses", async () => {
+  it("a PUT that names a different host for a VM that is not migrating gets 409; with force, all the VM's addresses move to that host", async () => {
     const { declare, put, give, get } = await startVmSite();
     const { id } = await give({ network: 'wan', vm_id: 'a', nic: 'extra', host: 'hv1' });
     for (const more of [{}, { migrating: false }])
@@ -351,7 +351,7 @@ describe('VMs of two tenants with the same ID in a shared VRF', () => {
     assertError(await get('/vms/a/config'), 400, 'invalid_request', 'nic');
   });
 
-  it('if two tenants use the same VM ID, a PUT that lists the networks of both treats their IPs as belonging to one VM', async () => {
+  it('if a VM ID has IPs in the networks of two tenants, a PUT of the VM succeeds if it lists both networks, and gets 409 if it lists only one', async () => {
     const { declare, put, post } = await startTenants();
     const before = await declare('a', [nic('eth0', { networks: ['lan', 'wan'], mac: MAC })]);
     assert.deepEqual(ipsOf(before), { eth0: ['10.1.0.2', '10.2.0.2'] });
@@ -383,7 +383,7 @@ describe('addresses with the same NIC name and different MACs', () => {
     });
   }
 
-  it('PUT of a VM merges addresses with one NIC name and different MACs only if the request says which MAC to use', async () => {
+  it("if two addresses of a VM have the same NIC name but different MACs, a PUT of the VM gets 409 unless it specifies the NIC's MAC", async () => {
     const { declare, put, give } = await startVmSite();
     await give({ network: 'lan', vm_id: 'a', nic: 'eth0', mac: MAC });
     await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: OTHER_MAC });
@@ -394,7 +394,7 @@ describe('addresses with the same NIC name and different MACs', () => {
     ]);
   });
 
-  it("a floating address with its own MAC is listed under the VM's NIC of the same name, not as a separate NIC", async () => {
+  it('GET /vms/{id} groups a floating address with the other addresses of its NIC, even if the floating address has a different MAC', async () => {
     const { give, vm } = await startVmSite();
     await give({ network: 'lan', vm_id: 'a', nic: 'eth0', ip: '10.1.0.9', floating: true, mac: OTHER_MAC });
     await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: MAC });
@@ -413,7 +413,7 @@ describe('a VM during a renumbering', () => {
     return site;
   }
 
-  it('during a renumbering, a VM keeps both its old and its new address, whatever networks a PUT lists', async () => {
+  it('during a renumbering, a PUT of a VM releases neither the old nor the new address, even if the request omits their networks', async () => {
     const { declare, post } = await renumbered((site) => site.declare('a', [nic('eth0')]));
     for (const nics of [[nic('eth0')], [nic('eth0', WAN)], [nic('eth0', { networks: ['lan', 'wan'] })], []]) {
       const addresses = (await declare('a', nics)).nics[0]!.addresses.map(({ ip, replaced_by }) => [ip, replaced_by]);
@@ -427,7 +427,7 @@ describe('a VM during a renumbering', () => {
     assert.deepEqual(ipsOf(await declare('b', [nic('eth0')])), { eth0: ['10.2.0.3'] });
   });
 
-  it("during a renumbering, a PUT that names a VM's NIC applies that name to both the old and the new address", async () => {
+  it('if a PUT of a VM gives an unnamed NIC a name during a renumbering, both the old and the new address get that NIC name', async () => {
     const { declare, post, ips } = await renumbered(({ give }) => give({ network: 'lan', vm_id: 'a', mac: MAC }));
     assert.deepEqual(ipsOf(await declare('a', [nic('eth0', { mac: MAC })])), { eth0: ['10.1.0.2', '10.2.0.2'] });
     await post('/networks/lan/renumbering/confirm', { vm_ids: ['a'] });
@@ -447,7 +447,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assertError(await remove('/vms/a'), 404, 'allocation_not_found');
   });
 
-  it('deleting a VM with an outdated ?instance= releases nothing, because a newer instance now uses the VM ID', async () => {
+  it('after a VM is recreated under the same VM ID with a new instance ID, a DELETE with the old instance ID releases nothing', async () => {
     const { declare, give, remove, ips, feed } = await startVmSite();
     await declare('a?instance=old', [nic('eth0')]);
     await give({ network: 'wan', vm_id: 'a', nic: 'extra' });
@@ -462,7 +462,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('deleting a VM releases all its addresses if either the PUT or the DELETE has no ?instance=', async () => {
+  it('DELETE of a VM skips the check for a stale instance ID, and releases all addresses, if the VM or the request has no instance ID', async () => {
     const { declare, remove, ips } = await startVmSite();
     await declare('a?instance=one', [nic('eth0')]);
     await declare('b', [nic('eth0')]);
@@ -471,7 +471,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(await ips(''), []);
   });
 
-  it('after a VM is recreated in another VRF, a DELETE with the old ?instance= releases only the address in the old VRF', async () => {
+  it('after a VM is recreated in another VRF under the same VM ID, deleting the old instance releases only the address in the old VRF', async () => {
     const { add, declare, remove, vm } = await startVmSite();
     await add('10.3.0.0/24', { name: 'far', vrf: 'blue', gateway: 'first' });
     await declare('a?instance=old', [nic('eth0')]);
@@ -480,7 +480,7 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(ipsOf(await vm('a')), { eth0: ['10.3.0.2'] });
   });
 
-  it('DELETE of a VM releases a floating address only if ?instance= matches, or if the address has moved there from another VM', async () => {
+  it("a DELETE that is meant for a different instance of a VM does not release the current instance's floating address", async () => {
     const { declare, give, post, remove, ips } = await startVmSite();
     const floating = { network: 'wan', nic: 'ha', ip: '10.2.0.9', floating: true };
     await give({ ...floating, vm_id: 'a' });
