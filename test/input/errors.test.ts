@@ -4,7 +4,7 @@ import { readImportFile } from '../../src/importer/import-file.ts';
 import { fileError, reading } from '../../src/input/file-error.ts';
 import { readJson } from '../../src/input/json.ts';
 
-it('readJson explains a syntax error in its own words, and quotes no text of the file', () => {
+it("the JSON file reader explains a syntax error in plain words, without quoting the file's strings, which may be secret", () => {
   for (const [text, problem] of [
     ['', 'it is empty'],
     ['{"a": [1, {}, []]', 'it ends too early, before a comma or }'],

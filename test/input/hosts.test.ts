@@ -62,7 +62,7 @@ describe("Kea's configuration", () => {
   });
 });
 
-it('a dhcpd subnet takes its router from any enclosing or nested level', () => {
+it('importing a dhcpd.conf finds a subnet\'s gateway whether "option routers" is set globally, on the subnet, or on a pool', () => {
   const subnet = (body = '') => `subnet 10.7.0.0 netmask 255.255.255.0 { ${body} }`;
   for (const text of [
     `option routers 10.7.0.1;\ngroup { option routers 10.8.0.1; ${subnet()} }`,
@@ -72,7 +72,7 @@ it('a dhcpd subnet takes its router from any enclosing or nested level', () => {
     assert.deepEqual(gatewaysOf(text), ['10.7.0.1'], text);
 });
 
-it('importing static hosts from a file also reports the addresses in its DHCP options and DNS records, but not in comments', () => {
+it("an import of static hosts reports IP addresses that appear elsewhere in the file, such as an NTP server's, but ignores comments", () => {
   for (const text of [
     'host a { fixed-address 10.7.0.10; } # 10.7.0.9\noption ntp-servers 10.7.0.2, 10.7.0.10;',
     'dhcp-range=10.7.0.100,10.7.0.199 # 10.7.0.9\naddress=/#/10.7.0.2',

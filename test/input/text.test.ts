@@ -92,21 +92,21 @@ describe('formatOf', () => {
 });
 
 describe('dateIn', () => {
-  it('the date reader accepts unambiguous dates', () => {
+  it('an import file may write dates in unambiguous formats such as 30.06.2031, 6/30/2031, or June 30, 2031', () => {
     const texts = ['2031/6/30', '30.06.2031', '30.6.31', '6/30/2031', '30-06-2031', '30-Jun-31', 'June 30, 2031'];
     for (const text of [...texts, '2031-06-30 00:00:00']) assert.equal(dateIn(text, {}), '2031-06-30', text);
     assert.equal(dateIn('6/30/2031 1:05 PM +0200', {}), '2031-06-30T13:05:00+02:00');
     assert.equal(dateIn('2031-06-30T12:00:00.250Z', {}), '2031-06-30T12:00:00.250Z');
   });
 
-  it('the date reader guesses neither the order of day and month nor the time zone', () => {
+  it("import asks for --date-order if a date's day and month are ambiguous, and for --utc-offset if a time has no zone", () => {
     assert.match(JSON.stringify(dateIn('03/04/2031', {})), /2031-04-03 or 2031-03-04.*--date-order/);
     assert.equal(dateIn('03/04/2031', { order: 'mdy' }), '2031-03-04');
     assert.match(JSON.stringify(dateIn('2031-03-04 12:00', {})), /--utc-offset/);
     assert.equal(dateIn('2031-03-04 12:00', { offset: '-05:00' }), '2031-03-04T12:00:00-05:00');
   });
 
-  it("import's date reader returns text that is not a valid date unchanged, so that the service can refuse it", () => {
+  it('import passes an invalid date on unchanged, so that the service can refuse it', () => {
     for (const text of ['soon', '31.02.2031', '48029']) assert.equal(dateIn(text, {}), text);
   });
 });
@@ -123,7 +123,7 @@ it('a prefix length in an import file may be written as 24, /24, or a netmask, a
   assert.deepEqual(texts.map(prefixLengthIn), [24, 24, 24, undefined, undefined, undefined]);
 });
 
-it('readJson refuses deep nesting, but not brackets in a string', () => {
+it('the JSON file reader refuses deeply nested JSON, and does not count brackets inside a string as nesting', () => {
   assert.throws(() => readJson('['.repeat(100_000), 'f'), { code: 'usage', message: /nested deeper/ });
   assert.equal(readJson(`"\\"${'['.repeat(100)}"`, 'f'), `"${'['.repeat(100)}`);
 });
