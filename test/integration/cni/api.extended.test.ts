@@ -37,7 +37,7 @@ async function start(options: AppOptions = {}) {
   return { ...site, addNetwork: site.add, call, add, allocated: () => site.ips('') };
 }
 
-it('CNI gives a container its own subnet and gateway in a network with subnet_length', async () => {
+it('CNI ADD gives each container its own /30 and gateway in a network that is configured with one subnet per VM', async () => {
   const { addNetwork, call } = await start();
   await addNetwork('10.200.0.0/24', { name: 'micro', subnet_length: 30 });
   const ipsOf = async (id: string) => (await call('ADD', { id, ipam: { network: 'micro' } })).ips;
@@ -52,7 +52,7 @@ const launcher = (id: string, host: string, mac = MAC, guest = 'web'): Caller =>
 });
 
 describe('the CNI routes', () => {
-  it('CNI adds a direct route to a gateway outside the prefix, or warns that its version cannot', async () => {
+  it("CNI ADD returns an on-link route to a gateway outside the container's prefix, or a warning if cniVersion is too old for such routes", async () => {
     const site = await start();
     await site.patch('/networks/lan', { point_to_point: true });
     const ipam = { routes: [{ dst: '0.0.0.0/0' }] };
@@ -66,7 +66,7 @@ describe('the CNI routes', () => {
     assert.deepEqual([older.routes, older.warnings.length], [[], 1]);
   });
 
-  it('CNI returns one direct route to the gateway of a /32, and to each configured next hop', async () => {
+  it('for a container with a /32, CNI ADD returns exactly one on-link route to the gateway and one to the next hop of each configured route', async () => {
     const site = await start();
     const routesFor = async (...routes: object[]) => (await site.call('ADD', { ipam: { routes } })).routes;
     const direct = (ip: string) => ({ dst: `${ip}/32`, gw: '0.0.0.0', scope: 253 });
@@ -244,10 +244,10 @@ describe('the CNI routes', () => {
   });
 
   for (const [what, path, body] of [
-    ['a declaration', 'vms/c1', { nics: [nic('eth0')] }],
+    ['a PUT of a VM', 'vms/c1', { nics: [nic('eth0')] }],
     ['a hypervisor', 'allocations', { network: 'lan', vm_id: 'c1', nic: 'eth0', host: 'b' }],
   ] as const) {
-    it(`CNI DEL leaves an address allocated that ${what} has taken over`, async () => {
+    it(`CNI DEL does not release a container's address if ${what} has requested the same allocation since the ADD`, async () => {
       const site = await start();
       await site.add();
       await site.api['nics' in body ? 'put' : 'post'](`/api/v1/${path}`).send(body).expect(200);
@@ -256,7 +256,7 @@ describe('the CNI routes', () => {
     });
   }
 
-  it('CNI GC does not collect an address that was moved to another VM', async () => {
+  it("CNI GC does not release a container's former address that has been reassigned to a VM", async () => {
     const site = await start();
     await site.add();
     const [{ id }] = (await site.get('/allocations')).body;
@@ -288,7 +288,7 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), ['10.1.0.2']);
   });
 
-  it('CNI ADD returns the address that was already entered for the VM, and DEL leaves it allocated', async () => {
+  it("if a VM with the container's ID was declared beforehand, CNI ADD returns that VM's address, and CNI DEL does not release it", async () => {
     const site = await start();
     await site.declare('c1', [nic('eth0', { networks: ['wan'] }), nic('eth1', { ips: ['10.1.0.50'] })]);
     const before = await site.get('/allocations');

@@ -24,7 +24,7 @@ function turnMeter() {
 }
 
 describe('the NetBox API', () => {
-  it("the NetBox API gives an address the prefix length of its VM's subnet, and accepts that length", async () => {
+  it('in a network that gives each VM its own /30, the NetBox API returns and accepts addresses with the prefix length /30', async () => {
     const { add, netbox } = await startNetbox();
     await add('10.200.0.0/28', { subnet_length: 30 });
     const available = `/prefixes/${await netbox.prefixId('10.200.0.0/28')}/available-ips/`;
@@ -103,7 +103,7 @@ describe('the NetBox API', () => {
     assert.deepEqual(await netbox.list('/ip-addresses/?address=172.16.0.9'), [current]);
   });
 
-  it('a NetBox API DELETE or PATCH of an address gets 409 if a VM takes over that address while the request is running', async () => {
+  it('a NetBox API DELETE or PATCH of an address gets 409 if the address is assigned to a VM while the request is running', async () => {
     const site = await startNetbox();
     for (const [method, name, ip] of [
       ['DELETE', 'releaseById', '172.16.0.8'],
@@ -209,7 +209,7 @@ describe('the NetBox API', () => {
     }
   });
 
-  it('the NetBox API reads only what a page needs of a large network, and yields during a search', async (t) => {
+  it('the NetBox API reads a large network in small batches, and does not read the whole network to return one page', async (t) => {
     const { netbox, add, allocations, listing } = await startNetbox();
     await add('10.0.0.0/16', { name: 'large' });
     const request = { network: 'large', owner: { vm_id: '', nic: '' }, attributes: {} };
@@ -257,7 +257,7 @@ describe('the NetBox API', () => {
     assert.ok(meter.most > 0 && meter.most <= 100, `${meter.most} rows in one turn`);
   });
 
-  it('the NetBox API answers 400 to a new address if its VRF is unknown, or is omitted and ambiguous', async () => {
+  it('creating an address through the NetBox API gets 400 if the VRF is unknown, or if no VRF is given and several could be meant', async () => {
     const { netbox, add } = await startNetbox();
     await add('172.16.0.0/24', { vrf: 'blue' });
     const address = '172.16.0.9/24';
@@ -286,7 +286,7 @@ describe('the NetBox API', () => {
     assert.deepEqual((await get(`/networks/${before.id}`)).body, before);
   });
 
-  it("the NetBox API applies the native API's rate limits, but none to a release", async () => {
+  it("the NetBox API has the same rate limits as ippool's own API, and does not rate-limit the release of an IP", async () => {
     const hourly = (requests: number) => ({ requests, seconds: 3600 });
     const quotas = { allocate: hourly(4), bulk: hourly(1), network: hourly(2), login: hourly(1) };
     const tokens = new TokenTable();

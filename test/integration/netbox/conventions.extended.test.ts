@@ -78,7 +78,7 @@ describe('the conventions of NetBox', () => {
     assert.deepEqual([cleared.dns_name, cleared.description], ['', '']);
   });
 
-  it('the NetBox API finds a description that was stored with spaces around it', async () => {
+  it("the NetBox API's description filter matches a description that was stored with a trailing space", async () => {
     const { netbox, add, give } = await startNetbox();
     await add('10.1.0.0/24', { description: 'lab ' });
     await give({ network: 'default', ip: '172.16.0.8', description: 'db ' });
@@ -86,7 +86,7 @@ describe('the conventions of NetBox', () => {
     assert.equal((await netbox.list('/prefixes/?description=lab+')).length, 1);
   });
 
-  it('creating an existing network through the NetBox API does not activate it, although clients send "active" by default', async () => {
+  it('if a NetBox client creates a prefix with status "active" that ippool already has as a blocked network, the network stays blocked', async () => {
     const { netbox, add, get } = await startNetbox();
     await add('10.1.0.0/24', { name: 'closed', status: 'blocked' });
     await netbox.create('/prefixes/', { prefix: '10.1.0.0/24', status: 'active' });

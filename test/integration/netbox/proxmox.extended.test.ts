@@ -128,7 +128,7 @@ describe('the NetBox API with Proxmox SDN', () => {
   }
 
   for (const more of [{ ttl: 60 }, { vm_id: 'web' }]) {
-    it(`Proxmox SDN's change of gateway is refused if the old gateway lies in a reservation that has a ${Object.keys(more).join()}`, async () => {
+    it(`Proxmox SDN's request to change a gateway is refused if the current gateway lies in a reservation whose "${Object.keys(more).join()}" field is set`, async () => {
       const { proxmox, add, network, post } = await start();
       const { id } = await add('10.250.0.0/24', { gateway: 'last' });
       const reservation = { range: '10.250.0.250-10.250.0.254', reason: 'tests', ...more };
@@ -203,7 +203,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     assert.equal(await takeOld(), 201);
   });
 
-  it("Proxmox SDN's lookup finds only the exact address, and only in its own VRF", async () => {
+  it('when Proxmox SDN searches the NetBox API for an address, it gets only exact matches in the VRF of the SDN subnet', async () => {
     const { proxmox, netbox, add, give } = await start();
     await add('10.250.0.0/24', { vrf: 'blue', name: 'other' });
     await give({ network: 'other', ip: '10.250.0.10' });
@@ -215,7 +215,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     assert.deepEqual(await netbox.addresses('q=10.250.0.100'), ['10.250.0.100/24']);
   });
 
-  it("the NetBox API refuses Proxmox SDN's request to delete or change an address that now belongs to another program's VM", async () => {
+  it("the NetBox API refuses to let Proxmox SDN delete or change an address that was allocated to a VM through ippool's own API", async () => {
     const { proxmox, give, ips } = await start();
     await proxmox.addSubnet('10.250.0.1');
     await give({ network: '10.250.0.0/24', vm_id: 'libvirt-1' });

@@ -5,7 +5,7 @@ import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { BLUE, startBlue, startOvn } from './clusters.ts';
 
 describe('a network of OVN-Kubernetes', () => {
-  it('registering an OVN network adds one ippool network per IP family in a separate VRF, tagged with each Kubernetes cluster', async () => {
+  it('registering a dual-stack OVN network creates an IPv4 and an IPv6 network in a dedicated VRF, tagged with the Kubernetes clusters that use them', async () => {
     const { get, east, cluster } = await startBlue();
     assert.equal((await east.register({ ...BLUE, exclude_ips: null, exclude_subnets: ['10.50.0.1/32'] })).status, 204);
     assert.equal((await cluster('east', { network: 'red' }).register()).status, 204, 'the same subnets');
@@ -29,7 +29,7 @@ describe('a network of OVN-Kubernetes', () => {
     assert.equal((await cluster('north').allocate('a')).status, 404);
   });
 
-  it('OVN registration refuses bad input, names the field, and adds nothing', async () => {
+  it('the OVN API refuses to register a network with an invalid field, names the field, and creates nothing', async () => {
     const { east, cluster, pool } = await startOvn();
     for (const [field, refused] of [
       ['subnets', east.register({})],
@@ -53,7 +53,7 @@ describe('a network of OVN-Kubernetes', () => {
       assert.equal((await cluster(`c${nth}`).register()).status, nth < 33 ? 204 : 409);
   });
 
-  it('a Kubernetes cluster cannot leave an OVN network while it has addresses there, and the last to leave deletes the network', async () => {
+  it('a Kubernetes cluster cannot deregister from an OVN network while its pods have addresses there', async () => {
     const { east, west, pool } = await startBlue();
     await east.allocate('a');
     assert.equal((await east.deregister()).status, 409);
@@ -65,7 +65,7 @@ describe('a network of OVN-Kubernetes', () => {
     assert.equal([...pool.networks].length, 1);
   });
 
-  it("an OVN network is not deleted with its last cluster if a VM has an address in it through ippool's own API", async () => {
+  it('an OVN network from which all Kubernetes clusters have deregistered is not deleted if an ordinary VM has an address in it', async () => {
     const { east, west, give, ips } = await startBlue();
     await give({ network: 'blue-ipv4', vm_id: 'vm-1' });
     for (const each of [east, west]) assert.equal((await each.deregister()).status, 204);

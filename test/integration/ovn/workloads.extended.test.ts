@@ -13,7 +13,7 @@ const VM = { owner: 'vm/shop/db' };
 const countOf = ({ networks }: AddressSpace) => [...networks].reduce((sum, { count }) => sum + count, 0);
 
 describe('a workload of OVN-Kubernetes', () => {
-  it('an OVN workload is refused in a network that gives each VM its own subnet', async () => {
+  it("the OVN API refuses to allocate a pod's address in a network that gives each VM its own subnet", async () => {
     const { east, patch } = await startBlue();
     assert.equal((await patch('/networks/blue-ipv4?vrf=ovn-blue', { subnet_length: 30 })).status, 200);
     const { status, body } = await east.allocate('shop/web/1');
@@ -21,7 +21,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.match(body.detail, /--subnet-length none/);
   });
 
-  it('an OVN workload gets an address of each IP family, and the same addresses when it asks again', async () => {
+  it('the OVN API gives a pod an IPv4 and an IPv6 address, and returns the same addresses for a repeated request', async () => {
     const { east, west } = await startBlue();
     const first = await east.allocate('shop/web/1', { metadata: { node: 'n1' } });
     const references = [{ workload_id: 'shop/web/1', cluster: 'east' }];
@@ -52,7 +52,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal(countOf(pool), 0);
   });
 
-  it('an OVN workload may have the longest names that Kubernetes allows', async () => {
+  it('the OVN API accepts network, namespace, and pod names of the maximum length that Kubernetes allows', async () => {
     const { cluster, pool, api, get, post } = await startOvn();
     const networks = ['a', 'b'].map((last) => 'n'.repeat(252) + last);
     const [east, other] = networks.map((network) => cluster('east', { network }));
@@ -75,7 +75,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal(countOf(pool), 0);
   });
 
-  it('an OVN workload is released without an error if its network or cluster is not registered', async () => {
+  it('the OVN API answers 204 to a release for a network or a Kubernetes cluster that is not registered', async () => {
     const { cluster } = await startBlue();
     for (const each of [cluster('north'), cluster('east', { network: 'red' }), cluster('admin@east')]) {
       assert.equal((await each.release('a')).status, 204);
@@ -83,7 +83,7 @@ describe('a workload of OVN-Kubernetes', () => {
     }
   });
 
-  it('an OVN workload that requests specific IPs gets exactly those, or none if one of them is unavailable', async () => {
+  it('the OVN API gives a pod exactly the IPs that it requests, or allocates nothing if any of them is unavailable', async () => {
     const { east, ips } = await startBlue();
     assert.deepEqual((await east.allocate('a', { requested_ips: ['10.50.0.5/29'] })).body.ips, ['10.50.0.5/29']);
     assert.deepEqual((await east.allocate('a')).body.ips, ['10.50.0.5/29']);
@@ -96,7 +96,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.deepEqual(await ips('?vrf=ovn-blue'), ['10.50.0.5']);
   });
 
-  it('an OVN workload gets 503 with Retry-After if one IP family is exhausted, and no IP of the other family', async () => {
+  it('if a dual-stack network has no free IPv4 address, the OVN API answers 503 with Retry-After, and allocates nothing in IPv6 either', async () => {
     const { east, stats } = await startBlue();
     for (let nth = 0; nth < 5; nth++) await east.allocate(`w${nth}`);
     const { status, headers } = await east.allocate('late');
@@ -104,7 +104,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal((await stats('blue-ipv6')).allocated_ips, 5);
   });
 
-  it('the source and target pods of a VM that migrates between OVN clusters share its addresses until both are released', async () => {
+  it('when a VM migrates between Kubernetes clusters, the OVN API gives both pods the same addresses, and frees them only after both pods are gone', async () => {
     const { east, west, ips } = await startBlue();
     const source = await east.allocate('pod-1', VM);
     const target = await west.allocate('pod-2', VM);
@@ -130,7 +130,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal((await east.send('get', '/allocations?limit=0')).status, 400);
   });
 
-  it('an OVN workload survives an export and an import', async () => {
+  it('allocations that were made through the OVN API are unchanged after an export and an import into another server', async () => {
     const [from, to] = [await startBlue(), await startOvn()];
     await from.east.allocate(`-${'x/ '.repeat(80)}`);
     await from.east.allocate('pod-1', VM);
@@ -139,7 +139,7 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.deepEqual(await to.east.list(), await from.east.list());
   });
 
-  it('if three OVN pods of one VM request its address at once through two ippool nodes, two share it and the third gets 409', async (t) => {
+  it('the OVN API lets at most two pods of a VM share its address, even if three ask at once through different ippool nodes', async (t) => {
     const shelf = new Shelf();
     const open = (node: string, pool = new AddressSpace()) => {
       const store = logStore(t, new MemoryEngine(shelf), { node, reducers: reducersOf(pool) });
