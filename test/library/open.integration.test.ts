@@ -43,7 +43,7 @@ describe('the library in another program', () => {
     assert.deepEqual(await run(program, env), { ip: '172.16.0.2', listeners: [], servers: [] });
   });
 
-  it('the library expires leases in the background, and ends a watch when it is closed', async () => {
+  it('ippool as a library expires leases in the background, and closing the library ends an open event stream', async () => {
     const program = `
       const pool = await open({ memory: true });
       const since = new Date().toISOString();

@@ -47,7 +47,7 @@ describe('open', () => {
     await assert.rejects(open({ memory: true, exclude: ['x'] }), { code: 'usage', message: /--exclude \["x"\] must/ });
   });
 
-  it('the library needs no token, and throws the same errors as the client', async (t) => {
+  it('ippool as a library needs no API token, and throws the same ApiError as the HTTP client', async (t) => {
     const pool = await open({ memory: true });
     t.after(() => pool.close());
     await pool.tokens.create({ name: 'admin', role: 'admin' });
