@@ -38,7 +38,7 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
   });
   after(() => host.stop());
 
-  it("adopting a libvirt network is refused if an existing hook does more than call vm-hook.sh, or a guest uses another VM's address", async () => {
+  it("setup libvirt refuses to adopt an existing network if a script mixes ippool's old hook with other commands, or a guest uses another VM's address", async () => {
     await host.run(`printf 'logger start\\n/opt/vm-hook.sh "$@"\\n' > /etc/libvirt/hooks/qemu.d/mixed`);
     await assertRefused(host, '--adopt default', 1, /qemu\.d\/mixed calls vm-hook\.sh among other things/);
     await host.run('rm /etc/libvirt/hooks/qemu.d/mixed; ippool allocate --vm other --ip 192.168.122.20');
@@ -59,7 +59,7 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     assert.equal(await host.lease('virbr0', mac(9)), '192.168.122.100');
   });
 
-  it("adopting a libvirt network keeps each VM's address, and keeps running VMs on the bridge", async () => {
+  it("when setup libvirt puts an existing network under ippool's control, every VM keeps its address, and running VMs stay connected", async () => {
     await host.run('ippool setup libvirt --adopt default');
     assert.match(await host.run('ip -o link show master virbr0'), /vnet/);
     await host.run('virsh start stopped; virsh start fresh');
@@ -80,12 +80,12 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     assert.deepEqual(await brokenLinks(host), []);
   });
 
-  it('adopting a libvirt network replaces the old vm-hook.sh hook, which would release an address when a VM stops', async () => {
+  it("setup libvirt --adopt replaces ippool's older hook script, so that stopping a VM no longer releases its address", async () => {
     assert.equal(await host.run('cd /etc/libvirt/hooks; echo qemu* qemu.d/*'), 'qemu.d qemu.d/ippool qemu.d/own\n');
     assert.match(await host.run('virsh destroy stopped; ippool list'), /192\.168\.122\.20 /);
   });
 
-  it('setup libvirt --undo restores an adopted libvirt network and the hook that was installed before', async () => {
+  it("setup libvirt --undo returns a libvirt network that existed before ippool, and the host's hook scripts, to their original state", async () => {
     await host.run('touch /var/lib/ippool-agent/notes; ippool setup libvirt --undo; rm /var/lib/ippool-agent/notes');
     assert.equal(await stateOf(host), untouched);
     assert.match(await host.run('ip -o link show master virbr0'), /vnet/);

@@ -29,7 +29,7 @@ describe('a running guest', { skip: missingHypervisor() }, () => {
   const addressesInGuest = async (ip: string) =>
     (await hv1.inGuest(ip, 'ip -4 address')).match(/(?<=inet )10\.[\d.]+/g);
 
-  it('a replaced address is kept from other VMs while the running guest still uses it', async () => {
+  it("after a running VM's address is changed in ippool, no other VM gets the old address while the guest is using it", async () => {
     assert.match(await site.ippool(`vm set ${uuidOf(1)} --ip ${NEW} --replace`), /stays held/);
     await compared(hv1, 'vm1');
     await held(OLD);
@@ -37,7 +37,7 @@ describe('a running guest', { skip: missingHypervisor() }, () => {
     assert.match(await refusal(hv2, 'virsh start --paused vm2'), /is full/);
   });
 
-  it('a running guest gets its new address from DHCP, which frees the old address', async () => {
+  it("after a running VM's address is changed in ippool, the old address becomes free once the guest gets the new one by DHCP", async () => {
     // The signal makes udhcpc renew its lease now, instead of after half the lease time.
     await hv1.inGuest(
       OLD,
@@ -51,7 +51,7 @@ describe('a running guest', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await site.addressesOf(2), [OLD]);
   });
 
-  it('a running guest keeps its address when its VM is deleted and restored', async () => {
+  it('a running guest keeps its address when its record in ippool is deleted and then restored', async () => {
     await site.ippool(`vm delete ${uuidOf(1)}`);
     await held(NEW);
     assert.match(await site.ippool('vm restore vm1'), new RegExp(`hv1\n.*${NEW}/24, MAC ${macOf(1)}`));

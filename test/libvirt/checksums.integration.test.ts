@@ -4,7 +4,7 @@ import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts
 import { brokenLinks } from './checks.ts';
 
 it(
-  'setup keeps its firewall rule for DHCP checksums out of a saved nftables ruleset',
+  "the DHCP checksum rule that setup libvirt installs does not keep the host's nftables ruleset from being saved and reloaded",
   { skip: missingHypervisor() },
   async (t) => {
     const host = await Hypervisor.make();

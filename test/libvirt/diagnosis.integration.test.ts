@@ -17,11 +17,11 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     await host.startLibvirtd();
   }
 
-  it('before setup, why and doctor name the next command to run', async () => {
+  it('on a host where ippool is not set up, "ippool doctor" suggests running "ippool setup libvirt"', async () => {
     assert.match(await host.run('ippool doctor'), /→ .*ippool setup libvirt.*\n\nippool is not set up/);
   });
 
-  it("why and doctor find nothing wrong with a NAT network under Docker's firewall policy", async () => {
+  it('"ippool doctor" finds no firewall problem in a libvirt NAT network when the FORWARD policy is DROP, as Docker sets it', async () => {
     await host.run(
       'echo 1 > /proc/sys/net/bridge/bridge-nf-call-iptables; iptables -P FORWARD DROP; ippool setup libvirt',
     );
@@ -58,7 +58,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     assert.match((await host.machine.run('ippool why my-vm.vm.internal')).stdout, /ok +DNS name/);
   });
 
-  it('"ippool why" and doctor name an agent that has just stopped, while the service still lists it as online', async () => {
+  it('"ippool why" reports that a stopped agent does not answer, even before the service lists the agent as offline', async () => {
     const { code, stdout } = await host.machine.run('systemctl stop ippool-agent; ippool why my_vm');
     assert.match(stdout, /broken +Agent +The agent on \S+ does not answer\n.*ippool doctor/);
     assert.doesNotMatch(stdout, /Offers/);
@@ -112,7 +112,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       await host.run('virsh resume web1');
     });
 
-    it('ippool why probes no address of another VRF', async () => {
+    it('"ippool why" does not probe a VM\'s address if the address is in a different VRF from the host\'s network', async () => {
       await host.run(`ippool network add 10.1.0.0/24 --name twin --vrf other
         ippool allocate --network twin --vrf other --vm $(virsh domuuid web1) --nic twin --ip ${lan.laptopIp}`);
       const { probes } = JSON.parse((await host.machine.run('ippool why web1 --json')).stdout);
@@ -131,7 +131,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       await lan.run('laptop', 'ip address del 10.1.0.100/24 dev eth0');
     });
 
-    it('"ippool why" names the router that gave the guest another address, even after the agent restarts', async () => {
+    it('if the router\'s DHCP server gives a guest a different address than ippool allocated, "ippool why" names that server', async () => {
       await lan.startDhcp(`--dhcp-host=${mac(2)},10.1.0.97`);
       const dnsmasq = '$(cat /var/lib/ippool-dnsmasq/bridge-br0/pid)';
       await host.run(`kill -STOP ${dnsmasq}`);
@@ -146,7 +146,7 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       );
     });
 
-    it('ippool why and doctor find nothing wrong once the address that a guest got from the router is recorded in ippool', async () => {
+    it('"ippool why" reports no problem once a VM\'s address in ippool is changed to the one that the router\'s DHCP server gave the guest', async () => {
       const { vm_id } = JSON.parse(await host.run('ippool vm show web1 --json'));
       await host.run(`ippool vm set ${vm_id} --ip 10.1.0.97 --replace`);
       await host.machine.until(`sleep 1; ippool why web1 | grep 'The DHCP server 10.1.0.1 has leased 10.1.0.97'`);

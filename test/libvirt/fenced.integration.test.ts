@@ -35,14 +35,14 @@ describe('a VM of a fenced group', { skip }, () => {
   });
   after(() => (isFenced ? site.hv1.stop() : site.stop()));
 
-  it("doctor reports a VM that is in a fenced failover group and also has libvirt's autostart enabled", async () => {
+  it('"ippool doctor" reports a VM that has libvirt\'s autostart enabled although a cluster manager such as Pacemaker controls it', async () => {
     await site.hv2.run('virsh autostart vm1');
     assert.match((await brokenLinks(site.hv2)).join('\n'), /^Failover: vm1 is in a fenced group and has autostart/m);
     await site.hv2.run('virsh autostart --disable vm1');
   });
 
   for (const release of ['0.4.0', '0.3.0', '0.2.0'] as const)
-    it(`a running VM in a fenced failover group does not start a second time, even if its host's agent is of release ${EARLIER[release]}`, async () => {
+    it(`a running VM under a cluster manager cannot be started a second time on another host, even if its own host runs agent version ${EARLIER[release]}`, async () => {
       await switchTo(site.hv1, { agent: release, hook: 'new' });
       assert.match(await refusal(site.hv2, virtualDomain('start')), /host hv1, where it is still running/);
     });
@@ -55,7 +55,7 @@ describe('a VM of a fenced group', { skip }, () => {
     await site.settledOn(1, 'hv2');
   });
 
-  it('a VM starts with its address after its host has been fenced', async () => {
+  it("after a VM's host has been fenced, the cluster manager can start the VM on another host with the same address", async () => {
     await site.hv2.stop();
     isFenced = true;
     await site.hv1.run(`${virtualDomain('start')}; ${virtualDomain('monitor')}`);

@@ -6,7 +6,7 @@ import { assertRefused, brokenLinks, CAP_KILL, capabilitiesOf, mac } from './che
 const SHARED = '--bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1 --keep-dhcp';
 
 it(
-  "setup libvirt turns the port filter and --keep-dhcp on and off, and doctor shows the filter's mode",
+  'setup libvirt adds and removes the nftables rules for --filter and --keep-dhcp as these options are turned on and off',
   { skip: missingHypervisor() },
   async (t) => {
     const host = await Hypervisor.make();

@@ -71,7 +71,7 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     await boot('web1');
   });
 
-  it("a VM that was refused in a full network boots with another VM's address once that VM is undefined in libvirt", async () => {
+  it('a VM that could not start in a full network boots once virsh undefine of another VM has freed an address', async () => {
     // The next VM has no other address to choose from.
     await host.run(`IPPOOL_TOKEN=$(cat admin.token) ippool network update ippool --range ${IP}`);
     await host.defineGuest({ name: 'web2', nics: nicXml('network', 'ippool', '52:54:00:00:00:02') });

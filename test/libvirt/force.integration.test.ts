@@ -63,7 +63,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     await refused(1);
   });
 
-  it('ippool force starts a new VM without the service', async () => {
+  it('"ippool force" lets a VM that has no IP yet start while the service is down', async () => {
     await hv1.run('systemctl start ippool-agent');
     await refused(3);
     assert.match(await hv1.run('ippool force vm3; virsh start --paused vm3'), /no address on record/);
@@ -102,7 +102,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
       [4, '0.2.0', 'new'],
       [5, 'new', '0.2.0'],
     ] as const) {
-      it(`ippool force lets a refused VM start once on a host with the ${agent} agent and the ${hook} hook`, async () => {
+      it(`"ippool force" permits a single start of a VM that was refused in a full network (agent version: ${agent}, hook version: ${hook})`, async () => {
         await switchTo(hv1, { agent, hook });
         await hv1.define(domainOf(number));
         await refused(number);
@@ -112,7 +112,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     }
   });
 
-  it('an agent does not keep retrying the report of a forced start if the service is of an earlier release', async () => {
+  it('an agent does not keep trying to report a forced VM start to a service that is too old to record such reports', async () => {
     await site.stopService();
     await hv1.run('ippool force vm1; virsh start --paused vm1; grep -r forcedStarts /var/lib/ippool-agent/vms');
     await site.serve({ release: folderOf('0.2.0'), flags: '--data previous' });

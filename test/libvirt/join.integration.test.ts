@@ -84,7 +84,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     );
   });
 
-  it('if setup --join fails while adopting a second network, the host keeps starting new VMs, and a retry succeeds', async () => {
+  it('if setup libvirt --join fails halfway through adding a second network to a host, new VMs keep starting there, and a retry succeeds', async () => {
     const dhcp = `<dhcp><range start="10.60.0.100" end="10.60.0.199"/><host mac="${macOf(8)}" ip="10.60.0.100"/></dhcp>`;
     hv2.write(
       'nat.xml',
@@ -108,7 +108,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     await hv2.run('virsh destroy vm5');
   });
 
-  it("a Proxmox node that joins with setup --join-file takes over the port filter and DHCP settings of the network's other hosts", async () => {
+  it('setup proxmox --join-file copies the port filter and DHCP settings from the hosts that already serve the network', async () => {
     await hv2.run('ippool setup libvirt --bridge br0 --keep-dhcp --filter enforce --force');
     const settings = { filter: 'enforce', keep_dhcp: false, all_guests: true };
     const report = { bindings: [{ networks: ['lan'] }], settings: [{ binding: 0, ...settings }] };

@@ -77,7 +77,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       await keptBy('saved');
     }
 
-    it("a saved guest keeps its deleted VM's address from other VMs, and resumes with that address", async () => {
+    it('if a guest is suspended to disk and its record in ippool is deleted, no other VM gets its address, and the guest resumes with it', async () => {
       await saveAndDelete();
       assert.match(await site.ippool('host show hv1'), new RegExp(`${FIRST} .*the saved guest`));
       await assertNothingIsFree();
@@ -87,7 +87,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       assert.deepEqual(await site.addressesOf(1), [FIRST]);
     });
 
-    it('a saved guest resumes only by force once its address has gone to another VM', async () => {
+    it('if the address of a guest that is suspended to disk has gone to another VM, the guest resumes only after "ippool force"', async () => {
       await saveAndDelete();
       await loseHolds();
       assert.deepEqual(await site.addressesOf(2), [FIRST]);
@@ -123,7 +123,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       await hv1.inGuest(kept, 'ip link set eth1 up; udhcpc -q -i eth1 -s /configure');
     });
 
-    it("a detached NIC's address stays blocked while a memory snapshot contains it, and reverting to the snapshot restores it", async () => {
+    it("a detached NIC's address goes to no other VM while a memory snapshot has the NIC, and the VM gets the address back on a revert", async () => {
       await hv1.run(`virsh snapshot-create-as vm1 'two NICs'`);
       await detach();
       assert.deepEqual(await addressesInGuest(kept), [kept]);
@@ -143,7 +143,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       await assertNothingIsFree();
     });
 
-    it('reverting to a snapshot is refused once its address has gone to another VM', async () => {
+    it('reverting a VM to a memory snapshot is refused if an address in the snapshot now belongs to another VM', async () => {
       await loseHolds();
       assert.deepEqual(await site.addressesOf(2), [unplugged]);
       await widenRangeTo(FOURTH);

@@ -45,7 +45,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     return /event renew .* server=(\S+)/.exec(log)?.[1];
   }
 
-  it('two libvirt hosts serve one bridge, each only for its own VMs', async () => {
+  it('when two libvirt hosts share a bridged LAN, a VM gets its DHCP reply from its own host, and both hosts resolve its name', async () => {
     await hv1.run(`ip route add default via ${ROUTER}
       ${IPPOOL} setup libvirt --bridge br0 --range ${IP}-10.50.0.199 --domain vm.test`);
     const clone = await hv2.machine.run(`${IPPOOL} setup libvirt --bridge br0 --host hv1`);
@@ -79,7 +79,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     assert.equal(await hv1.lease('br0', '02:00:00:00:00:20'), '10.50.0.20');
   });
 
-  it('two libvirt hosts keep the address when a migration is aborted', async () => {
+  it('a VM keeps its address and stays on the source host when a libvirt live migration is aborted', async () => {
     await hv1.machine.start(migrate(HV2, '--bandwidth 1'), 'migrate.log');
     await hv1.machine.until(`${IPPOOL} vm show ${UUID} --json | jq -e '.migrating_to == "hv2"'`);
     await hv1.machine.until(`virsh domjobinfo web1 | grep 'Memory processed: *[1-9]'`);
@@ -89,7 +89,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     assert.equal(await renew(hv2), HV1);
   });
 
-  it('a guest keeps its address over a live migration, after which the target renews the lease', async () => {
+  it('a guest keeps its address through a live migration, and the target host answers its next DHCP renewal', async () => {
     await hv1.run(migrate(HV2, '--bandwidth 10000'));
     assert.equal((await hv1.run('virsh list --all --name')).trim(), '');
     await settledOn('hv2');
@@ -113,7 +113,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     assert.deepEqual(vrfs.sort(), ['host-hv1', 'host-hv2']);
   });
 
-  it("undoing one host's NAT network leaves the other host's NAT network intact", async () => {
+  it("setup libvirt --undo of a host's NAT network removes that network from ippool, but not another host's NAT network", async () => {
     await hv2.run(`virsh destroy local; ${IPPOOL} setup libvirt --undo --name nat`);
     const networks = await hv2.run(`${IPPOOL} network list`);
     assert.match(networks, /host-hv1/);
@@ -121,7 +121,7 @@ describe('two libvirt hosts', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await brokenLinks(hv2), []);
   });
 
-  it("setup libvirt --undo for one bridge leaves the shared network in ippool, and the host's other networks keep working", async () => {
+  it("after setup libvirt --undo for one bridge of a host, the host's other networks keep working, and VMs on other hosts are unaffected", async () => {
     await hv1.run(
       `${IPPOOL} setup libvirt --undo --bridge br0; if systemctl is-active ippool-dnsmasq@br0; then false; fi`,
     );

@@ -47,7 +47,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
   const missing = (...numbers: number[]) =>
     site.until('hosts/hv1', `[.missing_vms[].vm_id] | sort == ${JSON.stringify(numbers.map(uuidOf))}`);
 
-  it('a domain keeps its address if libvirtd loses its definition, but not if it is undefined', async () => {
+  it('a libvirt domain keeps its address if its XML file is missing when libvirtd restarts, but virsh undefine releases the address', async () => {
     const ips = [await start(1), await start(2)];
     await hv1.run(`virsh 'destroy vm1; destroy vm2'`);
     await compared(hv1, 'unbound');
@@ -66,7 +66,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     await site.released(2);
   });
 
-  it('a VM that is undefined on one libvirt host and defined on another gets its address back, even one outside the allocation range', async () => {
+  it('a VM that is removed from one libvirt host with virsh undefine and then defined on another host gets the same address again', async () => {
     const adopted = { network: '10.50.0.0/24', ip: '10.50.0.38', vm_id: uuidOf(11), nic: 'eth0', mac: macOf(11) };
     await site.api('POST', 'allocations', { ...adopted, host: 'hv1', outside_ranges: true });
     for (const number of [10, 11]) {

@@ -27,10 +27,10 @@ for (const release of sized<Earlier[]>(['0.4.0'], ['0.4.0', '0.1.0'])) {
       });
       after(() => site.stop());
 
-      it('on a cluster of old and new nodes, a VM keeps its address through a save and live migrations if agents and hooks are current', () =>
+      it('a VM keeps its address through a suspend to disk and live migrations when up-to-date agents use a mixed-version ippool cluster', () =>
         assertLifeCycle(site, 1));
 
-      it('on a cluster of old and new nodes, a VM keeps its address through a save and live migrations if agents and hooks are old', async () => {
+      it('a VM keeps its address through a suspend to disk and live migrations when agents of an older version use a mixed-version ippool cluster', async () => {
         for (const host of site.hosts) await switchTo(host, { agent: release, hook: release });
         await assertLifeCycle(site, 2);
       });

@@ -22,7 +22,7 @@ export function describeMixes(release: Earlier): void {
     });
     after(() => site.stop());
 
-    it("a VM keeps its address through a save and live migrations with an earlier release's service and current agents with a port filter", async () => {
+    it('a VM keeps its address through a suspend to disk and live migrations when the service runs an older version than the agents', async () => {
       assert.equal(await site.hv1.run('jq -r .bindings[].filter /etc/ippool/agent.json'), 'report\n');
       await assertLifeCycle(site, 1);
     });
@@ -31,17 +31,17 @@ export function describeMixes(release: Earlier): void {
       before(() => switchTo(site.hv2, { agent: release, hook: release }));
 
       if (sized(false, true))
-        it("with an earlier release's service, a VM keeps its address through live migrations between an earlier and a current agent", () =>
+        it("a VM keeps its address through live migrations between two hosts when the service and one host's agent run an older version", () =>
           assertLifeCycle(site, 2));
 
-      it('with the current service, a VM keeps its address through migrations between an earlier agent and a current agent with the earlier hook', async () => {
+      it('a VM keeps its address through live migrations when the service and one of two agents have been upgraded, but the hook scripts have not', async () => {
         await site.stopService();
         await site.serve();
         await installHooks(site.hv1, release);
         await assertLifeCycle(site, 3);
       });
 
-      it('with the current service, a VM keeps its address through migrations between earlier agents, one of which has the current hook', async () => {
+      it("a VM keeps its address through live migrations when the service and one host's hook script have been upgraded, but the agents have not", async () => {
         await switchTo(site.hv1, { agent: release, hook: 'new' });
         await assertLifeCycle(site, 4);
       });

@@ -88,7 +88,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await site.addressesOf(3), []);
   });
 
-  it('when a site moves to ippool, running guests are matched to the imported VMs, and renew their leases once the old DHCP server is off', async () => {
+  it('when a site moves to ippool and turns off its old DHCP server, running guests renew their DHCP leases and keep their addresses', async () => {
     const block = blocks.shift();
     for (const host of site.hosts.toReversed()) await runBlock(host, block);
     await site.settledOn(1, 'hv1');
@@ -100,14 +100,14 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     await assertKept();
   });
 
-  it('a site that has moved to ippool keeps every address through a reboot', async () => {
+  it('after a site has moved to ippool, its VMs keep their original addresses when they are restarted', async () => {
     await hv1.run('virsh destroy web1; virsh start web1; virsh start build1');
     await hv2.run('virsh destroy db1; virsh start db1');
     assert.equal(await hv1.lease('br0', macOf(3)), BUILD);
     await assertKept();
   });
 
-  it('after a site has moved to ippool, a migrated VM keeps its address and its new host, even if the old spreadsheet is imported again', async () => {
+  it("importing a site's original spreadsheet again does not change the address or the host of a VM that has migrated since the first import", async () => {
     const migrate = (name: string, to: string) =>
       `virsh migrate --live --persistent --undefinesource ${name} qemu+tcp://${to}/system tcp://${to}`;
     await hv1.run(migrate('web1', HV2));
@@ -122,7 +122,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     assert.deepEqual([labels.owner, host, linked_uuid], ['shop', 'hv2', uuidOf(1)]);
   });
 
-  it('after a site has moved to ippool, new VMs fill the range, but none gets the address of an unknown device', async () => {
+  it('after a site has moved to ippool, new VMs get every free address, but not an address that an unregistered device is using', async () => {
     for (const number of [4, 5, 6, 7]) await hv1.define(domainOf(number));
     await hv1.run('for name in vm4 vm5 vm6; do virsh start --paused $name; done');
     const addresses = await Promise.all([4, 5, 6].map((number) => site.addressesOf(number)));

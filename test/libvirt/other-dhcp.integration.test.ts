@@ -25,7 +25,7 @@ describe('a bridge with another DHCP server', { skip: missingHypervisor() }, () 
       .map(({ level, what, remedy = '' }) => `${level}: ${what} → ${remedy}`)
       .join('\n');
 
-  it('a dry run of setup warns if another DHCP server offers an address inside the range', async () => {
+  it('setup libvirt --dry-run warns if another DHCP server offers an address inside the range that ippool would allocate from', async () => {
     const output = await ippool(`${SETUP} --range 10.1.0.20-10.1.0.199 --keep-dhcp --dry-run`);
     assert.match(output, /Warning: The DHCP server 10\.1\.0\.1 offers 10\.1\.0\.\d\d, which is inside ippool's range/);
   });
@@ -60,7 +60,7 @@ describe('a bridge with another DHCP server', { skip: missingHypervisor() }, () 
     assert.deepEqual(Object.values(await lan.leases()), [lan.laptopIp]);
   });
 
-  it('the probe finds no other DHCP server after the router is switched off', async () => {
+  it('"ippool doctor" reports that no other DHCP server answers on the bridge once the router\'s DHCP server is switched off', async () => {
     await lan.stopDhcp();
     assert.match(await diagnoses(), /^ok: br0: no other server has answered/);
   });

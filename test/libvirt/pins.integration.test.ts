@@ -47,13 +47,13 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     assert.equal(JSON.parse(await host.run(`${pin(8, 5)} >&2; ${allocate}`)).ip, ip(6));
   });
 
-  it('ippool address explains an address in a static DHCP entry of libvirt, and allocating it explicitly succeeds with a warning', async () => {
+  it('if an IP has a static DHCP entry in libvirt, "ippool address" says so, and explicitly allocating the IP succeeds with a warning', async () => {
     assert.match((await host.machine.run(`ippool address ${ip(5)}`)).stdout, /pinned to a client .* on hv1/);
     const demand = `ippool allocate -n ${ip(0)}/29 --vm other --ip ${ip(5)} 2>&1; ippool release ${ip(5)}`;
     assert.match(await host.run(demand), /Warning: .* is pinned to/);
   });
 
-  it('doctor and setup accept an address in a static DHCP entry of libvirt, and a repair by setup leaves the entry in place', async () => {
+  it('libvirt\'s static DHCP entries are not reported as a problem by "ippool doctor", and running setup libvirt again keeps them', async () => {
     assert.deepEqual(await brokenLinks(host), []);
     assert.match(await host.run('ippool setup libvirt'), /^Nothing to do\./);
     await host.run(`virsh net-update ippool add ip-dhcp-range "<range start='${ip(2)}' end='${ip(6)}'/>" --config`);
@@ -72,7 +72,7 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     assert.equal(await leaseOf(3), ip(2));
   });
 
-  it('a new static DHCP entry in libvirt does not take an address from another VM, and takes effect once that VM is deleted', async () => {
+  it('if a static DHCP entry in libvirt gives VM A the address of VM B, A cannot start until B is deleted, and then gets that address', async () => {
     await host.run(`${pin(8, 5, 'delete')}; ${pin(1, 3, 'delete')}; ${pin(4, 3)}`);
     assert.match(await refusal(host, start(4)), /static host \S+04,10\.77\.0\.3, but/);
     await host.run('virsh destroy vm1; virsh undefine vm1');
@@ -80,7 +80,7 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     assert.equal(await leaseOf(4), ip(3));
   });
 
-  it('a VM whose static DHCP entry in libvirt differs from its address in ippool is refused until the entry is removed', async () => {
+  it('a VM cannot start while its static DHCP entry in libvirt differs from its address in ippool', async () => {
     await host.run(`virsh destroy vm2; ${pin(2, 5)}`);
     assert.match(await refusal(host, start(2)), /static host .* but ippool gives 10\.77\.0\.4/);
     assert.match((await brokenLinks(host)).join(), /static host/);

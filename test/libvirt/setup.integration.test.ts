@@ -49,7 +49,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     await assertRefused(host, '--name lab --cidr 10.31.0.0/24', 2, /--cidr differs/);
   });
 
-  it('setup libvirt turns on device detection for a new network, but for an existing one only with --observe', async () => {
+  it('setup libvirt makes the agent report the devices that it sees on a new network, but on a network set up earlier only with --observe', async () => {
     const isObserving = async () => JSON.parse(await host.run('cat /etc/ippool/agent.json')).bindings[0].observe;
     assert.equal(await isObserving(), true);
     await host.run(
@@ -73,7 +73,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     assert.match((await host.machine.run('ippool doctor')).stdout, / Data folder +\/var\/lib\/(?:private\/)?ippool\b/);
   });
 
-  it('after setup libvirt, a VM autostarts after a reboot, even without the service', async () => {
+  it('after setup libvirt, a VM autostarts when its host reboots, even if the ippool service is down', async () => {
     await host.run(`systemctl stop ippool; systemctl stop ippool-agent
       pids=$(awk 1 /run/libvirtd.pid /run/libvirt/qemu/web1.pid /run/libvirt/network/lab.pid); kill -9 $pids
       for pid in $pids; do while [ -e /proc/$pid ]; do sleep 0.1; done; done
@@ -101,7 +101,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     ['kill -9 $(cat /run/libvirt/network/lab.pid)', /^dnsmasq: lab: .*not running/],
   ];
   for (const [command, link] of FAULTS) {
-    it(`setup libvirt repairs the fault that doctor names after: ${command}`, async () => {
+    it(`"ippool doctor" reports the fault that this command causes, and setup libvirt repairs the fault: ${command}`, async () => {
       await host.run(command);
       const broken = await brokenLinks(host);
       assert.ok(

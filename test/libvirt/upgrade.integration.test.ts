@@ -31,14 +31,14 @@ describe('an upgrade in place', { skip: missingUpgrade() }, () => {
 
   const versions = async () => (await site.api('GET', 'hosts')).map(({ agent_version }) => agent_version);
 
-  it('a released address that is blocked for a running guest stays blocked when the service is upgraded in place', async () => {
+  it('a released address that is held because its guest is still running stays held after the service is upgraded', async () => {
     await site.stopService();
     await site.serve();
     assert.ok(await isHeld(site, ips[DELETED]));
     assert.deepEqual(await versions(), [null, null]);
   });
 
-  it("setup finishes a host's in-place upgrade, and doctor names what is outdated until then", async () => {
+  it('after a new ippool version is installed on a host, "ippool doctor" lists the outdated components, and setup libvirt updates them', async () => {
     await hv1.install();
     assert.match(
       (await brokenLinks(hv1)).join('\n'),
@@ -52,7 +52,7 @@ describe('an upgrade in place', { skip: missingUpgrade() }, () => {
     assert.equal(await hv1.lease('br0', macOf(RUNNING)), ips[RUNNING]);
   });
 
-  it("after a host's in-place upgrade, a deleted VM's address stays blocked until its guest stops", async () => {
+  it('after ippool is upgraded on a host, the address of a VM that was deleted in ippool stays held until the guest stops', async () => {
     await site.until('hosts/hv1', '[.holds[].kept_by] == ["running"]');
     assert.ok(await isHeld(site, ips[DELETED]));
     await hv1.run(`virsh destroy vm${DELETED}`);
@@ -66,7 +66,7 @@ describe('an upgrade in place', { skip: missingUpgrade() }, () => {
     assert.deepEqual(await site.addressesOf(SAVED), [ips[SAVED]]);
   });
 
-  it('after an in-place upgrade, a known VM starts while the service is down', async () => {
+  it('after ippool is upgraded on a host, a VM that already has an IP can start there while the service is down', async () => {
     await site.stopService();
     await compared(hv1, `vm${STOPPED}`);
     await hv1.run(`virsh start --paused vm${STOPPED}`);
