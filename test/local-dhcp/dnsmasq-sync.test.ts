@@ -71,7 +71,7 @@ async function open(t: TestContext) {
 }
 
 describe('DnsmasqSync', () => {
-  it("DHCP gives a NIC no default gateway while another NIC of the same VM is primary, but ignores another tenant's VM with the same ID", async (t) => {
+  it("if one NIC of a VM is marked as primary, DHCP gives the VM's other NICs no default gateway", async (t) => {
     const { dir, sync, commit, delegate } = await open(t);
     await sync.start();
     const isWithheld = async (...events: PoolEvent[]) => {
@@ -92,7 +92,7 @@ describe('DnsmasqSync', () => {
     assert.equal(await isWithheld(primary('ip_released', 'eth0'), primary('ip_allocated', 'eth1')), false);
   });
 
-  it('the dnsmasq sync does not serve a network that gives each VM its own subnet', async (t) => {
+  it('the server writes no DHCP entries for dnsmasq in a network that gives each VM its own subnet', async (t) => {
     const { sync, commit } = await open(t);
     await sync.start();
     const allocated = address('ip_allocated', '10.200.0.2', { network: 'micro', mac: A });
@@ -125,7 +125,7 @@ describe('DnsmasqSync', () => {
     });
   }
 
-  it('if one tenant has the DNS domain web.vm.test, another tenant keeps the name web.vm.test, but gets no names below it', async (t) => {
+  it('if tenant B has the DNS domain web.vm.test, dnsmasq keeps the name web.vm.test for a VM of tenant A, but not db.web.vm.test', async (t) => {
     const { sync, delegate, names } = await open(t);
     await sync.start();
     const before = await names(
@@ -149,7 +149,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(await commit(address('ip_released', '10.0.0.9', {})), [`${A},id:*,10.0.0.2`]);
   });
 
-  it('the dnsmasq sync serves no address to a MAC that several VMs share, until only one has it', async (t) => {
+  it('the server gives dnsmasq no address for a MAC as long as several VMs have that MAC', async (t) => {
     const { sync, warnings, commit } = await open(t);
     await sync.start();
     await commit(address('ip_allocated', '10.0.0.9', { mac: A }));
@@ -161,7 +161,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(await commit(released), [`${A},id:*,10.0.0.2`, `${B},id:*,10.0.0.9`]);
   });
 
-  it('the dnsmasq sync omits ranges, other VRFs, and networks that accept duplicate MACs', async (t) => {
+  it('the server writes no DHCP entry for a multi-IP allocation, a VRF that dnsmasq does not serve, or a network that allows duplicate MACs', async (t) => {
     const { sync, commit } = await open(t);
     await sync.start();
     await commit(
@@ -177,7 +177,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(lines, [`${A},id:*,10.0.0.2`]);
   });
 
-  it('the dnsmasq sync removes its stale files at the start, and no others', async (t) => {
+  it("at startup, the server deletes the stale files that it wrote for dnsmasq, and leaves a user's files in the same folder alone", async (t) => {
     const { dir, sync, commit } = await open(t);
     await sync.start();
     await commit(address('ip_allocated', '10.0.0.2', { mac: A }));
@@ -202,7 +202,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(readdirSync(join(dir, 'hosts')), []);
   });
 
-  it('the dnsmasq sync spreads the names of a /64 over a limited number of files', async (t) => {
+  it('the server lets distant IPs of an IPv6 /64 share a dnsmasq hosts file, to limit the number of files', async (t) => {
     const { dir, sync, commit } = await open(t);
     await sync.start();
     const ips = ['fd00::2', 'fd00::f', 'fd00::7:0:4001', 'fd00::10'];
@@ -228,7 +228,7 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(names, ['10.1.0.5 db.other.test\n', '10.2.0.2 db.vm.test\n']);
   });
 
-  it("the dnsmasq sync reads the machine's own addresses once for requests that arrive together", async (t) => {
+  it("concurrent requests that wait for a dnsmasq update do not each make the server read its machine's interface addresses", async (t) => {
     const { sync } = await open(t);
     const reserveAddresses = t.mock.fn(() => Promise.resolve());
     await sync.start({ reserveAddresses });
@@ -238,7 +238,7 @@ describe('DnsmasqSync', () => {
     assert.ok(count > 0 && count < 5, `${count} calls`);
   });
 
-  it('if dnsmasq is not running, each request that waits for a DHCP update gets a warning, which the server logs only once', async (t) => {
+  it('if dnsmasq is not running, every request that waits for a DHCP update gets a warning, but the server logs the warning only once', async (t) => {
     const { sync, warnings } = await open(t);
     await sync.start();
     for (const warning of await Promise.all([sync.served(REQUEST), sync.served(REQUEST)]))
