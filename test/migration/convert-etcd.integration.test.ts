@@ -189,7 +189,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
     assert.deepEqual(await keysAt(prefix), keys);
   });
 
-  it("a data migration or a restore does not overwrite etcd data that is in ippool's old format", async (t) => {
+  it("writing a cluster's whole state to etcd fails with data_mismatch if the key prefix contains data in ippool's old format", async (t) => {
     const prefix = await legacyPrefix();
     const engine = site.engine(prefix);
     t.after(() => engine.close());
