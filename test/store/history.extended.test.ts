@@ -34,7 +34,7 @@ describe('History: memory', () => {
 });
 
 describe('History: includesAddress', () => {
-  it('a history search for any address in a range, including the first and the last, matches an event about that range', () => {
+  it("the history's check for whether an event's range contains an address accepts both ends of the range, but not the addresses just outside it", () => {
     const range = event({ ip: '172.16.0.9', end_ip: '172.16.0.12' });
     const addresses = ['172.16.0.8', '172.16.0.9', '172.16.0.12', '172.16.0.13', '::ac10:9', 'x'];
     assert.deepEqual(

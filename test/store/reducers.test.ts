@@ -48,7 +48,7 @@ describe('Families', () => {
     });
   }
 
-  it('the store refuses the name of a subsystem that it does not know', () => {
+  it("the store's compatibility check refuses data that comes from a subsystem unknown to this version", () => {
     const reducers = new Reducers([new PoolReducer()]);
     reducers.requireKnown(['pool']);
     assert.throws(() => reducers.requireKnown(['pool', 'notes']), { code: 'data_mismatch' });
@@ -78,7 +78,7 @@ describe('Families', () => {
     assert.deepEqual([...again.snapshot().events], [...reducers.snapshot().events]);
   });
 
-  it('an export contains the data of every subsystem', () => {
+  it("the store's export has a section for each kind of data, such as networks, reservations, and allocations", () => {
     const reducers = new Reducers([new PoolReducer(), new NoteReducer()]);
     for (const event of [added, allocated(2), noted('a', 'first')]) reducers.apply(event);
     const sections = reducers

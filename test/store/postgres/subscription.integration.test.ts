@@ -81,7 +81,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     }
   });
 
-  it("after a node stops writing to PostgreSQL, it soon fetches the other nodes' new records and listens for notifications again", async (t) => {
+  it('a node that paused PostgreSQL notifications while it was writing fetches the missed log records once it is idle, and listens again', async (t) => {
     const { b, news } = await overtaken(t);
     await append(b, 'b1');
     t.mock.timers.tick(PAUSE_MS);
@@ -90,7 +90,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['b2']);
   });
 
-  it('a node does not resume listening for PostgreSQL notifications during a slow write', async (t) => {
+  it('a node that has paused PostgreSQL notifications does not resume them while one of its writes is still in progress', async (t) => {
     const { a, sentBy } = await overtaken(t);
     const sent = await sentBy(() => {
       const appended = append(a, 'a1');
@@ -100,7 +100,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.equal(sent.length, 1);
   });
 
-  it('a PostgreSQL node catches up at once for a read that must be current', async (t) => {
+  it("a node that asks PostgreSQL for the latest log position immediately receives the other nodes' new records", async (t) => {
     const { a, b, news } = await overtaken(t);
     await append(b, 'b1');
     await a.last();
@@ -129,7 +129,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['compacted']);
   });
 
-  it('a PostgreSQL node can write again after the database has refused a record', async (t) => {
+  it('after PostgreSQL refuses one log record, the node can still write the next record', async (t) => {
     const { schema, a, news } = await overtaken(t);
     await site.postgres.sql(`ALTER TABLE "${schema}".document ADD CHECK (name NOT LIKE '%/a1')`);
     await assert.rejects(append(a, 'a1'), { failure: 'refused' });
@@ -137,7 +137,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['a2']);
   });
 
-  it('a PostgreSQL node delivers its committed record once, even if the read after the commit fails', async (t) => {
+  it('a node receives its own log record from PostgreSQL exactly once, even if its first attempt to read the record back fails', async (t) => {
     const { a, b, news } = await overtaken(t);
     await append(b, 'b1');
     const { query } = SessionLane.prototype;
@@ -152,7 +152,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     assert.deepEqual(await news(), ['a2']);
   });
 
-  it('a PostgreSQL node does not write to a database that has lost a record which the node has read', async (t) => {
+  it('a node refuses to write if PostgreSQL has lost a log record that the node has already read, as after a failover', async (t) => {
     const { schema, a, b, news } = await overtaken(t);
     await append(b, 'b1');
     t.mock.timers.tick(PAUSE_MS);

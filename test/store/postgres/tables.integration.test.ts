@@ -87,7 +87,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assert.deepEqual(usage, { size: 256, allocations: 2, addresses: 9 });
   });
 
-  it('the PostgreSQL tables show the subnet of each VM, and count all of its addresses as allocated', async (t) => {
+  it("in a network with a subnet for each VM, the PostgreSQL tables show a VM's subnet, and count every address in that subnet as allocated", async (t) => {
     const { store, sql } = await started(t);
     const micro = { ...NETWORK, network: 'm', name: 'micro', cidr: '10.2.0.0/28', subnet_length: 29 };
     await store.commit([micro]);
@@ -104,7 +104,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     await assert.rejects(sql(withGateway), { code: '23514' });
   });
 
-  it('the PostgreSQL tables show the metadata of networks and allocations, and accounts', async (t) => {
+  it('SQL queries on the PostgreSQL tables return cloud accounts, and the metadata of networks and allocations', async (t) => {
     const { store, sql } = await started(t);
     const meta = { account: 'aws:1', labels: { team: 'web' }, vlan: 7 };
     await store.commit([{ ...NETWORK, type: 'network_updated', meta, actor: 'anna' } as PoolEvent]);
@@ -144,7 +144,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assert.deepEqual(await sql('SELECT FROM account'), []);
   });
 
-  it('the PostgreSQL tables accept fields that have no column, and the log keeps those fields', async (t) => {
+  it('the PostgreSQL store keeps optional fields that have no table column, and loads them again when it is reopened', async (t) => {
     const schema = site.schema();
     const open = async () => {
       const reducers = reducersOf();
@@ -257,7 +257,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     await insert('10.0.0.77', '10.0.0.77', 'vm3');
   });
 
-  it('a node stops if it would accept a change that the PostgreSQL tables reject, or the reverse', async (t) => {
+  it('a node stops with data_corrupt if a commit reveals that an allocation was deleted from the PostgreSQL tables by hand', async (t) => {
     const { store, ends, sql } = await started(t);
     await sql(`SET ippool.writes = 'on'; DELETE FROM allocation WHERE vm_id = 'vm1'`);
     await assert.rejects(store.commit([allocated('10.0.0.1', 'vm3')]));

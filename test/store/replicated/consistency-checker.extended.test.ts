@@ -50,7 +50,7 @@ async function nodes(t: TestContext, names: readonly string[]) {
 
 // A fault of the memory, or of the program: the state of one node has an allocation that nobody made.
 describe('a node that comes to another state than the others', () => {
-  it("a node whose state differs from the majority's stops, and the others continue", async (t) => {
+  it('a cluster node stops if its data differs from that of most nodes, and the other nodes keep running', async (t) => {
     const { first, wrong, others, compareUntil } = await nodes(t, ['a', 'b', 'c']);
     await compareUntil('the wrong node has ended', () => wrong.errors.length > 0);
     assert.match(wrong.errors[0]!.message, /state differs from that of most other nodes/);

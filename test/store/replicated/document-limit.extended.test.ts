@@ -68,14 +68,14 @@ async function archive(t: TestContext, commits: readonly DomainEvent[][], option
 }
 
 describe('an archive in a database that limits the size of a document', () => {
-  it("a cluster's log archive holds commits that are too large to share one chunk, and a history search finds them", async (t) => {
+  it("a cluster's log archive keeps two commits searchable even if they are too large to be stored together in one database value", async (t) => {
     const events = times(2, (n) => ({ ...added(`n${n}`, `10.${n}.0.0/16`), description: noise(n, 2400) }));
     const { search, parts } = await archive(t, inCommitsOf(1, events));
     assert.deepEqual(parts, ['use', 'places', 'bloom']);
     for (const event of events) assert.deepEqual(await search({ network: event.network }), [event]);
   });
 
-  it('a cluster writes its archived history in the old chunk layout until its log format is upgraded', async (t) => {
+  it('a cluster splits two large commits into separate chunks of its log archive only after its log format has been upgraded', async (t) => {
     const commits = times(2, (n) => [{ ...added(`n${n}`, `10.${n}.0.0/16`), description: 'x'.repeat(3000) }]);
     const older = await archive(t, commits, { format: FORMATS.kinds.log });
     const current = await archive(t, commits);

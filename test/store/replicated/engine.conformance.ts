@@ -19,7 +19,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
   const textOf = (documents: readonly (Document | undefined)[]) => documents.map((each) => each?.value.toString());
 
   describe(`engine: ${name}`, () => {
-    it('a storage engine applies a conditional write only if all conditions hold, and otherwise returns the values that it found', async (t) => {
+    it("a cluster's storage backend applies a conditional write only if all conditions hold, and otherwise returns the current values", async (t) => {
       const engine = await opened(place(t).engine());
       await engine.change({ put: [['a', '1'], ['c', '']] }); // prettier-ignore
       const isDone = async (...when: [string, string | undefined][]) => (await engine.change({ when })).isDone;
@@ -37,7 +37,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.deepEqual(textOf([await (await engine.view()).get('b')]), [undefined]);
     });
 
-    it('a storage engine accepts a document of the maximum size in a write that also has conditions and a second document', async (t) => {
+    it("a cluster's storage backend accepts a value of the maximum size, even in a conditional transaction that also writes a second key", async (t) => {
       const engine = await opened(place(t).engine());
       const large = Buffer.alloc(engine.maxDocumentBytes ?? 100_000, 'x');
       const when = ['fence', 'segment', 'index'].map((each) => [each.padEnd(300, '-'), undefined] as const);
@@ -45,7 +45,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.equal((await (await engine.view()).get('large'))?.value.length, large.length);
     });
 
-    it('a storage engine gives every write a higher position, and stores that position with the written documents', async (t) => {
+    it("a cluster's storage backend gives each write a higher revision, and records for each key the revision that last wrote it", async (t) => {
       const engine = await opened(place(t).engine());
       const first = await engine.change({ put: [['a', '1'], ['b', '1']] }); // prettier-ignore
       const second = await engine.change({ put: [['a', '2']] });
@@ -69,7 +69,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.equal(await (await engine.view()).get('b'), undefined);
     });
 
-    it('a storage engine lists documents by name in several pages, as of one moment', async (t) => {
+    it("a snapshot read of a cluster's storage backend lists 200 keys in order, and does not see later writes", async (t) => {
       const engine = await opened(place(t).engine());
       const names = Array.from({ length: 200 }, (_, n) => `a/${String(n).padStart(3, '0')}`);
       for (let n = 0; n < 200; n += 100)
@@ -130,7 +130,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.deepEqual(await engine.last(), { position: later, newest: last.position });
     });
 
-    it('a storage engine reports when the position to watch from is no longer retained', async (t) => {
+    it('a cluster\'s storage backend ends a watch with a "compacted" error if the watch starts at a revision that is no longer retained', async (t) => {
       const { engine: make, compact } = place(t);
       const engine = await opened(make());
       const { position } = await engine.change({ put: [['log/a', '1']] });
@@ -145,7 +145,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       );
     });
 
-    it("a storage engine replaces a node's registration each time the node announces itself", async (t) => {
+    it("when a node registers again, the cluster's storage backend replaces the node's previous registration", async (t) => {
       const engine = await opened(place(t).engine());
       for (const value of ['1', '2']) await engine.announce('node/a', value);
       assert.deepEqual(textOf(await (await engine.view()).list('node/')), ['2']);

@@ -71,7 +71,7 @@ for (let format = 1; format <= FORMAT; format++) {
     });
 
     if (format === 10) {
-      it("the cluster log fixture for compatibility tests contains a user's reservation, and an event that retires an address", () => {
+      it("the cluster log fixture for compatibility tests contains a user's reservation, and a retired address such as a former gateway", () => {
         const events = unitsOf(true).flatMap((unit) => unit.events);
         assert.ok(events.some((event) => event.type === 'reservation_added' && event.kind === 'user'));
         assert.ok(events.some((event) => 'retired' in event));
@@ -79,7 +79,7 @@ for (let format = 1; format <= FORMAT; format++) {
     }
 
     if (format === 11) {
-      it("the recorded cluster log that tests compatibility contains an allocation with a lifetime, and a host's settings", () => {
+      it("the cluster log fixture for compatibility tests contains an allocation with a lifetime, and a host's settings", () => {
         const events = unitsOf(true).flatMap((unit) => unit.events);
         for (const field of ['lifetime', 'settings'])
           assert.ok(
@@ -90,7 +90,7 @@ for (let format = 1; format <= FORMAT; format++) {
     }
 
     if (format < 6) return;
-    it('the recorded cluster log that tests compatibility contains an accepted and a refused example of every host event', () => {
+    it('the cluster log fixture for compatibility tests has an accepted and a refused example of each type of event about a host', () => {
       const types = (isAdmitted: boolean) =>
         [
           ...new Set(unitsOf(isAdmitted).flatMap(({ events }) => events.filter(isHostEvent).map(({ type }) => type))),

@@ -64,7 +64,7 @@ describe('Follower', () => {
     await assert.rejects(Promise.race([follower.catchUp(), nextTurn()]), { code: 'store_unavailable' });
   });
 
-  it("a node whose position in the cluster's log was compacted away reads the missed records in order, and then receives new ones", async (t) => {
+  it('a cluster node whose watch has fallen behind a compaction reads the missed log records in order, and then receives new records', async (t) => {
     const { shelf, state, follower, delivered, put } = place(t);
     const first = put('log/0');
     for (const name of ['log/3', 'log/1', 'log/2']) put(name);
@@ -103,7 +103,7 @@ describe('Follower', () => {
     assert.deepEqual([delivered, state.reads], [['log/1'], 0]);
   });
 
-  it("a node that follows the cluster's log receives no record twice, and no stored document from outside the log", async (t) => {
+  it("a node's reader of the cluster's log delivers no record twice, and ignores database keys that are not part of the log", async (t) => {
     const { follower, delivered, put } = place(t);
     const first = put('log/0');
     const [last] = [put('log/1', 'a'), put('other'), put('log/1', 'b')].slice(-1) as [number];
@@ -150,7 +150,7 @@ describe('Follower', () => {
     assert.deepEqual(deaths, []);
   });
 
-  it("a cluster node detects a rollback of the store and stops, even if new writes have raised the store's revision past its own", async (t) => {
+  it('a cluster node stops if its database is rolled back to an older copy, even if new records have been written since the rollback', async (t) => {
     const { shelf, state, events, follower, deaths, put } = place(t);
     follower.open(put('log/0'));
     put('log/1');

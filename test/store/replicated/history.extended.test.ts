@@ -38,7 +38,7 @@ async function archived(t: TestContext) {
 const typesOf = (numbers: readonly number[]) => numbers.map((number) => PARTS[number - 1][0].type);
 
 describe('the history of a shared log: a search by host name, by MAC, or without some types', () => {
-  it('a search by host name, MAC, or type reads only the log archives that have a match', async (t) => {
+  it("a history search by host name, MAC, or event type reads only those archives of the cluster's log that contain a match", async (t) => {
     const { search } = await archived(t);
     for (const [query, numbers] of SEARCHES)
       assert.deepEqual(await search(query), { types: typesOf(numbers), read: numbers }, JSON.stringify(query));

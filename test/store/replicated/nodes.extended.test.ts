@@ -41,7 +41,7 @@ describe('two nodes with one log', () => {
     return { a: a.store, b: b.store, eventsOf: { a: a.events, b: b.events }, race, open };
   }
 
-  it("two nodes agree on each commit's position, and each knows whether the commit was its own", async (t) => {
+  it('two cluster nodes see each commit at the same log position, and each node knows which commits it made itself', async (t) => {
     const shelf = new Shelf();
     const [a, b] = [await nodeOn(t, shelf, { node: 'a' }), await nodeOn(t, shelf, { node: 'b' })];
     await a.store.commit([added('default', '10.0.0.0/24')]);
@@ -143,7 +143,7 @@ describe('two nodes with one log', () => {
     });
   }
 
-  it('an allocation that races with the exclusion of its address succeeds only if it is first', async (t) => {
+  it('if one node allocates an address while another node excludes it, the allocation succeeds only if it is committed first', async (t) => {
     const { race, eventsOf } = await nodes(t, [NETWORK]);
     const excluding = { ...NETWORK, type: 'network_updated', excluded: ['10.0.0.9'] } as unknown as PoolEvent;
     const ends = await race([excluding], [allocated('vm1', '10.0.0.9')]);

@@ -26,7 +26,7 @@ describe('a node that has loaded the state', () => {
     assert.deepEqual(await probes(), [200, 'healthy']);
   });
 
-  it('a node soon retries a failed registration in the cluster, and is not ready just because its killed predecessor was registered', async (t) => {
+  it('a restarted node whose registration with the cluster fails reports ready only after a retry succeeds', async (t) => {
     const shelf = new Shelf();
     shelf.change({ put: [[`${NODE}n1`, '{"process":"old"}']] });
     const { engine, probes, register } = await start(t, shelf);

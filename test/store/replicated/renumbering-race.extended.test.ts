@@ -43,14 +43,14 @@ async function start(t: TestContext, count = 2) {
 }
 
 describe('a renumbering on two nodes', () => {
-  it('a renumbering gives each VM one new address when two nodes both run it', async (t) => {
+  it('if two nodes run the same network renumbering concurrently, each VM gets only one new address', async (t) => {
     const { a, b } = await start(t, 250);
     await Promise.all([a.renumberingJob.run(), b.renumberingJob.run()]);
     assert.equal((await b.renumberings.get(SCOPE, OLD)).stages.both, 250);
     assert.equal(b.pool.network('new').count, 250);
   });
 
-  it('a renumbering allocates nothing to a VM that another node has just destroyed', async (t) => {
+  it('a network renumbering gives no new address to a VM whose old address another node has just released', async (t) => {
     const { a, b, networksOfVm } = await start(t);
     a.overtake(() => b.allocations.release(SCOPE, { ...OLD, ...VM }));
     await a.renumberingJob.run();
@@ -64,7 +64,7 @@ describe('a renumbering on two nodes', () => {
     assert.deepEqual(networksOfVm(), []);
   });
 
-  it('a renumbering on two nodes does not release the last address of a VM', async (t) => {
+  it("a network renumbering does not release a VM's old address if another node has just released the VM's new address", async (t) => {
     const { a, b, networksOfVm } = await start(t);
     await a.renumberingJob.run();
     a.overtake(() => b.allocations.release(SCOPE, { network: 'new', ...VM }));

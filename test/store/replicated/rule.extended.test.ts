@@ -48,7 +48,7 @@ describe('rule', () => {
     assert.deepEqual(allAdmitted(allocate('vm-a', '10.0.0.5'), allocate('vm-r', '10.0.0.8', 4)), [true, true]);
   });
 
-  it("a cluster scans a commit's preconditions equally often whether they require one range or 50 ranges to be empty", (t) => {
+  it("checking that 50 IP ranges are empty takes no more passes over a commit's preconditions than checking one range", (t) => {
     const ip = place('10.0.0.5');
     const walksFor = (spans: number) => {
       const claims = Array.from({ length: 1 + spans }, (): Claim => ['clear', 'n', ip, ip]);
@@ -104,7 +104,7 @@ describe('rule', () => {
     assert.ok(holds(['hold', 'n', first, last]));
   });
 
-  it("a commit's precondition that a range is empty holds only if the commit itself lists every allocation in that range", () => {
+  it("a commit's precondition that a range has no unexpected allocations holds only if the commit lists every allocation in the range", () => {
     const clear = ['clear', 'n', place('10.0.0.1'), place('10.0.0.9')] as const;
     const both: Claim[] = [
       ['hold', 'n', place('10.0.0.5')],
@@ -138,7 +138,7 @@ describe('rule', () => {
     assert.deepEqual([left(2, 2), left(2, 3), left(undefined, 1e9), left(0, 0)], [true, false, true, true]);
   });
 
-  it("a cluster refuses a commit that was prepared before the log's current segment began, and an unknown precondition is an error", () => {
+  it('a cluster refuses a commit that was prepared before the current log segment began, or that has an unknown kind of precondition', () => {
     const state = log.reducer.claimed;
     assert.ok(!isAdmissible({ on: 6, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));
     assert.ok(isAdmissible({ on: 7, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));
@@ -160,7 +160,7 @@ describe('rule', () => {
     assert.equal(at('10.0.0.5').attributes.hostname, 'renewed');
   });
 
-  it("the cluster's log applies none of a commit's five allocations if the last address was taken meanwhile", () => {
+  it('a cluster rejects a whole commit of five allocations if another commit has just taken one of the five addresses', () => {
     const events = ['b', 'c', 'd', 'e', 'f'].flatMap((vm, i) => allocate(vm, `10.0.0.${i < 4 ? i + 1 : 6}`).events);
     const plan = log.unit(events as PoolEvent[]);
     assert.ok(log.admit(allocate('vm-x', '10.0.0.6')));
@@ -190,7 +190,7 @@ describe('rule', () => {
     assert.deepEqual(allAdmitted(adopt('vm-b'), adopt('vm-c')), [true, false]);
   });
 
-  it("the cluster's log accepts only one address for a VM whose network is chosen automatically, even in two different networks", () => {
+  it("if two concurrent requests for one VM automatically select different networks, the cluster's log accepts only the first address", () => {
     const { pool } = log.reducer;
     admit(decideAddNetwork(pool, 'm', { cidr: parseCidr('10.0.1.0/28')! }, origin));
     const selected = (id: string, vm_id: string) => {

@@ -42,7 +42,7 @@ async function storm(seed: number): Promise<Iterable<string>> {
 }
 
 describe(`a simulated cluster, seed ${SEED}`, () => {
-  it(`a simulated cluster keeps every guarantee through ${ROUNDS} rounds of faults`, async (t) => {
+  it(`a simulated cluster keeps its consistency guarantees through ${ROUNDS} rounds of random faults`, async (t) => {
     t.mock.method(Bloom.prototype, 'text', () => Promise.resolve('')); // half of the time, and no part of the simulation
     const counts: Record<string, number> = {};
     for (let round = 0; round < ROUNDS; round++) {
