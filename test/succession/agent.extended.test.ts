@@ -53,7 +53,7 @@ describe('an agent after a recovery', () => {
     assert.equal(agent.server, site.url(4));
   });
 
-  it("an agent learns the new server's URL from the server that a disaster recovery replaced, and switches once the new one is ready", async (t) => {
+  it("after a disaster recovery, an agent learns the new server's URL from the old server, and switches once the new server is running", async (t) => {
     const { site, settings, startAgent } = await recovered(t, 1);
     await site.start(1);
     await site.stop(2);

@@ -33,7 +33,7 @@ describe('the files of version 1', () => {
     });
   });
 
-  it('a version 1 succession.json keeps an agent from using a service that a recovery has replaced', async () => {
+  it('a saved disaster recovery record (succession.json) in format version 1 keeps an agent from using the replaced server', async () => {
     const server = 'https://hv2:8080';
     const settings = withDefaults({ server, host: 'hv3', state_dir: FOLDER, bindings: [{ dnsmasq: FOLDER }] });
     const { ca } = readSuccession(FOLDER);

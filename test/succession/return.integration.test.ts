@@ -99,7 +99,7 @@ class Hosts {
 }
 
 describe('after a recovery', { skip: missingMachine() || missingEtcd() }, () => {
-  it('a server that boots again after a recovery has replaced it gives out no address, and its agent uses the recovered service', async (t) => {
+  it('an old server that boots after a disaster recovery allocates no address, and the agent on its machine switches to the new server', async (t) => {
     const hosts = await Hosts.make(t);
     const local = 'https://127.0.0.1:8080';
     await hosts.serve(1);

@@ -11,7 +11,7 @@ function dueIn(rounds: SuccessionRounds, ticks: number): number[] {
 
 describe('the rounds in which a service asks for a successor', () => {
   for (const address of ['10.1.0.12', 'fd00::13'])
-    it(`a server polls often for a disaster recovery that may have replaced it, and less often once the host ${address} has contacted it`, () => {
+    it(`a server checks less often whether a disaster recovery has replaced it once a known host at ${address} has contacted it`, () => {
       const rounds = new SuccessionRounds(() => CANDIDATES);
       dueIn(rounds, 1000);
       rounds.hear('10.1.0.1');
@@ -22,7 +22,7 @@ describe('the rounds in which a service asks for a successor', () => {
       assert.deepEqual(dueIn(rounds, 120), [60, 120]);
     });
 
-  it('a server that knows of no other machines uses the slow interval to check whether a disaster recovery has replaced it', () => {
+  it('a server that knows of no other machines checks at growing intervals whether a disaster recovery has replaced it', () => {
     assert.deepEqual(dueIn(new SuccessionRounds(() => []), 120), USUAL);
   });
 });

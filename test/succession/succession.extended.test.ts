@@ -91,7 +91,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(await site.stateOf(1), site.url(2));
   });
 
-  it('a service looks for its replacement only at addresses that hosts have connected from, not at those that they report', async (t) => {
+  it('to learn whether a disaster recovery has replaced it, a server saves the source addresses of its hosts, not the addresses they claim', async (t) => {
     const site = await Site.make(t);
     await site.report(2, 1, { bindings: [{ networks: ['default'] }], addresses: ['10.1.0.2'] });
     await site.report(1, 1);
@@ -100,7 +100,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(statSync(join(site.dir(1), 'succession.json')).mode & 0o777, 0o600, 'doctor warns about other modes');
   });
 
-  it('a running service checks again whether a recovery has replaced it only while one of its hosts is silent', async (t) => {
+  it('a running server checks whether a disaster recovery has replaced it only while one of its hosts has stopped reporting', async (t) => {
     const site = await Site.make(t);
     const challenges = await serveWithCertificate(t, site, 2);
     const options = { dir: site.dir(4), file: { candidates: [] }, ca: readFileSync(site.caFile, 'utf8') };
@@ -116,7 +116,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(challenges.length, 1);
   });
 
-  it("a server does not step down for an impostor that claims to replace it but lacks the CA's key, even if it replays a real signature", async (t) => {
+  it("a server keeps serving if an impostor without the CA's key claims to be its replacement, even with a replayed valid signature", async (t) => {
     const { site } = await recovered(t);
     const fetch = nodeFetch(undefined, { ca: readFileSync(site.caFile) });
     const real = await fetch(`${site.url(2)}/livez`, {
@@ -137,7 +137,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(await site.stateOf(1), 'healthy');
   });
 
-  it('a service does not step down for a recovered service of another site, which has a different CA', async (t) => {
+  it('a server keeps serving if its backup is recovered on another machine under a different certificate authority', async (t) => {
     const site = await Site.make(t);
     const otherCa = join(site.folder, 'other');
     await openAuthority(otherCa);
@@ -147,7 +147,7 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(await site.stateOf(1), 'healthy');
   });
 
-  it('a recovered service reports that the old service which it replaced is running again', async (t) => {
+  it('after a disaster recovery, the new server reports that the old server is running again and has stepped down', async (t) => {
     const { site } = await recovered(t);
     const reported = async () => (await site.client(2).health()).replaced_services?.[0];
     assert.equal(await reported(), undefined);
@@ -159,7 +159,7 @@ describe('a service that a recovery has replaced', () => {
     assert.match((await ask('doctor --memory', site, 2)).stdout, /Old service.*has stepped down, but still runs/);
   });
 
-  it('after a disaster recovery, the new server warns that the old server may allocate addresses if it answers without stepping down', async (t) => {
+  it('after a disaster recovery, "ippool doctor" and "ippool status" warn if the old server is still active and may allocate addresses', async (t) => {
     const { site } = await recovered(t);
     await serveWithCertificate(t, site, 1);
     await until('it is reported', async () => (await site.client(2).health()).replaced_services);
@@ -167,7 +167,7 @@ describe('a service that a recovery has replaced', () => {
     assert.match((await ask('status', site, 2)).stdout, /The replaced service at \S+ still answers, and may/);
   });
 
-  it('a service does not start with a damaged succession.json, because the file might say that a recovery has replaced the service', async (t) => {
+  it('a server refuses to start if succession.json, the file that says whether a disaster recovery has replaced it, is damaged', async (t) => {
     const site = await Site.make(t);
     await site.stop(1);
     for (const [text, code] of [
@@ -198,7 +198,7 @@ describe('a plain restore', () => {
     assert.equal(await site.stateOf(1), 'healthy');
   });
 
-  it('after a disaster recovery, the new server keeps precedence over the old server even if it is restored from an earlier backup', async (t) => {
+  it('restoring an earlier backup on the new server after a disaster recovery still keeps the old server from serving', async (t) => {
     const { site, backup } = await recovered(t);
     await site.stop(2);
     await site.restore(backup, 2);
@@ -208,7 +208,7 @@ describe('a plain restore', () => {
 });
 
 describe('several recoveries', () => {
-  it("a second recovery also replaces the service from the first recovery, even if the new machine's clock is wrong", async (t) => {
+  it("after two disaster recoveries in a row, both earlier servers defer to the newest server, even if the newest server's clock is wrong", async (t) => {
     const { site } = await recovered(t);
     await site.start(1);
     await site.report(3, 2);
@@ -247,7 +247,7 @@ describe('several recoveries', () => {
 describe('ippool reinstate', () => {
   const reinstate = (dir: string) => runCli(['reinstate', '--data', dir]);
 
-  it('ippool reinstate refuses to reactivate a replaced service while the recovered service still answers', async (t) => {
+  it('after a disaster recovery, "ippool reinstate" refuses to reactivate the old server while the new server still responds', async (t) => {
     const { site } = await recovered(t);
     await site.start(1);
     const { code, stderr } = await reinstate(site.dir(1));
