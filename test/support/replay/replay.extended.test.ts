@@ -23,7 +23,7 @@ describe('the replay at the end of a server process', () => {
     return server;
   }
 
-  it("the test helper that replays a server's journal detects a changed record after a kill, even if the folder was deleted", async (t) => {
+  it('the test helper that verifies journals detects an altered record when a server is killed, even if its data folder was deleted', async (t) => {
     const data = folder(t);
     const server = await serve(data);
     rewriteLastRecord(data, 'vm-2', 'vm-9');
@@ -51,7 +51,7 @@ describe('the replay at the end of a server process', () => {
 
 // The runner installs this check, so the test needs `npm test -- FILE` rather than `node --test FILE`.
 describe('the replay at the end of a server in the process of the test', () => {
-  it("the test helper that replays a journal detects a changed record of a server in the test's own process", async (t) => {
+  it('the test helper that verifies journals detects an altered record when ippool is used as a library inside the test', async (t) => {
     const data = folder(t);
     const pool = await open({ data });
     await pool.ip.allocate({ vm_id: 'vm-2' });
