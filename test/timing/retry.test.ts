@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { backoffMs, retry, sleep, within } from '../../src/timing/retry.ts';
 
 describe('retry', () => {
-  it('retry repeats a call until it succeeds', async () => {
+  it('the retry() helper repeats a failing call until the call succeeds', async () => {
     let calls = 0;
     const call = () => (++calls < 3 ? Promise.reject(new Error('not yet')) : Promise.resolve('done'));
     assert.equal(await retry(call, () => 0), 'done');
     assert.equal(calls, 3);
   });
 
-  it('retry throws the last error when the policy gives up', async () => {
+  it('the retry() helper throws the error of the final attempt when its retry policy allows no more attempts', async () => {
     let calls = 0;
     const call = () => Promise.reject(new Error(`attempt ${++calls}`));
     await assert.rejects(
@@ -21,7 +21,7 @@ describe('retry', () => {
 });
 
 describe('sleep', () => {
-  it('sleep ends when its signal is aborted', async (t) => {
+  it('the sleep() helper returns early when its AbortSignal is aborted', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const abort = new AbortController();
     const sleeping = sleep(1000, abort.signal).then(() => 'ended');

@@ -6,7 +6,7 @@ import { untilLoopIdle } from '../support/until.ts';
 const ITEMS = Array.from({ length: 5000 }, (_, n) => ({ n, key: (n * 7919) % 100 }));
 
 describe('TimeSlicer', () => {
-  it('filtering and sorting in time slices yields to the event loop, and gives the same results as the array methods', async (t) => {
+  it('the non-blocking filter and sort helpers yield to the event loop, and return the same results as the built-in array methods', async (t) => {
     const turns = t.mock.method(TimeSlicer.prototype, 'pause');
     const [isEven, byKey] = [({ n }) => n % 2 === 0, (a, b) => a.key - b.key];
     assert.deepEqual(await new TimeSlicer().filter(ITEMS, isEven), ITEMS.filter(isEven));
@@ -15,7 +15,7 @@ describe('TimeSlicer', () => {
     assert.ok(turns.mock.callCount() > 15);
   });
 
-  it('if several long jobs run in time slices, only one slice runs in each turn of the event loop', async () => {
+  it('concurrent long-running jobs take turns, so that only one batch of work runs in each iteration of the event loop', async () => {
     let [visited, mostInOneTurn, isDone] = [0, 0, false];
     const jobs = [1, 2, 3].map(() => new TimeSlicer().each(ITEMS, () => visited++));
     void Promise.all(jobs).then(() => (isDone = true));
@@ -27,7 +27,7 @@ describe('TimeSlicer', () => {
     assert.equal(mostInOneTurn, 1000);
   });
 
-  it('urgent time-sliced work still runs while ordinary time-sliced work is postponed', async () => {
+  it('the scheduler for long-running work runs an urgent task while ordinary tasks are being postponed', async () => {
     const log = [];
     const slices = [nextSlice().then(() => log.push('usual')), nextUrgentSlice().then(() => log.push('urgent'))];
     for (let turns = 0; turns < 5; turns++) {
@@ -38,7 +38,7 @@ describe('TimeSlicer', () => {
     await Promise.all(slices);
   });
 
-  it("a request's time-sliced work stops at the next pause if the client has disconnected", async () => {
+  it("a request's long-running loop stops the next time it yields to the event loop if the client has disconnected", async () => {
     let visited = 0;
     const visits = new TimeSlicer(() => true).each(ITEMS, () => visited++);
     await assert.rejects(visits, { code: 'invalid_request' });
