@@ -45,7 +45,7 @@ describe("the list of a network's addresses", () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the address list sorts VMs and devices by the names that it shows', async () => {
+  it("the console's address list sorts by the displayed name, whether that is a host name, a VM ID, or a description", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.180.78.0/28', strategy: 'lowest' });
     for (const owner of [{ vm_id: 'a', hostname: 'd' }, { description: 'c' }, { vm_id: 'b' }, { hostname: 'a' }])

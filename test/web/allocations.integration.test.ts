@@ -15,7 +15,7 @@ describe('the allocations in the console', () => {
     await site.client.networks.add({ cidr: '10.7.0.0/24', name: 'hosts', cooldown_seconds: 3600 });
   });
 
-  it('the console allocates for several VMs after a dry run, and another browser sees the result', async () => {
+  it('the console allocates addresses to several VMs after a dry run, and a second open page shows the result without a reload', async () => {
     const other = await site.open('#/allocations?within=10.7.0.0%2F24');
     await other.page.getByText('Nothing matches these filters').waitFor();
     const { page, problems } = await site.open('#/allocations?within=10.7.0.0%2F24');
@@ -30,7 +30,7 @@ describe('the allocations in the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the console records a device without a VM, and shows its name on a narrow screen', async () => {
+  it("the console allocates an address to a device that is not a VM, such as a printer, and shows the device's name on a narrow screen", async () => {
     const { id: network } = await site.client.networks.add({ cidr: '10.74.0.0/24' });
     await site.client.allocations.create({ network, ip: '10.74.0.60', description: 'Door camera' });
     const { page, problems } = await site.open('#/allocations?within=10.74.0.0%2F24');
@@ -78,7 +78,7 @@ describe('the allocations in the console', () => {
     assert.deepEqual(await stored(), { 'ippool/nic': '0' });
   });
 
-  it('saving an allocation keeps what somebody else has changed since the dialog was opened', async () => {
+  it('saving an allocation in the console keeps the changes that another user made while the dialog was open', async () => {
     const { id: network } = await site.client.networks.add({ cidr: '10.175.0.0/24' });
     const labels = { mine: '1', theirs: '1', dropped: '1', gone: '1' };
     const { id } = await site.client.allocations.create({ network, vm_id: 'shared', labels, tags: ['a', 'b'] });
@@ -168,7 +168,7 @@ describe('the allocations in the console', () => {
     }
   });
 
-  it('allocations can be searched while typing, and released together, with the keyboard alone', async () => {
+  it('a console user can search for allocations, select all matches, and open the Release dialog with the keyboard', async () => {
     const requests = ['find-1', 'find-2', 'other-1'].map((vm_id) => ({ network: 'hosts', vm_id }));
     await site.client.allocations.bulk({ requests });
     const { page, problems } = await site.open('#/allocations?within=10.7.0.0%2F24');

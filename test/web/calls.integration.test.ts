@@ -8,7 +8,7 @@ import { consoleSite } from './site.ts';
 
 // tour.test.ts counts the calls of every page, and cluster.test.ts those on a cluster.
 describe('the calls of a page', () => {
-  it("the console's network tree needs one API call, however many containers have hidden children", async () => {
+  it("the console's network tree shows the utilization of four containers with one API query, even if a filter hides their networks", async () => {
     const { client, server, open } = await consoleSite();
     for (const octet of [76, 77, 78, 79]) {
       await client.networks.add({ cidr: `198.19.${octet}.0/24`, kind: 'container', name: `barred-${octet}` });
@@ -24,7 +24,7 @@ describe('the calls of a page', () => {
     assert.equal(new Set(calls).size, 1);
   });
 
-  it("the console's address map colored by last change needs two API calls", async (t) => {
+  it("the console needs only two API calls to show a network's address map, colored by the time of each address's last change", async (t) => {
     const server = await startServer({ args: ['--memory'] }); // on which nothing changes
     t.after(() => server.stop());
     await new Client({ server: server.url }).ip.allocate({ vm_id: 'shared' });

@@ -32,7 +32,7 @@ describe('the latest changes', () => {
     );
   });
 
-  it("the console's list of latest changes shows a provider that a user added, but not the built-in provider for agents' sightings", async (t) => {
+  it("the console's list of latest changes shows a provider that a user added, but not a provider that ippool added automatically", async (t) => {
     const { admin, hv1 } = await startObservedSite(t);
     await hv1.see(seen(2, 9));
     await admin.providers.set({ name: 'mine', type: 'push' });

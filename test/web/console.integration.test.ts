@@ -41,7 +41,7 @@ describe('the console', () => {
     assert.match(await form.refusal('Add', { CIDR: '10.10.0.0/25' }), /overlaps.*request \w+/s);
   });
 
-  it('the console loads its other pages only when one of them is opened', async () => {
+  it("the console's start page does not download the script for the remaining pages until the user opens one of them", async () => {
     const { browser, server } = await consoleSite();
     const { page } = await openPage(browser, 'about:blank');
     const urls: string[] = [];

@@ -23,12 +23,12 @@ describe('ippool demo', () => {
     rmSync(cwd, { recursive: true });
   });
 
-  it('ippool demo ignores the settings of a real site, and writes nothing', async () => {
+  it('"ippool demo" ignores environment variables such as IPPOOL_DATA and IPPOOL_NETWORK, and writes no data files', async () => {
     await assert.rejects(new Client({ server: demo.url }).networks.get('default'), { code: 'network_not_found' });
     assert.deepEqual([readdirSync(cwd), demo.stderr()], [[], '']);
   });
 
-  it('each command that "ippool demo" suggests gives the intended output, such as a missing VM or an offline host', async () => {
+  it('the sample commands that "ippool demo" suggests produce the expected output when they are run against the demo server', async () => {
     const expected = {
       'why reports': /First broken link: Host/,
       'why db2': /broken .*VM db6 on hv3/,

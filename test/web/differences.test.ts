@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { settingDifferencesOf } from '../../src/web/network/differences.ts';
 
 describe('the differences of two settings', () => {
-  it('the console shows which settings a network update changed, removed, or added, and does not show an omitted CIDR as removed', () => {
+  it("the console's comparison of a network's settings before and after an update lists only the changed, removed, and added settings", () => {
     const before = {
       network: 'n',
       cidr: '10.0.0.0/24',

@@ -83,7 +83,7 @@ describe('what the console shows first', () => {
     await page.locator('.tree').getByRole('cell', { name: '10.20.1.0/24 database', exact: true }).waitFor();
   });
 
-  it('nothing is cut off on the overview, report, and audit pages, on wide or narrow screens', async () => {
+  it("no content is cut off on the console's overview, report, and audit pages, on wide or narrow screens", async () => {
     const { page } = await (await sampleSite()).open('#/');
     for (const [hash, loaded] of [
       ['#/', '.latest li'],

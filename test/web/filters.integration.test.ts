@@ -25,7 +25,7 @@ describe('the filters of networks', () => {
     });
   }
 
-  it("the console's network filters also select the tenants that have a matching network, and the tokens that can access one", async (t) => {
+  it("filtering the console's access page by network attributes lists only the tenants and tokens that can access a matching network", async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const { secret } = await new Client({ server: server.url }).tokens.create({ name: 'root', role: 'admin' });

@@ -26,7 +26,7 @@ async function paste(page: Page, env: Readonly<Record<string, string>> = {}) {
 }
 
 describe('a new installation', () => {
-  it("a new installation's console shows a working API call, and then the allocated address", async (t) => {
+  it("a new installation's console shows a sample curl command, and then shows the address that running the command has allocated", async (t) => {
     const { page, problems } = await openNewSite(t, '#/');
     const { heading, link, shows } = vmPage(page);
     await shows('Waiting for the first address');
@@ -45,7 +45,7 @@ describe('a new installation', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console's getting-started panel shows a sample API call only once a network exists, and it works if two networks share a CIDR", async (t) => {
+  it("the console's getting-started panel shows a sample curl command once a network exists, and the command works if two VRFs share a CIDR", async (t) => {
     const { client, page } = await openNewSite(t, '#/');
     await client.networks.remove('default');
     await vmPage(page).shows('There is no network yet');
@@ -57,7 +57,7 @@ describe('a new installation', () => {
     assert.equal((await paste(page)).network, '10.6.0.0/24');
   });
 
-  it("the console's sample call keeps a network ID with shell characters as plain text", async (t) => {
+  it("the console's sample curl command quotes a network ID, which keeps the shell from interpreting special characters in the ID", async (t) => {
     const { client, page } = await openNewSite(t, '#/api');
     const { id } = await client.networks.add({ cidr: '10.6.0.0/24', vrf: 'blue' });
     const odd = `it's "$HOME" \`echo x\` \\`;
@@ -71,7 +71,7 @@ describe('a new installation', () => {
     assert.deepEqual(JSON.parse(stdout), { vm_id: 'vm-1', network: odd });
   });
 
-  it("the console's sample call takes the token and the CA from variables, and shows no secret", async (t) => {
+  it("the console's sample curl command reads the token and the CA file from environment variables, and does not reveal the token", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-welcome-'));
     const secret = 'a-secret-of-the-first-admin-0123456789';
     writeFileSync(join(folder, 'token'), secret, { mode: 0o600 });

@@ -16,7 +16,7 @@ describe('the grid of a map', () => {
     }
   });
 
-  it("the console's address map keeps the layout of a section when the user zooms into it", () => {
+  it("zooming into a section of the console's address map keeps the addresses in the same relative positions", () => {
     const whole = gridOf(4096, 0);
     for (let quarter = 0; quarter < 16; quarter++) {
       // 256 cells of the whole, each of which is 16 cells of the part.

@@ -4,7 +4,7 @@ import { networkPage } from './pages/network.ts';
 import { consoleSite } from './site.ts';
 
 describe('the form of a served network', () => {
-  it("the console's network form shows the steps needed to enlarge a network before saving, and the remaining steps afterward", async () => {
+  it("when a user enlarges a network, the console's form lists the manual steps that remain, such as restarting dnsmasq on each host", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.174.0.0/24', gateway: 'first', unique_mac: true });
     const cidr = '10.174.0.0/23';

@@ -169,7 +169,7 @@ describe('the import page', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console's import page keeps column mappings when a sheet is deselected, and reads at least one sheet", async (t) => {
+  it("the console's import page keeps column mappings when a workbook's sheet is deselected, and never lets all sheets be deselected", async (t) => {
     const { client, page, choose, meaningOf, press, shows } = await start(t);
     const sheets = {
       Live: [

@@ -47,7 +47,7 @@ describe('a load', () => {
     assert.deepEqual(times, [100, 1000, 2000, 4000, 8000, 16_000, 24_000, 26_700, 30_100]);
   });
 
-  it('after a burst of very many changes, a console page waits for its maximum delay instead of refreshing at once', async (t) => {
+  it('a console page that is suddenly notified of hundreds of changes per second waits 8 seconds before its first refresh', async (t) => {
     const { times, pass, change } = start(t);
     await change(401, 10_000);
     await pass(10_000);
@@ -61,7 +61,7 @@ describe('a load', () => {
     assert.deepEqual(times, [20_000, 25_700]);
   });
 
-  it("a console page refreshes promptly after the user's own change, whether the response or the event arrives first", async (t) => {
+  it("a console page refreshes promptly after the user's own change, even while a flood of other changes is slowing its refreshes", async (t) => {
     const { load, times, pass, change } = start(t);
     await change(1000, 1000);
     load.hurry();
@@ -71,7 +71,7 @@ describe('a load', () => {
     assert.deepEqual(times, [1000, 1300]);
   });
 
-  it('a console page sends one refresh request at a time, pauses after a slow one, and ignores a response after it is stopped', async (t) => {
+  it("a console page's data loader sends one request at a time, and discards a response that arrives after the loader is stopped", async (t) => {
     const { load, times, shown, pass } = start(t, () => new Promise((resolve) => setTimeout(resolve, 200, 'slow')));
     load.run();
     load.run();

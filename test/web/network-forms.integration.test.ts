@@ -65,7 +65,7 @@ describe('the forms for networks', () => {
     ]);
   });
 
-  it("the console's network page says that a blocked network allocates nothing, and offers Drain once the network is made active", async () => {
+  it('the console explains that a network with the status "blocked" allocates no new addresses, and lets the user make it active', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.172.1.0/24', status: 'blocked' });
     const { page } = await open(`#/networks/${id}`);
@@ -75,7 +75,7 @@ describe('the forms for networks', () => {
     await page.getByRole('button', { name: 'Drain' }).waitFor();
   });
 
-  it('deleting several networks in the console names the one that fails, and resumes from there', async () => {
+  it('if one of several selected networks cannot be deleted, the console names that network, and lets the user retry', async () => {
     const { client, open } = await consoleSite();
     for (const cidr of ['10.173.0.0/24', '10.173.1.0/24']) await client.networks.add({ cidr });
     const { id } = await client.allocations.create({ network: '10.173.1.0/24', vm_id: 'stays' });

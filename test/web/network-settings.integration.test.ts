@@ -32,7 +32,7 @@ async function namesIn(page: Page): Promise<string[]> {
 }
 
 describe('the form of a network', () => {
-  it("the console's network form has a field for every API setting, and warns if nobody can approve the proposed cloud subnet", async (t) => {
+  it("the console's forms for adding and editing a network have a field for every network setting in the API", async (t) => {
     const { client, page } = await startWithCloud(t, 'one');
     const { form, press, visit, askForSubnet } = networksPage(page);
     const preview = async (fields = {}) => {
@@ -58,7 +58,7 @@ describe('the form of a network', () => {
     assert.deepEqual(await namesIn(page), settingsIn(NetworkChange, 'dry_run', 'kind', 'vrf', 'keep_allocations'));
   });
 
-  it("the console's network form defaults to the first address as gateway, keeps released addresses for a day, and hides rare settings", async () => {
+  it("by default, the console's form for a new network makes the first address the gateway, and keeps released addresses sticky for a day", async () => {
     const { client, open } = await consoleSite();
     const { page } = await open('#/networks?add=1');
     const { form, act } = networksPage(page);

@@ -53,7 +53,7 @@ describe('the page of a network', () => {
     assert.equal((await map.boundingBox())?.y, before?.y);
   });
 
-  it("the console's network page allocates the selected subnet in a network with a subnet for each VM", async () => {
+  it('in a network with a subnet for each VM, a console user can select a subnet in the address map and allocate it to a VM', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.158.0.0/24', subnet_length: 30 });
     const { page, problems } = await open(`#/networks/${id}?tab=map`);
@@ -68,7 +68,7 @@ describe('the page of a network', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the map of a large network zooms by mouse wheel and keyboard, down to one address', async () => {
+  it("the console's address map zooms from a /8 down to single addresses by mouse wheel and keyboard", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '11.0.0.0/8', name: 'large' });
     await client.allocations.create({ network: id, vm_id: 'vm-far', ip: '11.0.0.1', labels: { team: 'web' } });

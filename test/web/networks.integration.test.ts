@@ -38,7 +38,7 @@ describe('the page of networks', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console's networks page pages through a large container, shows its total use, and collapses it", async () => {
+  it("the console's network list paginates a container with 192 networks, shows the container's utilization, and can collapse it", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '172.20.0.0/16', kind: 'container', vrf: 'paged' });
     await client.networks.carve(id, { prefix_length: 24, count: 192 });

@@ -35,7 +35,7 @@ describe('a newcomer who does not begin on the overview', () => {
     await assertAccessible(page);
   });
 
-  it('searching the console for a released address says that nobody has it now, and shows the weekday in its timeline', async () => {
+  it('when a user searches for a released address, the console says that nobody has it now, and shows its history', async () => {
     const { page } = await (await sampleSite()).open('#/allocations?text=10.20.8.36');
     const { shows, timeline } = allocationsPage(page);
     await shows('Nobody has 10.20.8.36 now');

@@ -91,7 +91,7 @@ describe('the overview', () => {
     );
   });
 
-  it("the console's command palette opens the list of leaked addresses, which explains why it is empty", async (t) => {
+  it('"Find leaked addresses" in the console\'s command palette opens the list of leak suspects, with an explanation if there are none', async (t) => {
     const { page } = await openNewSite(t, '#/');
     const { shows, toggleFilters } = allocationsPage(page);
     await palette(page).search('leak');
@@ -104,7 +104,7 @@ describe('the overview', () => {
     await first.waitFor({ state: 'hidden' });
   });
 
-  it("the console's overview warns if the old service still responds after a recovery has replaced it", async (t) => {
+  it("after a disaster recovery, the console's overview warns if the replaced server still responds", async (t) => {
     const { client, page } = await openNewSite(t, '#/access/roles');
     const replaced_services = [{ url: 'https://hv1:8080', has_stepped_down: false }];
     const json = { ...(await client.summary({ vms: true })), replaced_services };

@@ -15,7 +15,7 @@ describe('the labels of a map in rows', () => {
     assert.deepEqual(labelsOf('fd00::/120', 128), [':20', '+0', '+a']);
   });
 
-  it("if each cell of the console's address map is a VM's subnet, the labels still give offsets in addresses, not in cells", () => {
+  it("in a network with a subnet for each VM, the axis labels of the console's address map count addresses, not subnets", () => {
     assert.deepEqual(labelsOf('10.1.0.0/24', 30), ['.0.128', '+0', '+40']);
     assert.deepEqual(labelsOf('10.1.0.0/17', 24), ['.32.0', '+0', '+10.0']);
   });

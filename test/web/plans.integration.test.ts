@@ -30,7 +30,7 @@ describe('the page of plans', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console's plans page recomputes a subnet plan whose space was taken, discards it, and shows HTML as plain text", async () => {
+  it("if another network has taken a plan's address space, the console cannot apply the plan, but can recompute or discard it", async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.71.0.0/23', kind: 'container' });
     const { id } = await client.plans.create({

@@ -99,7 +99,7 @@ describe('a proposal', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the console shows a proposal as waiting while changes to its cloud provider are frozen, and lets the user retry it if it fails', async (t) => {
+  it('the console shows a proposal as waiting while changes to its cloud provider are frozen, and can retry a proposal that has failed', async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'none');
     const providers = discoveryPage(page);
     await providers.visit('#/discovery');

@@ -10,7 +10,7 @@ import { proposalsPage } from './pages/proposals.ts';
 import { sync } from './sample-discovery.ts';
 
 describe('a realized network', () => {
-  it('the console creates a network with its cloud subnet after a preview, and deletes the subnet before the network', async (t) => {
+  it('the console previews and creates a network together with its cloud subnet, and proposes deleting the subnet along with the network', async (t) => {
     const { client, page, problems } = await startWithCloud(t, 'none');
     const { visit, form, askForSubnet, link } = networksPage(page);
     await visit('#/networks?add=1');

@@ -7,7 +7,7 @@ describe('routeOf', () => {
     for (const id of ['a/b', '100%', 'a?b#c', '{a+b}']) assert.equal(routeOf(linkTo('vms', id, { a: '?' })).id, id);
   });
 
-  it("the console's router keeps a typed CIDR whole, and ignores a trailing slash", () => {
+  it("the console's URL router keeps the CIDR in #/networks/10.1.0.0/24 as one ID, and ignores a trailing slash", () => {
     assert.deepEqual(
       ['#/networks/10.1.0.0/24', '#/vms/web/', '#/vms/'].map((hash) => routeOf(hash).id),
       ['10.1.0.0/24', 'web', undefined],

@@ -50,7 +50,7 @@ describe('the rows of a table', () => {
     assert.deepEqual(page({ sort: '-cidr', limit: 2, cursor: '2' }), { names: ['web'], next: undefined });
   });
 
-  it('table rows are exported to CSV unchanged, and run no formula in a spreadsheet', () => {
+  it("the console's CSV export quotes commas and quotation marks, and escapes a value that a spreadsheet would run as a formula", () => {
     assert.equal(csvHead(COLUMNS) + csvOf([lab], COLUMNS), `cidr,name\r\n10.20.0.0/16,"'=lab, ""old"""\r\n`);
   });
 });

@@ -5,7 +5,7 @@ import { auditSentenceOf } from '../../src/web/audit/sentence.ts';
 const sentence = (action: string, details = {}) => auditSentenceOf({ action, resource: '10.0.0.2', details });
 
 describe("the console's sentence for a change", () => {
-  it("the console's change list says whether an event restored a sticky address or an address's cool-down", () => {
+  it('the console describes a restored sticky address and a restored cool-down with different sentences in its list of changes', () => {
     const sticky = { vm_id: 'vm-2', sticky_until: '2026-01-31T12:00:00.000Z' };
     assert.equal(sentence('ip_remembered', sticky), 'Restored the sticky address 10.0.0.2 for vm-2');
     const cooling = { ...sticky, cooling_until: sticky.sticky_until };

@@ -86,7 +86,7 @@ describe('the tables of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console's audit table shows a change as before and after, with the other changes of its request", async () => {
+  it("the console's audit table shows a change's old and new values, and can be filtered by that change's request ID", async () => {
     const { client } = site;
     await client.networks.update(network, { description: 'earlier', tags: ['a'] });
     await client.networks.update(network, { description: 'later' });

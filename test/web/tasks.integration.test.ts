@@ -11,7 +11,7 @@ import { lastTuesday, REUSED } from './sample.ts';
 import { SAMPLE_TIME, sampleSite } from './site.ts';
 
 describe('a newcomer on the overview', () => {
-  it("the console's overview shows which network fills up first without scrolling, and its forecast in one click", async () => {
+  it("the console's overview shows, without scrolling, which network will be full first, and links to that network's forecast", async () => {
     const { page, problems } = await (await sampleSite()).open('');
     const { link, shows, filling, fullest } = overviewPage(page);
     const first = filling.first();

@@ -41,7 +41,7 @@ describe('one dialog of the console', () => {
     assert.equal(await countImages(), 0);
   });
 
-  it("the console's VM dialog shows the warning about a VM that no agent will serve", async () => {
+  it("the console warns when a user adds a VM on a hypervisor that has no agent, as when the hypervisor's name is misspelled", async () => {
     const { client, open, network } = await siteWith(1);
     await client.hosts.report('hv-spelled', { bindings: [{ networks: [network] }] });
     const { page } = await open('#/vms?add=1');
@@ -102,7 +102,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console's VM dialog adds and removes NICs, but not a NIC that was added while it was open", async () => {
+  it("the console's VM dialog adds and removes NICs, but refuses to save if someone else added a NIC while the dialog was open", async () => {
     const { client, open, network, nics } = await siteWith(3);
     await client.vms.set('raced', { nics });
     const { page } = await open('#/vms/raced');
@@ -125,7 +125,7 @@ describe('one dialog of the console', () => {
     );
   });
 
-  it("the console's VM dialog sets the primary NIC, aliases, and a PTR name, which a later edit keeps", async () => {
+  it("the console's VM dialog sets the primary NIC, DNS aliases, and a PTR name, and keeps the first two when the PTR name is cleared", async () => {
     const { client, open, network, nics } = await siteWith(6);
     await client.networks.update(network, { domain: 'example.net', gateway: '10.182.6.254' });
     await client.vms.set('relay', {
@@ -237,7 +237,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(ipsOf(await client.vms.get('paired')).sort(), ['10.182.7.9', '10.182.8.1']);
   });
 
-  it("the console's VM dialog refuses to remove one NIC and add another in one edit if the removed NIC's address would not be released", async () => {
+  it("the console's VM dialog refuses to save an edit of the NICs that would fail to release an address that the user has removed", async () => {
     const { client, open, network, nics } = await siteWith(9);
     await client.vms.set('heir', { nics: [...nics, { name: 'eth1', networks: [network] }] });
     const before = await client.vms.get('heir');
@@ -282,7 +282,7 @@ describe('one dialog of the console', () => {
     assert.equal(await isMissing(), undefined);
   });
 
-  it("when moving VMs in the console, confirming the target host's spelling does not override a warning that a VM may still be running", async () => {
+  it("the console refuses to move a VM that may still run on another host, even if the user has confirmed the destination host's name", async () => {
     const { client, open, network, nics } = await siteWith(11);
     for (const host of ['hv-source', 'hv-sink'])
       await client.hosts.report(host, { bindings: [{ networks: [network] }] });
@@ -311,7 +311,7 @@ describe('one dialog of the console', () => {
     for (const id of ['resting', 'moving']) assert.equal((await client.vms.get(id)).host, 'bare');
   });
 
-  it('the console restores a VM by its host name, or says who now has its address', async () => {
+  it("the console restores a deleted VM by its host name, but names the new owner instead if the VM's address has been reallocated", async () => {
     const { client, open, network, nics } = await siteWith(5);
     await client.vms.set('vm-4711', { hostname: 'undone', description: 'Team wiki', nics });
     await client.vms.delete('vm-4711');

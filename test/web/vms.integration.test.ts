@@ -136,7 +136,7 @@ describe('the page of hypervisors', () => {
     await row('hosted').waitFor();
   });
 
-  it("the console's hypervisors page lists a host without an agent, which the API omits", async () => {
+  it("the console's hypervisors page lists a host that has VMs but no agent, although the API's list of hosts omits it", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.181.3.0/28' });
     for (const vm_id of ['hooked-1', 'hooked-2']) await client.allocations.create({ network, vm_id, host: 'hv-hook' });
@@ -150,7 +150,7 @@ describe('the page of hypervisors', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console's hypervisors page shows an agent's version, why its host still holds released addresses, and its missing VMs", async () => {
+  it("the console's hypervisors page shows a host's agent version, its missing VMs, and the reason for each held address", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.181.2.0/28', unique_mac: true, strategy: 'lowest' });
     const agent = client.hosts.as({ version: '2.3.4', machine: [] });
