@@ -43,7 +43,7 @@ describe('a message that a webhook keeps refusing', () => {
 });
 
 describe('a webhook that is down', () => {
-  it('a webhook that is down causes no Node.js warning, however many networks have messages for it', async (t) => {
+  it('a failing webhook receiver with pending events from 20 networks causes no Node.js process warning', async (t) => {
     const warn = t.mock.method(process, 'emitWarning', () => undefined);
     const send = t.mock.fn(() => Promise.reject(new Error('refused')));
     const delivery = new WebhookDelivery({ send, giveUp: () => Promise.resolve(), now: () => 0, random: () => 0.5 });
@@ -75,7 +75,7 @@ describe('Retry-After', () => {
     }
   });
 
-  it("a webhook's Retry-After holds back the messages of all networks", async (t) => {
+  it("a Retry-After response from a webhook's receiver holds back events of every network, not only the rejected event's network", async (t) => {
     const timers = new Map<number, () => void>();
     const timer = setTimeout(() => undefined);
     // Only promises run below, so nothing else in this process sees the mock.
@@ -109,7 +109,7 @@ describe('Retry-After', () => {
 });
 
 describe('the position of a webhook', () => {
-  it("a webhook's delivery cursor skips events that it does not subscribe to, but never passes an event that is still being sent", async () => {
+  it("a webhook's position in the event stream advances past unsubscribed events, but not past an event that is still being sent", async () => {
     const delivery = new WebhookDelivery({
       wants: ({ id }) => id === '2',
       send: () => Promise.resolve(),

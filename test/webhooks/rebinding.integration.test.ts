@@ -9,25 +9,18 @@ import { promisify } from 'node:util';
 
 describe('a webhook', () => {
   const isRoot = process.getuid?.() === 0;
-  it(
-    'a webhook connects only to an IP address that passed the target check, while its DNS name keeps changing',
-    { skip: !isRoot },
-    async (t) => {
-      const dir = mkdtempSync(join(tmpdir(), 'ippool-hosts-'));
-      t.after(() => rmSync(dir, { recursive: true }));
-      const script = fileURLToPath(new URL('rebinding.ts', import.meta.url));
-      // Without a network but its own loopback, and with a hosts file of its own.
-      const run = `ip link set lo up && ip addr add 11.0.0.2/32 dev lo && touch ${dir}/hosts && mount --bind ${dir}/hosts /etc/hosts && exec "$0" --import tsx ${script} ${dir}/hosts`;
-      const { stdout } = await promisify(execFile)('unshare', ['--mount', '--net', 'sh', '-c', run, process.execPath]);
-      const { refused, tried, received, own } = JSON.parse(stdout) as Record<
-        'refused' | 'tried' | 'received',
-        number
-      > & {
-        own: string;
-      };
-      assert.match(own, /11\.0\.0\.2 is this machine/);
-      assert.ok(refused > 10 && tried > 10, `${stdout}: the name had both addresses`);
-      assert.equal(received, 0);
-    },
-  );
+  it('DNS rebinding cannot make a webhook connect to a forbidden IP address', { skip: !isRoot }, async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'ippool-hosts-'));
+    t.after(() => rmSync(dir, { recursive: true }));
+    const script = fileURLToPath(new URL('rebinding.ts', import.meta.url));
+    // Without a network but its own loopback, and with a hosts file of its own.
+    const run = `ip link set lo up && ip addr add 11.0.0.2/32 dev lo && touch ${dir}/hosts && mount --bind ${dir}/hosts /etc/hosts && exec "$0" --import tsx ${script} ${dir}/hosts`;
+    const { stdout } = await promisify(execFile)('unshare', ['--mount', '--net', 'sh', '-c', run, process.execPath]);
+    const { refused, tried, received, own } = JSON.parse(stdout) as Record<'refused' | 'tried' | 'received', number> & {
+      own: string;
+    };
+    assert.match(own, /11\.0\.0\.2 is this machine/);
+    assert.ok(refused > 10 && tried > 10, `${stdout}: the name had both addresses`);
+    assert.equal(received, 0);
+  });
 });

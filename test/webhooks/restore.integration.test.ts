@@ -22,7 +22,7 @@ async function serve(t: TestContext, place: Place) {
   return { ...site, store };
 }
 
-it('after a restore, a webhook gets the events that it had not received, and all new events', async (t) => {
+it('after a backup is restored, a webhook receives the events that were still undelivered, followed by new events', async (t) => {
   const { url, received, until } = await startReceiver(t);
   const [original, restored] = [await Place.make(t), await Place.make(t)];
   const first = await serve(t, original);

@@ -31,7 +31,7 @@ describe('a webhook', () => {
   });
 
   // Nothing is sent here, so that a defect cannot make the test connect to these addresses.
-  it('a webhook is refused for every address outside the public internet', () => {
+  it('by default, private, loopback, link-local, and multicast addresses are refused as webhook targets', () => {
     const addresses = [
       ...['0.0.0.0', '10.0.0.1', '172.16.0.1', '192.168.0.1', '100.64.0.1', '169.254.169.254', '224.0.0.1'],
       ...['255.255.255.255', '::1', '::', '64:ff9b::7f00:1', '2002:7f00:1::', 'fe80::1', 'fd00::1', 'fd00:ec2::254'],
@@ -40,7 +40,7 @@ describe('a webhook', () => {
     for (const address of addresses) assert.match(targets.refusal(address, address) ?? '', /--webhook-allow/, address);
   });
 
-  it('a webhook reaches only targets that are allowed by name, address, or CIDR', async (t) => {
+  it('a webhook is delivered to a loopback receiver only if the allowlist names the receiver by host name, address, or CIDR', async (t) => {
     const { port, received } = await startReceiver(t);
     await senderTo('localhost')(`http://localhost:${port}/`);
     await senderTo('127.0.0.1')(`http://127.0.0.1:${port}/`);
@@ -50,13 +50,13 @@ describe('a webhook', () => {
     assert.equal(received.length, 3);
   });
 
-  it('a webhook reaches the addresses of an allowed range, but none next to the range', () => {
+  it('an IP range in the webhook allowlist permits its first and last addresses, but not the addresses just outside it', () => {
     const targets = new Targets(['10.0.0.5-10.0.0.9']);
     const isAllowed = (address: string) => targets.refusal('hook.test', address) === undefined;
     assert.deepEqual(['10.0.0.4', '10.0.0.5', '10.0.0.9', '10.0.0.10'].filter(isAllowed), ['10.0.0.5', '10.0.0.9']);
   });
 
-  it('a webhook cannot target the host of an Azure VM, whose address looks public', () => {
+  it("by default, a webhook cannot target Azure's internal platform address 168.63.129.16, although that address looks public", () => {
     assert.match(new Targets([]).refusal('hook.test', '168.63.129.16') ?? '', /--webhook-allow/);
   });
 
@@ -75,7 +75,7 @@ describe('a webhook', () => {
     await assert.rejects(senderTo('127.0.0.1', 50)(url), /timeout|aborted/);
   });
 
-  it('a webhook disconnects a receiver that sends too much', async (t) => {
+  it("the webhook sender closes the connection if the receiver's response body is too large", async (t) => {
     const responses = new EventEmitter<{ close: [] }>();
     const { url } = await startReceiver(t, (_, response) => {
       response.once('close', () => responses.emit('close'));

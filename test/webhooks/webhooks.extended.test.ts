@@ -85,7 +85,7 @@ describe('webhooks', { concurrency: true }, () => {
     assertError(await remove(`/webhooks/${id}`), 404, 'webhook_not_found');
   });
 
-  it("a webhook gets a network's events in order, even after refusals, without delaying other networks", async (t) => {
+  it("if a webhook's receiver refuses a network's event, that network's later events wait in order, while other networks' events are sent", async (t) => {
     const { give, add, hook } = await start(t);
     const other = await add('10.1.0.0/24');
     let [refusals, others] = [0, 0];
@@ -173,7 +173,7 @@ describe('webhooks', { concurrency: true }, () => {
     ['900000', 'is not in the history'],
     ['0000000000000009-0', 'is from another store'],
   ]) {
-    it(`a webhook resumes at the first event that it may have missed, and reports the gap, if its saved position ${what}`, async (t) => {
+    it(`a webhook sends the events that it may have missed, and reports a gap, if the ID of its last delivered event ${what}`, async (t) => {
       const { give, get, post, pass, clock, webhooks, deliveries, store } = await startStopped(t);
       const { url, received, until } = await startReceiver(t);
       const { webhook } = (await webhooks.add(SCOPE, { url, secret: SECRET, types: ['ip_allocated'] })).added;
@@ -263,7 +263,7 @@ describe('webhooks', { concurrency: true }, () => {
 });
 
 describe('webhooks of a busy service', () => {
-  it('a busy service sends one webhook message per event loop turn, and the rest when it is idle', async (t) => {
+  it('the server sends at most one webhook message per event loop iteration while it is busy, and delivers the backlog once it is idle', async (t) => {
     const load = { idle: 0, active: 0, utilization: 0.9 };
     let turns = 0;
     // A turn begins with a comparison of two measurements.
