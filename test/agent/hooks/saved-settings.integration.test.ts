@@ -93,7 +93,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
 
   const programs = ['curl', 'grep', 'iconv', 'od', 'sed', 'tr'];
   for (const missing of programs) {
-    it(`if hook.conf is in UTF-16 and the program ${missing} is missing, the libvirt hook still keeps a managed VM from starting without the agent`, async () => {
+    it(`the libvirt hook refuses to start a VM while the agent is down, even if its settings file is in UTF-16 and ${missing} is not installed`, async () => {
       const settings = Buffer.from(`\uFEFF${plain.replaceAll('\n', '\r\n')}`, 'utf16le');
       const [code, stderr] = await prepare(settings, 'br0', pathWith(programs.filter((name) => name !== missing)));
       assert.equal(code, 1);

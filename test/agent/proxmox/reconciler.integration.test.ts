@@ -264,7 +264,7 @@ describe('a changed NIC of a Proxmox VM', () => {
     assert.deepEqual(await addresses(), [`${macOf(2)} ${IP}`]);
   });
 
-  it('when two stopped Proxmox VMs swap their MACs, the agent reports no conflict, and a VM keeps its address with the new MAC', async (t) => {
+  it('a stopped Proxmox VM keeps its IP address after it swaps MACs with another stopped VM, and the agent reports no conflict', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(101, configOf({ uuid: 2, mac: 2 }));
     await pve1.ipconfig('101');
