@@ -50,7 +50,7 @@ describe('linesOfItems', () => {
     assert.deepEqual(list('[\n{"allocations":[1,2]},\n 3]', ''), [2, 3]);
   });
 
-  it('import finds exactly one line number for each element of a randomly generated JSON array', () => {
+  it('"ippool import" records a line number for every array element in a JSON file, for use in error messages, whatever the elements contain', () => {
     fc.assert(
       fc.property(fc.array(fc.jsonValue()), (items) => {
         const text = JSON.stringify({ other: [1], items }, undefined, 1);

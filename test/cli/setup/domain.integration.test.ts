@@ -84,7 +84,7 @@ describe('the DNS domain of a setup', () => {
     assert.match(plan(DEDICATED, { domain: 'a.test', ...FLAG }, network('com'))[2], /a\.test instead of com$/);
   });
 
-  it('the first setup with a VM-only DNS domain (--dedicated-domain) sets it on a network without a domain, and refuses a network with a different one', () => {
+  it('"ippool setup --dedicated-domain" gives an existing network the requested DNS domain, but refuses to overwrite a different domain', () => {
     const first = (flags: object, existing: object) => plan(bridge('a.test'), flags, existing, { recorded: [] });
     const flags = { domain: 'a.test', ...FLAG };
     for (const given of [flags, FLAG])
