@@ -25,7 +25,7 @@ describe('POST /api/v1/allocations', () => {
       { count: 4 },
     ],
     [
-      'count=1 and the prefix length of the network itself',
+      'a single address (count=1) and the prefix length of the network itself',
       { count: 1, prefix_length: 48 },
       { count: 1, prefix_length: 48 },
     ],
