@@ -26,7 +26,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       assert.deepEqual(await site.ips(''), ['10.2.0.2']);
     });
 
-    it("after a user labels a CNI container's address, a CNI ADD from a second host is refused, and a CNI DEL releases the address", async () => {
+    it('an address that the CNI plugin allocated is still released by CNI DEL after a user has edited its labels', async () => {
       const site = await startMarkSite();
       await site.cni('ADD', 'hv1').expect(200);
       await label(site, '10.1.0.2');

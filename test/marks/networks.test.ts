@@ -36,7 +36,7 @@ describe('new labels of a network', () => {
 });
 
 describe('new tags of a network', () => {
-  it("replacing a network's tags keeps the tags that register its OVN clusters", async () => {
+  it('when a user replaces or clears the tags of a network, the server keeps the "ovn:" tags that record which OVN clusters use the network', async () => {
     const site = await startMarkSite();
     for (const cluster of ['east', 'west']) await site.register(cluster);
     const edit = (change: object) => site.patch('/networks/blue-ipv4', change);
