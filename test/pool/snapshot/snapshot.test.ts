@@ -186,7 +186,7 @@ describe('snapshotOf', () => {
     assert.deepEqual([...snapshotOf(copy)], [...snapshotOf(pool)]);
   });
 
-  it('if a VM releases an address and then gets a different address, loading a snapshot does not offer the released address to the VM again', () => {
+  it('if a VM releases address A and is allocated address B, A is no longer kept for that VM, even after the data is reloaded from a snapshot', () => {
     const pool = poolOf(['10.0.0.0/28'], { cooldown_seconds: 60 });
     const first = allocate(pool, 'n0', 'a');
     release(pool, 'n0', 'a');
