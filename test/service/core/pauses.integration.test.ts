@@ -124,7 +124,7 @@ describe('a read of networks that are replaced meanwhile', () => {
     await rejects(slices.next(), 'conflict');
   });
 
-  it('verifying allocations against the history reports no false mismatch if a network changes its VRF and an address is released meanwhile', async (t) => {
+  it('online verification of the data reports no false conflict if, while it runs, a network moves to another VRF and an address is released', async (t) => {
     const { service, ips } = await start();
     const { store, verification } = service;
     const late = 540; // the last allocation that is compared with the history

@@ -232,7 +232,7 @@ describe('deleting a linked domain', () => {
     assert.deepEqual(await list({ missing: true }), []);
   });
 
-  it("removing a NIC from a libvirt domain keeps the NIC's user-entered address until a NIC with that MAC returns", async (t) => {
+  it('if a user allocated an address to a NIC by hand, the NIC gets that address back after it is detached from its libvirt VM and reattached', async (t) => {
     const { hv1 } = await start(t, [ROW, { ...ROW, nic: 'eth0', ip: '10.9.0.6', mac: macOf(2) }]);
     await hv1.start({ nics: [nicOf(1), nicOf(2)] });
     assert.deepEqual(ipsOf(await hv1.remove(macOf(2))), [IP]);

@@ -126,7 +126,7 @@ describe("a host's own address", () => {
     assert.deepEqual((await admin.verify()).conflicts, []);
   });
 
-  it("a host's own address does not keep an import from replacing an unused network", async (t) => {
+  it("an import can overwrite a network's settings if the only address in use there belongs to the hypervisor itself", async (t) => {
     const { admin, hv1 } = await setUp(t);
     const exported = JSON.parse(await text(admin.export())) as { networks: object[] };
     await hv1.report({ addresses: ['10.9.0.2'] });
@@ -253,7 +253,7 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.3']);
   });
 
-  it("while hosts re-register guests after a backup restore, removing the exclusion of a hypervisor's own address reserves that address", async (t) => {
+  it("a hypervisor's own IP address is reserved as soon as a user removes it from a network's exclusions, even just after a backup restore", async (t) => {
     const { admin, hv1, restore, reserved } = await setUp(t);
     await admin.networks.update('lan', { excluded: ['10.9.0.4'] });
     restore();

@@ -153,7 +153,7 @@ describe('a report with a disputed address', () => {
     await ask();
   });
 
-  it('after a backup restore, an address that a host stops reporting as in conflict is held until the host confirms that it is unused', async (t) => {
+  it('if a host reports an address conflict after a backup restore and later withdraws it, the address is held until the host confirms that no guest uses it', async (t) => {
     const { hv1, hv2, holds, done } = await start(t);
     const allocated = { vm_id: 'vm1', vrf: 'default', ip: '10.9.0.2' };
     const free = { vm_id: 'vm3', vrf: 'default', ip: '10.9.0.3' };

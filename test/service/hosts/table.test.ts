@@ -70,7 +70,7 @@ describe('the table of hosts', () => {
       assert.equal(table.isDhcpKept(network), names.some(keeps));
     }));
 
-  it('given an address, the index of hosts finds the hosts where a guest has it configured statically or is running with it', () =>
+  it('the server can look up which hosts have a guest that is running with, or is statically configured with, a given IP address', () =>
     always((table, network) => {
       for (const ip of IPS) {
         const configures = (name: string) => table.inventories.get(name)?.uses.some((use) => use.ip === ip);

@@ -75,20 +75,20 @@ describe('a check after another one', () => {
 
   const usual: Change = { kind: 'allocate', network: 0, place: 0, size: 1, contents: { vm_id: 'a' } };
   const RARE: Record<string, Partial<Change>[]> = {
-    'a new DNS domain that makes two names the same': [
+    "a change of a network's DNS domain makes two DNS names collide": [
       { network: 1, contents: { vm_id: 'a', hostname: 'host-0-0.example.org' } },
       { kind: 'domain' },
     ],
-    'a new range that spans two separately cached parts of a network': [
+    'a range is allocated across two separately cached parts of a network': [
       { kind: 'fill', size: 200 },
       { kind: 'release', place: 128, size: 20 },
       { place: 120, size: 20, contents: { vm_id: '' } },
       { place: 150, contents: { vm_id: '' } },
     ],
-    'an allocation at a lower address after the network was enlarged': [{ kind: 'grow' }, { contents: { vm_id: '' } }],
+    'a network is enlarged and a lower address is allocated': [{ kind: 'grow' }, { contents: { vm_id: '' } }],
   };
   for (const [name, steps] of Object.entries(RARE)) {
-    it(`a repeated health check notices ${name}`, async () => {
+    it(`the cached results of "ippool check" match a full scan after ${name}`, async () => {
       const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
       const site = new ChangingSite(pool);
       for (const step of steps) {

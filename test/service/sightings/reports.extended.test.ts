@@ -106,7 +106,7 @@ describe('the sightings of agents', () => {
     assert.equal(app.observed.sources.size, 0);
   });
 
-  it('only a limited number of unexpected MACs is stored for one address', async (t) => {
+  it('if an address is seen in use by many MACs to which it is not allocated, the server remembers at most four of those MACs', async (t) => {
     const { app, hv1 } = await startObservedSite(t);
     await hv1.see(...[1, 2, 3, 4, 5].map((mac) => seen(2, mac)));
     await hv1.see(seen(2, 6));
