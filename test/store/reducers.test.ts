@@ -15,7 +15,7 @@ describe('Families', () => {
     );
   });
 
-  it('the store refuses two subsystems with the same name', () => {
+  it('the store refuses to register two event reducers under the same name', () => {
     assert.throws(() => new Reducers([new PoolReducer(), new NoteReducer('pool')]), /name pool/);
   });
 

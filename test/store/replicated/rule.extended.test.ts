@@ -138,7 +138,7 @@ describe('rule', () => {
     assert.deepEqual([left(2, 2), left(2, 3), left(undefined, 1e9), left(0, 0)], [true, false, true, true]);
   });
 
-  it('a cluster refuses a commit that was prepared before the current log segment began, or that has an unknown kind of precondition', () => {
+  it('a cluster node refuses a write in the replicated log if the write is based on data too old to be checked for conflicts', () => {
     const state = log.reducer.claimed;
     assert.ok(!isAdmissible({ on: 6, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));
     assert.ok(isAdmissible({ on: 7, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));

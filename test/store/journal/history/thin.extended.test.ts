@@ -216,7 +216,7 @@ describe('history: thinning', () => {
     assert.deepEqual(await notesOf(place.dir), []);
   });
 
-  it("a warning names a history file that is too damaged for agents' duplicate status reports to be removed from it", async (t) => {
+  it('if the server finds a corrupt journal file while archiving old journals as history, it logs a warning with the file name', async (t) => {
     const place = await written(t);
     await place.compact(allocated(4));
     const text = await readFile(place.path(SEGMENT), 'utf8');
