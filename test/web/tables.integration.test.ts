@@ -42,7 +42,7 @@ describe('the tables of the console', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the console filters the audit log by network attributes', async () => {
+  it('the console can filter the audit log by the platform field of the affected network, and by IP range', async () => {
     await site.client.networks.add({ cidr: '10.142.0.0/24', platform: 'audited' });
     await site.client.allocations.create({ network: '10.142.0.0/24', vm_id: 'audited' });
     for (const [query, count] of [
