@@ -22,4 +22,12 @@ describe('the verdicts of a soak', () => {
     const reading = (period: number): Reading => ({ files: Math.min(period, 8), disk: period });
     assert.deepEqual(verdictsOf('full', reading, { files: 8, disk: 8 }), ['ok', 'GROWS']);
   });
+
+  it("the soak test compares an old agent's CPU time with a young agent's, not with its own earlier time", () => {
+    const readings = Array.from({ length: PERIODS }, (_, index) => ({ pairedCpu: 10 * (index + 1) }));
+    const verdictBeside = (pairedCpu: number) =>
+      trendsOf({ title: '', readings, levels: { pairedCpu } }, 'full')[0]?.verdict;
+    assert.equal(verdictBeside(100), 'ok');
+    assert.equal(verdictBeside(80), 'GROWS');
+  });
 });

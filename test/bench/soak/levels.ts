@@ -1,7 +1,7 @@
 /** A life has this many periods, with a reading after each. */
 export const PERIODS = 10;
 /** By the end of this period, the code is compiled, the caches are full, and every address has been used. */
-const WARM = 3;
+export const WARM = 3;
 const LIMIT = 1.1;
 
 /**
@@ -19,17 +19,20 @@ const MEASURES = {
   disk: { title: 'their size, KiB', digits: 0, kind: 'cost' },
   cpu: { title: 'CPU for each VM, µs', digits: 0, kind: 'shown' },
   relativeCpu: { title: "the same ÷ its client's CPU", digits: 2, kind: 'cost' },
+  pairedCpu: { title: 'the same, beside a young host', digits: 0, kind: 'cost' },
 } as const;
 
 type Measure = keyof typeof MEASURES;
 
-export type Reading = Partial<Record<Measure, number>>;
+export type Reading = Partial<Record<Measure, number | undefined>>;
 
 export interface Life {
   readonly title: string;
   readonly readings: readonly Reading[];
   /** For the measures that reach their limit later than the others: the period in which they do, counted from 1. */
   readonly fullAfter?: Reading;
+  /** Levels that were measured on another process, instead of earlier in this life. */
+  readonly levels?: Reading;
   readonly notes?: readonly string[];
 }
 
@@ -42,10 +45,10 @@ export interface Trend {
 }
 
 /** Compares the last reading of each measure with its level. */
-export function trendsOf({ readings, fullAfter }: Life, size: 'quick' | 'full'): Trend[] {
+export function trendsOf({ readings, fullAfter, levels }: Life, size: 'quick' | 'full'): Trend[] {
   return (Object.keys(MEASURES) as Measure[]).flatMap((measure): Trend[] => {
     const { title, digits, kind } = MEASURES[measure];
-    const level = readings[(fullAfter?.[measure] ?? WARM) - 1]?.[measure];
+    const level = levels?.[measure] ?? readings[(fullAfter?.[measure] ?? WARM) - 1]?.[measure];
     const end = readings.at(-1)?.[measure];
     if (level === undefined || end === undefined) return [];
     const isChecked = kind === 'count' || (kind === 'cost' && size === 'full');

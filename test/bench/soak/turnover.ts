@@ -1,14 +1,15 @@
 // Usage: turnover.ts CIDR WAVES VMS. Runs on the guests' side of a hypervisor's bridge. It starts a server, an agent, and dnsmasq on the
-// other side, creates and deletes VMs, and prints a HostReading as a line of JSON after each period.
+// other side, creates and deletes VMs, and prints a HostReading as a line of JSON after each period. Period N begins when the file
+// period-N exists.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { defaultPidFile } from '../../../src/dnsmasq/process.ts';
 import { interfaceXml, macOf, uuidOf } from '../../agent/libvirt/xml.ts';
-import { eventually } from '../../support/until.ts';
+import { eventually, until } from '../../support/until.ts';
 import { DhcpClient } from '../boot/dhcp-client.ts';
 import { residentMiB } from '../machine.ts';
 import { PERIODS, type Reading } from './levels.ts';
@@ -40,6 +41,7 @@ const { available_ips: capacity } = await admin.networks.stats('default');
 const dhcp = await DhcpClient.open();
 
 for (let wave = 1; wave <= PERIODS * waves; wave++) {
+  await until(() => existsSync(`period-${Math.ceil(wave / waves)}`), { limitMs: Infinity });
   const numbers = Array.from({ length: vms }, (_, index) => wave * vms + index);
   await server.timed(vms, () => agent.timed(vms, () => runWave(numbers)));
   if (wave % waves !== 0) continue;
