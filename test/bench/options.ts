@@ -78,7 +78,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   peers      PostgreSQL, etcd, CNI host-local, libvirt, and Kea beside ippool; needs npm run test:setup, and root for libvirt
   compare    CPU time of allocating and releasing, relative to the build that --against names
   instructions  of a durable allocation, relative to release 8af07f0 or to --against; needs npm run test:setup
-  guard      exits with 1 if these have grown by 3%, a start loads more, a full network or a bulk costs twice as much, or
+  guard      exits with 1 if these have grown by 3%, a start loads more, a full network or a bulk request costs too much, or
              a cost grows with the site
   siege      latency of hooks beside 10,000 idle connections, and beside wrong tokens
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only

@@ -36,7 +36,7 @@ function measure(options: Options, progress: Progress): Promise<Result> {
 
 export async function measureSizes(
   sizesOfRequest: readonly number[],
-  options: Options,
+  options: Pick<Options, 'folder' | 'rounds' | 'quick'>,
   progress: Progress,
 ): Promise<Result> {
   const { quick } = options;

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { loadedByPlainStart } from '../../support/loaded.ts';
-import { measureSizes } from '../bulk/suite.ts';
+import { shippedNode } from '../footprint/programs.ts';
 import { CONNECTIONS } from '../instructions/count.ts';
 import { countRound, RELEASE } from '../instructions/suite.ts';
 import type { Options } from '../options.ts';
@@ -15,6 +15,8 @@ const REQUEST_LIMITS = { 1: 1.2, 64: 1.145 };
 /** What a plain start loads today. Raise these only for code that every server needs; put the rest behind an `import()`. */
 const START = { files: 52, KiB: 2916, packages: 83 };
 const BULK = 10_000;
+/** For Node.js 24, where the usual ratio is 8 to 10. It depends on the version, because the speed of JSON does. */
+const BULK_LIMIT = 11;
 
 /**
  * Detects whether something has become more expensive, relative to a reference on the same machine. Exits with 1 if it has.
@@ -29,7 +31,7 @@ export const guard: Suite<readonly Figure[]> = {
       ...(await lowest(() => request(options, progress))),
       ...(await lowest(() => lastAddress({ ...options, batches: 100, realInLarge: 200_000 }, progress))),
       ...(await lowest(() => subnet({ ...options, batches: 100, realInLarge: 100_000 }, progress))),
-      ...(await lowest(() => addressOfBulk({ ...options, rounds: 3 }, progress))),
+      ...(await lowest(() => addressOfBulk(options, progress))),
     ];
     if (!figures.every(isWithin)) process.exitCode = 1;
     return figures;
@@ -105,9 +107,11 @@ function subnet(options: Options, progress: Progress): Figure[] {
   return [{ what, cost: own?.allocate.min ?? Number.NaN, beside: ordinary?.allocate.min ?? Number.NaN, limit: 2 }];
 }
 
-/** CPU time per address in a bulk request, relative to parsing and writing the same JSON. */
-async function addressOfBulk(options: Options, progress: Progress): Promise<Figure[]> {
-  const { sizes } = await measureSizes([BULK], options, progress);
+/** CPU time per address in a bulk request, relative to parsing and writing the same JSON. Both run on Node.js 24. */
+function addressOfBulk({ folder }: Options, progress: Progress): Figure[] {
+  progress('sending bulk requests');
+  const program = fileURLToPath(new URL('time-bulk.ts', import.meta.url));
+  const output = execFileSync(shippedNode(), ['--import', 'tsx', program, String(BULK), folder], { encoding: 'utf8' });
   const what = `CPU of an address of ${formatNumber(BULK, 0)} in a request, to its JSON`;
-  return sizes.map(({ cpu, floor }) => ({ what, cost: cpu.min, beside: floor.min, limit: 8 }));
+  return (JSON.parse(output) as Figure[]).map(({ cost, beside }) => ({ what, cost, beside, limit: BULK_LIMIT }));
 }
