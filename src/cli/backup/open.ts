@@ -42,6 +42,6 @@ export async function withFile<T>(named: string, work: (name: string, path: stri
 function failCopy(cause: unknown): never {
   const text =
     `Cannot copy the piped backup to ${tmpdir()} (${(cause as Error).message}). ` +
-    'Specify a backup file instead, or set TMPDIR to a writable folder with enough space';
+    'Specify a backup file instead. If the temporary folder is read-only or full, you can also set TMPDIR to another one';
   throw new PoolError('internal', text, {}, cause);
 }
