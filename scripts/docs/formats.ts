@@ -1,4 +1,5 @@
 import { NAME_RULE, VM_ID_RULE } from '../../src/api/schema.ts';
+import { TAG_VALUE_RULE } from '../../src/api/schemas/networks.ts';
 import { VRF_RULE } from '../../src/net/vrf.ts';
 import { plain, table } from './markdown.ts';
 
@@ -7,7 +8,7 @@ const FORMATS = [
   { name: 'VM ID', rule: VM_ID_RULE },
   { name: 'name', rule: NAME_RULE },
   { name: 'VRF name', rule: `the name of a VRF: ${VRF_RULE}` },
-  { name: 'tag value', rule: '1 to 56 letters, digits, and . _ : / = @ -, starting and ending with a letter or digit' },
+  { name: 'tag value', rule: TAG_VALUE_RULE },
 ] as const;
 
 export function formatsTable(): string {

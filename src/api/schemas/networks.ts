@@ -141,10 +141,12 @@ export const Template = Type.Object(
 );
 export type Template = Static<typeof Template>;
 
+export const TAG_VALUE_RULE = '1 to 56 letters, digits, and . _ : / = @ -, starting and ending with a letter or digit';
+
 /** The part of a tag after the colon, such as `acme` in `tenant:acme`. */
 export const TagValue = Type.String({
   pattern: '^[A-Za-z0-9](?:[A-Za-z0-9._:/=@-]{0,54}[A-Za-z0-9])?$',
-  description: '1 to 56 letters, digits, and . _ : / = @ -, starting and ending with a letter or digit',
+  description: TAG_VALUE_RULE,
 });
 
 export const Kind = Type.Union([Type.Literal('network'), Type.Literal('container')], {
