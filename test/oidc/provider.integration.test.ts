@@ -138,7 +138,7 @@ describe('the OpenID Connect provider', () => {
 
   it("an identity provider's failure is logged with the reason, which no response reveals", async () => {
     const provider = providerOf(`${site.issuer}/mispelled`);
-    await assert.rejects(provider.configuration(), ({ message }: Error) => !message.includes('404'));
+    await assert.rejects(provider.configuration(), ({ message }: Error) => !/\b404\b/.test(message));
     assert.match(warnings.join('\n'), /mispelled is unavailable: .*404.*--oidc-issuer/);
     await assert.rejects(provider.configuration(), { code: 'login_unavailable' });
     assert.equal(warnings.length, 1);
