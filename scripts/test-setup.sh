@@ -101,6 +101,7 @@ install_all() {
     cached real-host-etcd unpack_from_release trixie etcd-server etcd-client
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
+  cached release-14017d7e build_release 14017d7e
   cached release-b32a0571 build_release b32a0571
   cached release-82748a21 build_release 82748a21
   cached release-8ca1b2e1 build_release 8ca1b2e1
