@@ -3,7 +3,7 @@ import type { Raw } from '../../../src/config/load.ts';
 import { startService } from '../../cli/in-process.ts';
 import { MAIN, startServer } from '../../support/server.ts';
 import { clockAt, KEEP_HISTORY, type Recorded, RETENTION_DAYS, withClockAt } from './fixtures.ts';
-import { type Answers, answersOf, call } from './scenario.ts';
+import { type Answers, answersOf, call, PIN } from './scenario.ts';
 
 /** Starts the current server on the data of a release. It must answer as that release did, and continue where it stopped. */
 export async function assertSameAnswers({ at, answers }: Recorded, args: readonly string[]): Promise<void> {
@@ -31,7 +31,18 @@ async function assertContinues(url: string, answers: Answers): Promise<void> {
   assert.equal((await allocate({ vm_id: 'other', ip: '10.1.0.100' })).code, 'address_taken');
   assert.equal((await allocate({ vm_id: 'returning' })).ip, '10.1.0.100');
   assert.equal((await allocate({ vm_id: 'mail' })).ip, '10.1.0.30');
-  if ((answers['/networks'] as { name: unknown }[]).some(({ name }) => name === 'lan')) await assertHeld(url);
+  const networks = (answers['/networks'] as { name: unknown }[]).map(({ name }) => name);
+  if (networks.includes('lan')) await assertHeld(url);
+  if (networks.includes('pinned')) await assertPinned(url);
+}
+
+async function assertPinned(url: string): Promise<void> {
+  // After a restore, the network waits for its host. A report without pins keeps the stored ones.
+  const { restored_at } = (await call(url, 'GET', '/hosts/hv5')).body;
+  if (restored_at)
+    await call(url, 'PUT', '/hosts/hv5', { bindings: [{ networks: ['pinned'] }], recovered_from: restored_at });
+  const { body } = await call(url, 'POST', '/allocations', { network: 'pinned', vm_id: 'new', mac: PIN.mac });
+  assert.equal(body.ip, PIN.ip, JSON.stringify(body));
 }
 
 /** Release 568267cc marks a hold only by the reason of its reservation. Only the agent can end that hold. */

@@ -5,6 +5,7 @@ type Json = Record<string, unknown>;
 
 const YEAR = 31_536_000;
 const UUID = '0b2f4a0e-1c5d-4e7a-9f3b-6d8c2e1a7b90';
+export const PIN = { ip: '10.14.0.77', mac: '52:54:00:00:0e:01' };
 
 export async function call(url: string, method: string, path: string, body?: object) {
   const response = await fetch(`${url}/api/v1${path}`, {
@@ -138,6 +139,11 @@ export async function fill(url: string): Promise<void> {
   await allocate({ network: 'shared', vm_id: 'outside', ip: '10.13.0.37', outside_ranges: true });
   const settings = [{ binding: 0, filter: 'report', keep_dhcp: true }];
   await must('PUT', '/hosts/hv4', { bindings: [{ networks: ['shared'] }], settings });
+
+  if (String((await must('GET', '/health')).version).startsWith('0.4.')) return;
+  await must('POST', '/networks', { name: 'pinned', cidr: '10.14.0.0/24', unique_mac: true });
+  const pins = [{ binding: 0, addresses: [PIN] }];
+  await must('PUT', '/hosts/hv5', { bindings: [{ networks: ['pinned'] }], pins });
 }
 
 /** The answers of a server, by path. */

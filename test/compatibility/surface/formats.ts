@@ -48,6 +48,10 @@ const LATER_FILES = {
     content: { 'api/joining/join-secret.ts': ['JoinSecret', 'NodeSecret'] },
   },
 };
+/** Version 0.5.0 has added this file to the agent's state folder. */
+const LOST_FILE = {
+  'lost.json': { versions: 'agent/state-files.ts', content: { 'agent/state-folder.ts': ['LostAddress'] } },
+};
 /** The current names of interfaces that had another name in earlier releases. The recorded fields keep the earlier name. */
 const RENAMED: Readonly<Record<string, string>> = { Owner: 'CacheOwner', Login: 'LoginDetails' };
 /** The paths that moved files have in earlier releases. */
@@ -57,7 +61,11 @@ const MOVED: Readonly<Record<string, string>> = { 'api/joining/join-secret.ts': 
 export async function formatsOf(root: string): Promise<Partial<Formats>> {
   if (!hasSource(root, 'store/formats.ts')) return {};
   const tables = await tablesOf(root);
-  const kinds = 'subnets' in tables.rows ? { ...FILES, ...LATER_FILES } : FILES;
+  const kinds: Record<string, { versions: string; content: Record<string, string[]> }> = {
+    ...FILES,
+    ...('subnets' in tables.rows && LATER_FILES),
+    ...(hasSource(root, 'agent/lost-addresses.ts') && LOST_FILE),
+  };
   const fileOf = (path: string) => findSource(root, [path, MOVED[path] ?? path]);
   const files = Object.entries(kinds).map(([name, { versions, content }]) => {
     const fields = Object.entries(content).flatMap(([path, names]) =>
