@@ -21,6 +21,7 @@ const FIXTURES = {
   '8ca1b2e1': 'fixture-v0.2.0-8ca1b2e1',
   '82748a21': 'fixture-v0.3.0-82748a21',
   b32a0571: 'fixture-v0.4.0-b32a0571',
+  '14017d7e': 'fixture-v0.5.0-14017d7e',
 };
 const CURRENT = fileURLToPath(new URL('../..', import.meta.url));
 

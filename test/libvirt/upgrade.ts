@@ -5,7 +5,13 @@ import { missingProgram } from '../support/programs/tools.ts';
 import { compared, domainOf, macOf, refusal, type Site, uuidOf } from './site.ts';
 
 /** The commits of the releases that have an agent. */
-export const EARLIER = { '0.1.0': '568267cc', '0.2.0': '8ca1b2e1', '0.3.0': '82748a21', '0.4.0': 'b32a0571' };
+export const EARLIER = {
+  '0.1.0': '568267cc',
+  '0.2.0': '8ca1b2e1',
+  '0.3.0': '82748a21',
+  '0.4.0': 'b32a0571',
+  '0.5.0': '14017d7e',
+};
 
 export type Earlier = keyof typeof EARLIER;
 export type Release = Earlier | 'new';

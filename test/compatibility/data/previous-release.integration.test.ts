@@ -20,7 +20,9 @@ import { MAIN, type Server, startServer } from '../../support/server.ts';
 import { asRecorded } from './answers.ts';
 import { answersOf, call, fill as fillScenario, questionsFor } from './scenario.ts';
 
-const WITH_FENCED_GROUPS = ['82748a21', 'b32a0571'];
+/** Once there is a newer format, these releases must refuse it. */
+const WITH_CURRENT_FORMATS = ['b32a0571', '14017d7e'];
+const WITH_FENCED_GROUPS = ['82748a21', ...WITH_CURRENT_FORMATS];
 
 const mainOf = (commit: string) => join(cached(`release-${commit}`), 'dist/main.js');
 const fixture = (name: string) => fileURLToPath(new URL(`../../store/${name}`, import.meta.url));
@@ -62,7 +64,7 @@ async function fill(url: string, commit: string): Promise<void> {
   // These would store a reservation's kind and a retired address, if all nodes knew them.
   await networks.reserve('lan', { range: '10.9.0.99', reason: 'In use by the host itself: hv9' });
   await networks.update('lan', { gateway: '10.9.0.254' });
-  if (commit === 'b32a0571') {
+  if (WITH_CURRENT_FORMATS.includes(commit)) {
     await networks.add({ name: 'micro', cidr: '10.12.0.0/24', subnet_length: 30 });
     const { body } = await call(url, 'POST', '/ip/allocate', {
       network: 'micro',
@@ -151,26 +153,27 @@ for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9, '8
   });
 }
 
-// Once there is a newer format, this release belongs in the list above instead.
-describe('release b32a0571, which has the current formats', { skip: missingProgram(() => mainOf('b32a0571')) }, () => {
-  it("release b32a0571 can open the current server's data folder and its backup, and gives the same API responses", async (t) => {
-    const dir = folder(t);
-    const [data, backup, restored] = [join(dir, 'data'), join(dir, 'backup.gz'), join(dir, 'restored')];
-    const current = await startServer({ args: ['--data', data] });
-    const answers = await fillScenario(current.url)
-      .then(async () => answersOf(current.url, await questionsFor(current.url)))
-      .finally(() => current.stop());
-    assert.equal((await ippool(['backup', backup, '--db', data])).code, 0);
-    assertExits(0, 'b32a0571', 'restore', backup, '--db', restored);
-    for (const path of [data, restored]) {
-      const old = await startServer({ command: [process.execPath, mainOf('b32a0571')], args: ['--data', path] });
-      const known = await answersOf(old.url, Object.keys(answers)).finally(() => old.stop());
-      assert.deepEqual(asRecorded(answers, known), known);
-    }
+for (const commit of WITH_CURRENT_FORMATS) {
+  describe(`release ${commit}, which has the current formats`, { skip: missingProgram(() => mainOf(commit)) }, () => {
+    it(`release ${commit} can open the current server's data folder and its backup, and gives the same API responses`, async (t) => {
+      const dir = folder(t);
+      const [data, backup, restored] = [join(dir, 'data'), join(dir, 'backup.gz'), join(dir, 'restored')];
+      const current = await startServer({ args: ['--data', data] });
+      const answers = await fillScenario(current.url)
+        .then(async () => answersOf(current.url, await questionsFor(current.url)))
+        .finally(() => current.stop());
+      assert.equal((await ippool(['backup', backup, '--db', data])).code, 0);
+      assertExits(0, commit, 'restore', backup, '--db', restored);
+      for (const path of [data, restored]) {
+        const old = await startServer({ command: [process.execPath, mainOf(commit)], args: ['--data', path] });
+        const known = await answersOf(old.url, Object.keys(answers)).finally(() => old.stop());
+        assert.deepEqual(asRecorded(answers, known), known);
+      }
+    });
   });
-});
+}
 
-for (const commit of ['568267cc', '8ca1b2e1', '82748a21', 'b32a0571']) {
+for (const commit of ['568267cc', '8ca1b2e1', ...WITH_FENCED_GROUPS]) {
   describe(`a node of release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {
     it(
       'a node of an earlier release works with the data that a current node writes to their shared etcd',
