@@ -1,4 +1,5 @@
 import type { DhcpEntry, RegisteredHost, ServedNetwork } from '../api/schemas/hosts.ts';
+import { whileStarting } from '../api/wording/starting-host.ts';
 import { isIn } from '../dnsmasq/datagrams.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { DnsmasqEntry, DnsmasqSubnet } from '../dnsmasq/entry.ts';
@@ -89,6 +90,11 @@ export class Segment {
 
   get dnsmasqProblems(): string[] {
     return this.faults.map(({ text }) => text);
+  }
+
+  /** The problems of dnsmasq for a report to the service. */
+  get reportedProblems(): string[] {
+    return this.keeper.isInGrace ? this.dnsmasqProblems.map(whileStarting) : this.dnsmasqProblems;
   }
 
   get problems(): string[] {

@@ -107,7 +107,7 @@ export class StatusCollector {
     const { settings, records, book, reconciler, forced, guests, unservedNics, vms } = this.#options;
     const peers = this.#options.peers();
     const problems = [
-      ...book.segments.flatMap(({ dnsmasqProblems }) => dnsmasqProblems),
+      ...book.segments.flatMap(({ reportedProblems }) => reportedProblems),
       ...records.problems,
       ...reconciler.problems,
       ...forced.problems,

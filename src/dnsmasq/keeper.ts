@@ -40,6 +40,11 @@ export class Keeper {
     return this.#timers !== undefined;
   }
 
+  /** Whether the grace period lasts, in which dnsmasq may not have started yet. */
+  get isInGrace(): boolean {
+    return this.#grace !== undefined;
+  }
+
   /** The problem of the last sync and its remedy, or undefined if there was none. */
   get problem(): string | undefined {
     return this.#problem;

@@ -3,6 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Segment, type SegmentDnsmasq } from '../../src/agent/segment.ts';
 import type { DhcpEntry } from '../../src/api/schemas/hosts.ts';
+import { isStarting } from '../../src/api/wording/starting-host.ts';
 
 const ENTRY = { ip: '10.1.0.2', network: '10.1.0.0/24' } as DhcpEntry;
 
@@ -40,5 +41,16 @@ describe('a segment after a boot', () => {
     assert.deepEqual(warnings, []);
     await pass(2);
     assert.deepEqual(warnings, ['not running']);
+  });
+
+  it('the agent reports its host as starting until dnsmasq has been missing for two minutes', async (t) => {
+    const { segment, pass } = booting(t, 'not running');
+    await segment.keeper.start();
+    await pass(119);
+    assert.match(segment.reportedProblems.join(), /^not running/);
+    assert.ok(isStarting(segment.reportedProblems));
+    assert.ok(!isStarting([...segment.reportedProblems, 'the disk is full']));
+    await pass(2);
+    assert.ok(!isStarting(segment.reportedProblems));
   });
 });
