@@ -27,9 +27,13 @@ export function rivalPinAt(
   return mac && all.some((pin) => pin.mac === mac) ? undefined : all[0];
 }
 
-/** Leaves out the MAC, because the caller may be limited to another host, and a VM's ID and MAC suffice to take it over. */
-export function describePin({ host }: Pin): string {
-  return `pinned to a client by a static host of dnsmasq on ${host}`;
+/**
+ * Leaves out the MAC, because the caller may be limited to another host, and a VM's ID and MAC suffice to take it over.
+ *
+ * @param pin omit it unless the caller may learn the name of the pin's host
+ */
+export function describePin(pin?: Pin): string {
+  return `pinned to a client by a static host of dnsmasq${pin ? ` on ${pin.host}` : ''}`;
 }
 
 /** Returns the command that removes a pin from a libvirt network. @param network quoted for a shell */

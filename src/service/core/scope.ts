@@ -50,6 +50,14 @@ export function isLimited({ networks, tenant, host }: Pick<Scope, 'networks' | '
   return (networks ?? tenant ?? host) !== undefined;
 }
 
+/**
+ * Whether a caller may learn the names of nodes, and of hosts that its own records do not name. An agent may, because the operator of its
+ * host reads its messages.
+ */
+export function seesHosts(scope: Pick<Scope, 'networks' | 'tenant' | 'host'>): boolean {
+  return scope.host !== undefined || !isLimited(scope);
+}
+
 /** Whether two scopes see the same networks and allocations. It is always false for two different tokens that are limited to networks. */
 export function hasSameLimits(a: Scope, b: Scope): boolean {
   return a.networks === b.networks && a.tenant === b.tenant && a.host === b.host;

@@ -25,7 +25,7 @@ import type { DomainEvent } from '../../store/reducers.ts';
 import type { Within } from '../../store/history.ts';
 import { containersIn, networksIn, ownEvents, type OwnVrf, ownVrfs, refuseForeignAccount } from './own-blocks.ts';
 import { GLANCE } from '../../timing/time-slicer.ts';
-import { isLimited, type Scope } from './scope.ts';
+import { isLimited, type Scope, seesHosts } from './scope.ts';
 
 /** The replacement messages for conflicts with a network outside the caller's scope. */
 const CONCEALED: Readonly<Partial<Record<ErrorCode, string>>> = {
@@ -344,7 +344,7 @@ export class Visibility {
         'The address, the MAC, or the VM is already in use, and a join secret may not learn by whom. An admin can find out with ippool search';
       return new PoolError(error.code, text, { field });
     }
-    if (error.code === 'agents_pending' && error.details.hosts && isLimited(scope) && scope.host === undefined) {
+    if (error.code === 'agents_pending' && error.details.hosts && !seesHosts(scope)) {
       const text =
         'A backup was restored, so this network allocates nothing until its hosts have registered their VMs again. Try again later, or ask an operator';
       return new PoolError(error.code, text, { network });
