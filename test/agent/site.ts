@@ -5,6 +5,7 @@ import type { TestContext } from 'node:test';
 import { Agent, type LocalVm } from '../../src/agent/agent.ts';
 import { clientOf } from '../../src/agent/connect.ts';
 import type { FilterTable } from '../../src/agent/filter/nftables.ts';
+import type { AttachedPort } from '../../src/agent/guests/ports.ts';
 import type { ImageName } from '../../src/agent/record.ts';
 import type { SegmentDnsmasq } from '../../src/agent/segment.ts';
 import { type AgentSettings, type Binding, withDefaults } from '../../src/agent/settings.ts';
@@ -166,5 +167,6 @@ interface Access {
   /** Whether the agent waits for {@link Hypervisor.inspect}. */
   readonly hasHypervisor?: boolean;
   readonly ownAddresses?: () => string[];
+  readonly ports?: () => AttachedPort[];
   readonly dnsmasqOf?: (binding: Binding) => Promise<SegmentDnsmasq>;
 }

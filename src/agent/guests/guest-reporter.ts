@@ -14,9 +14,11 @@ import { nearestHostName } from '../../net/host-name.ts';
 import { backoffMs, sleep } from '../../timing/retry.ts';
 import type { AddressBook } from '../address-book.ts';
 import type { Nft } from '../../linux/nft.ts';
+import { hasNic } from '../hooks/nics.ts';
 import { IdleRounds } from '../idle-rounds.ts';
-import { addressKeyOf } from '../record.ts';
+import { addressKeyOf, type ServedEntry, type VmRecord } from '../record.ts';
 import type { Records } from '../records.ts';
+import type { RunningGuests } from '../running-guests.ts';
 import { usesNftables } from '../settings.ts';
 import type { LocalVm } from '../local-vm.ts';
 import { AddressProbes } from './answers.ts';
@@ -38,6 +40,7 @@ interface GuestReporterOptions {
   readonly host: string;
   readonly book: AddressBook;
   readonly records: Records;
+  readonly running: RunningGuests;
   readonly log: TextLog;
   readonly nft?: Nft | undefined;
   readonly ports?: () => readonly AttachedPort[];
@@ -86,8 +89,18 @@ export class GuestReporter {
 
   checkPorts(): PortReport {
     const { ports = readPorts, records, book } = this.#options;
-    const running = records.all.filter(({ state }) => state === 'running');
+    const running = records.all.filter(({ state }) => state === 'running').map((record) => this.#plugged(record));
     return checkPorts(running.length > 0 ? ports() : [], running, book.segments);
+  }
+
+  /** Leaves out the libvirt NICs that a user has moved to another network. They may keep their addresses, for example for a snapshot. */
+  #plugged(record: VmRecord): VmRecord {
+    const { running, book } = this.#options;
+    const nics = running.confirmed(record)?.nics;
+    if (!nics || record.definition) return record;
+    const isPlugged = (entry: ServedEntry) =>
+      book.segments.some((each) => each.includes(entry) && hasNic(nics, { mac: entry.mac, binding: each.binding }));
+    return { ...record, dhcp: record.dhcp.filter(isPlugged) };
   }
 
   started(id: string, { resumes = false }: { readonly resumes?: boolean | undefined }): void {

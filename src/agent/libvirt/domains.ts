@@ -1,4 +1,9 @@
-import { type DomainDefinition, parseDomain } from '../../linux/libvirt/definition.ts';
+import {
+  type DomainDefinition,
+  type NetworkDefinition,
+  parseDomain,
+  parseNetworkXml,
+} from '../../linux/libvirt/definition.ts';
 import { Virsh } from '../../linux/libvirt/virsh.ts';
 
 /** A domain that is defined or running. */
@@ -26,6 +31,9 @@ export interface Snapshot {
   readonly created: string;
 }
 
+/** A libvirt network, and the bridge that it plugs NICs into. A network of the type macvtap or hostdev has none. */
+export type NetworkBridge = Pick<NetworkDefinition, 'name' | 'bridge'>;
+
 /**
  * Queries libvirt about the domains on this host, by UUID. A query may block until a hook has returned, so a hook must never depend on one.
  */
@@ -41,6 +49,8 @@ export interface LibvirtDomains {
   endings(uuids: readonly string[]): Promise<ReadonlyMap<string, DomainEnding>>;
   /** Returns the snapshots with memory of these domains, except any that cannot be read. */
   snapshots(uuids: readonly string[]): Promise<ReadonlyMap<string, readonly Snapshot[]>>;
+  /** Returns the live and the persistent definition of each network, except for networks that cannot be read. */
+  networks(): Promise<readonly NetworkBridge[]>;
   /** Returns those of the given domains that certainly do not exist. Unlike `list`, it does not wait for the hooks of other domains. */
   missing(uuids: readonly string[]): Promise<string[]>;
   /** Returns those of the given active domains that have no persistent definition. */
@@ -119,6 +129,15 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
     },
 
     snapshots,
+
+    async networks() {
+      const uuids = await virsh.uuids('net-list', signal);
+      const dumps = [await each('net-dumpxml', uuids), await each('net-dumpxml --inactive', uuids)];
+      return uuids.flatMap((uuid) => {
+        const texts = dumps.map((dump) => dump.get(uuid) ?? '');
+        return texts.includes('') ? [] : texts.map(parseNetworkXml);
+      });
+    },
 
     async missing(uuids) {
       // virsh prints the same error for a missing domain as for any other failed lookup. So `hostname` runs last to test the connection: if

@@ -4,6 +4,7 @@ import type { Agent, LocalNic, LocalVm } from '../agent.ts';
 import type { GuestPort } from '../filter/filter.ts';
 import { hasNic } from '../hooks/nics.ts';
 import type { Binding } from '../settings.ts';
+import type { NetworkBridge } from './domains.ts';
 
 type Interface = DomainDefinition['interfaces'][number];
 
@@ -29,15 +30,30 @@ export function domainPortsOf({ interfaces }: DomainDefinition, bindings: readon
   });
 }
 
-/** Whether a definition may still have a NIC in the network where it is served. */
-export function isStillDefined(nic: LocalNic, { interfaces }: DomainDefinition, bindings: readonly Binding[]): boolean {
-  // A libvirt network may forward to a bound bridge, which a definition shows only while the NIC is plugged in.
-  const mayForward = ({ network, bridge }: Interface) =>
-    nic.binding.bridge !== undefined && network !== undefined && bridge === undefined;
-  return interfaces.some((each) => {
-    const binding = bindingOf(each, bindings);
-    return each.mac === nic.mac && (binding ? binding === nic.binding : mayForward(each));
-  });
+/**
+ * Whether a definition may still have a NIC in the network where it is served.
+ *
+ * @param networks what libvirt has just shown. Any other libvirt network may forward to the NIC's bridge
+ */
+export function isStillDefined(
+  nic: LocalNic,
+  { interfaces }: DomainDefinition,
+  bindings: readonly Binding[],
+  networks: readonly NetworkBridge[] = [],
+): boolean {
+  const mayForward = (each: Interface) => {
+    if (nic.binding.bridge === undefined || !hidesBridge(each, bindings)) return false;
+    const shown = networks.filter(({ name }) => name === each.network);
+    return shown.length === 0 || shown.some(({ bridge }) => bridge === nic.binding.bridge);
+  };
+  return interfaces.some(
+    (each) => each.mac === nic.mac && (bindingOf(each, bindings) === nic.binding || mayForward(each)),
+  );
+}
+
+/** Whether an interface is in an unbound libvirt network, whose bridge a definition shows only while the NIC is plugged in. */
+export function hidesBridge(each: Interface, bindings: readonly Binding[]): boolean {
+  return each.network !== undefined && each.bridge === undefined && !bindingOf(each, bindings);
 }
 
 function bindingOf({ network, bridge }: Omit<Interface, 'mac'>, bindings: readonly Binding[]): Binding | undefined {

@@ -1,14 +1,15 @@
+import type { DomainDefinition } from '../../linux/libvirt/definition.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
 import type { Agent, KnownVm, LocalNic, VmInspection } from '../agent.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';
 import type { ImageName } from '../record.ts';
 import type { DomainDeletions } from './deletions.ts';
-import type { Definitions, DomainEnding, LibvirtDomains, ListedDomain, Snapshot } from './domains.ts';
+import type { Definitions, DomainEnding, LibvirtDomains, ListedDomain, NetworkBridge, Snapshot } from './domains.ts';
 import type { LibvirtHookCalls } from './hook-calls.ts';
 import { MissingDomains } from './missing.ts';
 import { DomainNames } from './names.ts';
-import { domainPortsOf, isStillDefined, localVmOf } from './nics.ts';
+import { domainPortsOf, hidesBridge, isStillDefined, localVmOf } from './nics.ts';
 
 /** What libvirt has reported about a domain that is defined or running. A field is undefined if it was not read in this pass. */
 interface Observed {
@@ -16,6 +17,8 @@ interface Observed {
   readonly definitions: Definitions | undefined;
   readonly ending: DomainEnding | undefined;
   readonly snapshots: readonly Snapshot[] | undefined;
+  /** The host's libvirt networks. Empty unless the addresses of a NIC depend on them, and they could be read. */
+  readonly networks: readonly NetworkBridge[];
   /** Whether its guest has started or arrived. */
   readonly isUp: boolean;
   /** Whether the domain runs without a persistent definition. This is read only together with the definitions. */
@@ -155,15 +158,25 @@ export class LibvirtReconciler {
     const active = select(({ isActive }, _, uuid) => isActive && definitions.has(uuid));
     const up = await domains.arrived(active);
     const transient = await domains.transient(active);
+    const needsNetworks = [...definitions.values()].some(({ persistent }) => this.#mayHaveMoved(persistent));
+    const networks = needsNetworks ? await domains.networks().catch(() => []) : [];
     const observedOf = (uuid: string, domain: ListedDomain): Observed => ({
       listed: domain,
       definitions: definitions.get(uuid),
       ending: endings.get(uuid),
       snapshots: snapshots.get(uuid),
+      networks,
       isUp: up.has(uuid),
       isTransient: transient.has(uuid),
     });
     return new Map([...listed].map(([uuid, domain]) => [uuid, observedOf(uuid, domain)]));
+  }
+
+  /** Whether a definition has a served NIC in a libvirt network that may or may not forward to the NIC's bridge. */
+  #mayHaveMoved({ uuid, interfaces }: DomainDefinition): boolean {
+    const { vms, settings } = this.#agent;
+    const isServed = (mac: string | undefined) => vms.get(uuid)?.nics.some((nic) => nic.mac === mac);
+    return interfaces.some((each) => hidesBridge(each, settings.bindings) && isServed(each.mac));
   }
 
   /** Whether a stopped VM is migrating away. If its domain is gone, that was `migrate --undefinesource`, which sends no event. */
@@ -217,19 +230,21 @@ export class LibvirtReconciler {
     if (known) yield () => inspection.images(id, imagesOf(known, ending, snapshots, isStarting), isStarting);
     const bootId = observed.isTransient ? this.#bootId : undefined;
     if (known && known.transientInBoot !== bootId) yield () => agent.vms.setTransient(id, bootId);
-    yield* this.#removalSteps(id, definitions);
+    yield* this.#removalSteps(id, definitions, observed);
   }
 
   /**
    * The steps that release removed NICs. A NIC keeps its addresses while either definition or an image has it, because a NIC that is
    * unplugged with `--live` alone returns at the next start, and a guest resumes with the NICs that it had.
    */
-  *#removalSteps(id: string, { live, persistent }: Definitions): Steps {
+  *#removalSteps(id: string, { live, persistent }: Definitions, { listed, networks }: Observed): Steps {
     const agent = this.#agent;
     const { bindings } = agent.settings;
     const served = () => agent.vms.get(id)?.nics ?? [];
     const isNeeded = (nic: LocalNic) =>
-      [live, persistent].some((definition) => isStillDefined(nic, definition, bindings)) ||
+      // A running guest stays on its bridge when its libvirt network changes.
+      (listed.isActive && isStillDefined(nic, live, bindings)) ||
+      isStillDefined(nic, persistent, bindings, networks) ||
       this.#hooks.isPlugging(id, nic.mac) ||
       agent.vms.get(id)?.images.some(({ addresses }) => addresses.some(({ mac }) => mac === nic.mac));
     // Remove a MAC only if none of its NICs is needed. `removeNic` releases all addresses of the MAC, and a NIC that has moved is served in

@@ -26,6 +26,7 @@ function startReporter(t: TestContext, count: number) {
     },
     book,
     records,
+    running: { confirmed: () => undefined },
     ports: () => [],
     log: { info: () => undefined, warn: () => undefined },
     now: () => Date.now(),

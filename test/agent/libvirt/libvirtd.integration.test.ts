@@ -97,6 +97,18 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await site.until(3, GONE);
   });
 
+  it('a NIC that is moved from a bridge to a libvirt network loses its address only if that network leads elsewhere', async () => {
+    const ips = await boot(5);
+    await hv1.run('virsh destroy vm5');
+    for (const network of ['forward', 'undefined']) {
+      await define(hv1, 5, inNetwork(network, 5));
+      await assertKept(5, ips);
+    }
+    await define(hv1, 5, inNetwork('other', 5));
+    await site.until(5, GONE);
+    await hv1.run('virsh undefine vm5');
+  });
+
   it('the agent allocates an address for a hot-plugged libvirt NIC, and releases it once neither the definition nor a saved guest has the NIC', async () => {
     const [first] = await boot(4);
     hv1.write('network.xml', inSlot(8, inNetwork('small', 104)));

@@ -33,6 +33,7 @@ function libvirtWith(...running: ReturnType<typeof domainOf>[]): LibvirtDomains 
     definitions: async () => new Map(running.map((live) => [live.uuid, { live, persistent: live }])),
     endings: async () => new Map(),
     snapshots: async (uuids) => new Map(uuids.map((uuid) => [uuid, []])),
+    networks: async () => [],
     missing: async () => [],
     transient: async () => new Set(),
     arrived: async () => new Set(),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
+import type { AttachedPort } from '../../../src/agent/guests/ports.ts';
 import type { Routes } from '../../../src/agent/hooks/socket.ts';
 import type { DomainEnding, LibvirtDomains, Snapshot } from '../../../src/agent/libvirt/domains.ts';
 import type { LibvirtEventListener } from '../../../src/agent/libvirt/events.ts';
@@ -28,6 +29,10 @@ export class LibvirtHost {
   readonly domains = new Map<number, Domain>();
   /** The numbers of the domains without a definition. */
   readonly transient = new Set<number>();
+  /** The bridge of each libvirt network, by name. */
+  readonly networks = new Map<string, string>();
+  /** The taps that the agent finds on the host. */
+  readonly ports: AttachedPort[] = [];
   bootId = 'first';
   /** The version of every stored definition. Undefined: the agent cannot find their files. */
   storedVersion: string | undefined;
@@ -39,7 +44,12 @@ export class LibvirtHost {
 
   constructor(t: TestContext, name: string, server: string, token?: string) {
     t.after(() => this.#stopWatching?.());
-    this.hv = new Hypervisor(t, name, server, { token, hasHypervisor: true, dnsmasqOf: withoutProcess });
+    this.hv = new Hypervisor(t, name, server, {
+      token,
+      hasHypervisor: true,
+      dnsmasqOf: withoutProcess,
+      ports: () => this.ports,
+    });
   }
 
   /** Starts the agent, or restarts it. */
@@ -164,6 +174,7 @@ export class LibvirtHost {
       definitions: (uuids) => each(uuids, ({ xml }) => ({ live: parseDomain(xml), persistent: parseDomain(xml) })),
       endings: (uuids) => each(uuids, ({ state }) => (state === 'running' ? 'unknown' : state)),
       snapshots: (uuids) => each(uuids, ({ snapshots }) => snapshots),
+      networks: async () => [...this.networks].map(([name, bridge]) => ({ name, bridge })),
       missing: async (uuids) => uuids.filter((uuid) => !all().has(uuid)),
       transient: async () => new Set([...this.transient].map(uuidOf)),
       arrived: async (uuids) => new Set(uuids),

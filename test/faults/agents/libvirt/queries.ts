@@ -38,6 +38,8 @@ export function queriesOf(libvirt: Libvirt, process: Process): LibvirtDomains {
     endings: (uuids) => ask(uuids, ({ qemu, managed, reason }) => (managed ? 'managed' : qemu ? undefined : reason)),
     snapshots: (uuids) =>
       ask(uuids, ({ snapshots, hidden }) => (hidden ? [] : snapshots.map(({ name, created }) => ({ name, created })))),
+    // The only unbound network is the NAT network with which libvirt comes.
+    networks: () => pause().then(() => [{ name: 'default', bridge: 'virbr0' }]),
     async missing(uuids) {
       const found = await ask(uuids, () => true);
       return uuids.filter((uuid) => !found.has(uuid));
