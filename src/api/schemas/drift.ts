@@ -73,6 +73,8 @@ export const Drift = Type.Object({
   observed: nullable(ObservedSide, 'what the provider reports; null if no provider reports anything there'),
   desired: nullable(DesiredSide, 'what ippool expects; null if it has nothing there'),
   overlaps: nullable(ObservedSide, 'the other resource, if two observed resources overlap'),
+  remedy: Type.Optional(Type.String({ description: 'for a conflict: what ends it, in words' })),
+  command: Type.Optional(Type.String({ description: 'for a conflict: the command that diagnoses the VM' })),
   remedies: Type.Array(Remedy, { description: 'the applicable remedies, the usual choice first' }),
   action: nullable(Action, 'the change that can be proposed to make the provider match ippool'),
   proposal: nullable(Type.String(), 'the id of its open proposal'),

@@ -68,6 +68,7 @@ export const LastSeen = Type.Object(
         description: 'the MAC of another device that uses an allocated address, even if the owner was seen last',
       }),
     ),
+    conflict_accepted: Type.Optional(Type.Boolean({ description: 'true if the drift of that conflict is ignored' })),
   },
   { description: 'the last sighting since the address changed its owner; absent if there is none' },
 );

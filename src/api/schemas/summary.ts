@@ -50,6 +50,13 @@ const VmCounts = Type.Object(
   { description: 'only with vms=true; with more than 5000 allocations, absent until the first count has ended' },
 );
 
+const AddressConflict = Type.Object({
+  drift: Type.String(),
+  problem: Type.String(),
+  ip: Type.Optional(Type.String()),
+  vm_id: Type.Optional(Type.String({ description: 'the VM that the address is allocated to' })),
+});
+
 export const Summary = Type.Object({
   ...{ status: HealthReport.properties.status, reason: HealthReport.properties.reason },
   lost_quorum: HealthReport.properties.lost_quorum,
@@ -107,9 +114,15 @@ export const Summary = Type.Object({
     description: 'critical drift that is not ignored, as of the last comparison; filtered by VRF and account only',
   }),
   address_conflicts: Type.Optional(
-    Type.Array(Type.Object({ drift: Type.String(), problem: Type.String() }), {
+    Type.Array(AddressConflict, {
       description:
         'up to three of those drifts in which another device uses an allocated address; absent if there is none',
+    }),
+  ),
+  conflict_count: Type.Optional(Type.Integer({ description: 'the number of those conflicts; absent if it is 0' })),
+  accepted_conflicts: Type.Optional(
+    Type.Array(AddressConflict, {
+      description: 'up to three such conflicts whose drift is ignored; absent if there is none',
     }),
   ),
   refused_hosts: Type.Optional(

@@ -174,6 +174,7 @@ export const ListedVm = Type.Object({
   conflict_with: Type.Optional(
     Type.String({ description: 'the MAC of another device that uses one of its addresses' }),
   ),
+  conflict_accepted: Type.Optional(Type.Boolean({ description: 'true if the drift of each such conflict is ignored' })),
   missing: Type.Optional(Type.Boolean({ description: 'true if the last list of live VMs lacked it' })),
 });
 export type ListedVm = Static<typeof ListedVm>;

@@ -51,7 +51,8 @@ export function allocationFactsOf(allocation: NetworkAllocation): [string, strin
 export function lastSeenFact(seen: LastSeen | undefined): [string, string | undefined] {
   return [
     'Last seen',
-    seen && `${secondOf(seen.at)} with ${seen.expected ? '' : 'the unexpected MAC '}${seen.mac}, by ${seen.host}`,
+    seen &&
+      `${secondOf(seen.at)} with ${seen.expected ? '' : 'the unexpected MAC '}${seen.mac}, by ${seen.host}${seen.conflict_accepted ? ' (an accepted conflict)' : ''}`,
   ];
 }
 
@@ -156,9 +157,10 @@ export function withShortTable(listed: ListLayout<NetworkAllocation>): ListLayou
     host: ({ host }) => host,
     state: ({ status, last_seen, missing_since, migrating_to }) => {
       if (status !== 'allocated') return status;
-      if (last_seen?.conflict_with !== undefined) return 'conflict';
+      if (last_seen?.conflict_with !== undefined && !last_seen.conflict_accepted) return 'conflict';
       if (missing_since !== undefined) return 'missing';
-      return migrating_to === undefined ? status : 'migrating';
+      if (migrating_to !== undefined) return 'migrating';
+      return last_seen?.conflict_accepted ? 'accepted' : status;
     },
     since: ({ allocated_at }) => allocated_at,
   });

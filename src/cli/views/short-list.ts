@@ -26,6 +26,7 @@ const COLORS: Readonly<Record<State, Color | undefined>> = {
   migrating: 'yellow',
   'unknown host': 'yellow',
   'no MAC': 'yellow',
+  accepted: undefined,
   seen: 'green',
   allocated: undefined,
   released: 'dim',

@@ -90,7 +90,7 @@ export class AddressDiff {
       const isOfProvider = ({ provider }: ResourceLink) => provider === declined.provider;
       const link = observation ? use.difference?.link : records.links.get(block.id)?.find(isOfProvider);
       const remedies = observation ? [] : (['release'] as const); // an address that is still in use must not be released
-      shown.add(use);
+      if (!allocation) shown.add(use); // declining an allocated address does not end its conflict
       yield {
         kind: 'declined',
         vrf: block.vrf,
@@ -103,10 +103,11 @@ export class AddressDiff {
         declined,
       };
     }
+    const vms = this.#uses.size + records.links.size === 0 ? new Set<string>() : yield* this.#findVms();
     for (const uses of this.#uses.values()) {
-      for (const use of uses.values()) yield shown.has(use) ? undefined : this.#finish(use);
+      for (const use of uses.values()) yield shown.has(use) ? undefined : this.#finish(use, vms);
     }
-    yield* this.#findUnseen();
+    yield* this.#findUnseen(vms);
   }
 
   *#collectWire(): DiffSteps {
@@ -173,7 +174,7 @@ export class AddressDiff {
     use.difference = { kind, vrf: block.vrf, subject, remedies: [], observation, block, allocation, link };
   }
 
-  #finish({ difference, isOwnerSeen }: Use): Difference | undefined {
+  #finish({ difference, isOwnerSeen }: Use, vms: ReadonlySet<string>): Difference | undefined {
     const address = difference && parseAddress(difference.subject);
     if (!difference?.block || !address) return undefined;
     const { desired } = this.#input;
@@ -184,7 +185,8 @@ export class AddressDiff {
       return isOpen ? { ...difference, remedies: ['import', 'decline'] } : undefined;
     }
     // If the owner responds too, two machines are using the address, and the second machine must not adopt it.
-    const adopt = isOwnerSeen ? [] : (['adopt'] as const);
+    const adopt =
+      !isOwnerSeen && mayAdopt(difference.allocation, difference.observation, vms) ? (['adopt'] as const) : [];
     return { ...difference, remedies: desired.isExcluded(difference.block, address) ? adopt : [...adopt, 'decline'] };
   }
 
@@ -192,9 +194,8 @@ export class AddressDiff {
    * Finds allocations that have not been seen for too long. Time is measured up to the last complete listing, so an unreachable provider
    * does not make addresses look unused.
    */
-  *#findUnseen(): DiffSteps {
+  *#findUnseen(vms: ReadonlySet<string>): DiffSteps {
     const { desired, records } = this.#input;
-    let vms: Set<string> | undefined;
     for (const block of records.links.size === 0 ? [] : desired.networks()) {
       yield;
       const watch = block.count === 0 ? undefined : this.#findWatch(block);
@@ -211,8 +212,7 @@ export class AddressDiff {
           this.#input.wire?.lastSeen(block, subject) ?? 0,
         );
         // Skip shared allocations: providers never report ranges or prefixes, and seldom report an address that moves between VMs.
-        const isUnseen =
-          since <= latest && !allocation.isShared && !hasVm((vms ??= yield* this.#findVms()), allocation);
+        const isUnseen = since <= latest && !allocation.isShared && !hasVm(vms, allocation);
         yield isUnseen
           ? { kind: 'unseen', vrf: block.vrf, subject, remedies: ['release'], block, allocation, link, since }
           : undefined;
@@ -259,6 +259,18 @@ export class AddressDiff {
 /** Whether a provider still reports the allocation's VM. If so, the address is not unseen, because a VM that is switched off keeps it. */
 function hasVm(vms: ReadonlySet<string>, { vm_id }: DesiredAllocation): boolean {
   return vms.has(vm_id.toLowerCase());
+}
+
+/**
+ * Whether an allocation may be changed to match a report. The record of a VM follows only a report about that VM, or a provider's word
+ * that the address is now another VM's, if nothing suggests that the first VM still exists.
+ */
+function mayAdopt(allocation: DesiredAllocation, report: Observation | undefined, vms: ReadonlySet<string>): boolean {
+  if (allocation.vm_id === '') return true;
+  if (report?.resource.kind !== 'address' || isSighted(report)) return false;
+  const { vm, hostname, source } = report.resource;
+  if ([vm, hostname].some((name) => name?.toLowerCase() === allocation.vm_id.toLowerCase())) return true;
+  return (vm !== undefined || source === 'interface') && allocation.host === undefined && !hasVm(vms, allocation);
 }
 
 /** Whether report `a` is more informative than `b`. A VM counts more than a MAC, and the key breaks ties so that order does not matter. */

@@ -30,6 +30,8 @@ export interface DesiredAllocation {
   readonly vm_id: string;
   readonly hostname: string | undefined;
   readonly mac: string | undefined;
+  /** The host on which the VM runs, if that is known. */
+  readonly host: string | undefined;
   /** Whether several machines may use the allocation, which is true of a range, a prefix, or a floating address. */
   readonly isShared: boolean;
   /** Milliseconds since 1970. */

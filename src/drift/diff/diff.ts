@@ -69,16 +69,21 @@ function toDrift({ records }: DiffInput, difference: Difference): Drift {
   const subject = observation ?? link ?? declined ?? block?.settings.meta ?? {};
   const usual = difference.isDoubted ? 'info' : DEFAULT_SEVERITIES[kind];
   const severity = findEffect(records.rules, 'severity', subject, kind) ?? usual;
-  // Use join(), because a concatenated string keeps its parts alive, which takes several times the memory.
-  const id = ['drift-', shortDigestOf(`${kind} ${identityOf(difference)}`)].join('');
-  return Object.assign(difference, { id, severity });
+  return Object.assign(difference, { id: driftIdOf(difference), severity });
 }
+
+export function driftIdOf(difference: Identified): string {
+  // Use join(), because a concatenated string keeps its parts alive, which takes several times the memory.
+  return ['drift-', shortDigestOf(`${difference.kind} ${identityOf(difference)}`)].join('');
+}
+
+type Identified = Pick<Difference, 'kind' | 'subject' | 'observation' | 'block' | 'link'>;
 
 /**
  * Returns the text that, together with the kind, determines a drift's ID. The text does not depend on which provider reports an address,
  * or on the current CIDR of a linked resource.
  */
-function identityOf({ kind, subject, observation, block, link }: Difference): string {
+function identityOf({ kind, subject, observation, block, link }: Identified): string {
   if (kind === 'default_network') return observation?.key ?? '';
   if (kind === 'missing') return block?.id ?? '';
   if (!subject.includes('/') && observation?.resource.kind !== 'subnet') return `${block?.id ?? ''} ${subject}`;

@@ -1,3 +1,5 @@
+import { shellWord } from '../../base/shell-quote.ts';
+import type { WithRemedy } from '../../base/remedy.ts';
 import type { DriftKind } from '../kind.ts';
 import type { Location, Observation } from '../resource.ts';
 import type { Drift } from './drift.ts';
@@ -36,6 +38,21 @@ const PROBLEMS: Readonly<Record<DriftKind, (drift: Drift) => string>> = {
 /** Describes a drift briefly for users. */
 export function describeDrift(drift: Drift): string {
   return PROBLEMS[drift.kind](drift);
+}
+
+/** Says how to end a conflict at an allocated address. @param rival whether the other device is a VM that ippool knows */
+export function conflictRemedyOf(ip: string, rival: 'guest' | 'device'): string {
+  return rival === 'guest'
+    ? `Remove ${ip} from the network configuration inside that guest`
+    : 'Give that device or the VM another address, or correct the MAC of the VM';
+}
+
+/** Returns what to do about a conflict, which no change of ippool's records can end. It is empty for other kinds of drift. */
+export function adviceOn({ kind, subject, allocation, vms }: Drift): WithRemedy {
+  if (kind !== 'mac_mismatch' || !allocation) return {};
+  if (allocation.vm_id === '') return { remedy: 'Give that device another address, or adopt its MAC' };
+  const remedy = conflictRemedyOf(subject, vms ? 'guest' : 'device');
+  return { remedy, command: `ippool why ${shellWord(allocation.vm_id)}` };
 }
 
 function observedOf({ observation, subject }: Drift): string {

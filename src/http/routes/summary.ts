@@ -17,7 +17,7 @@ import type { Health } from '../../service/core/health.ts';
 import type { CapacityForecasts } from '../../service/reports/capacity-forecasts.ts';
 import type { Reservations } from '../../service/allocations/reservations.ts';
 import type { SearchService } from '../../service/search/search.ts';
-import { describeDrift, type Drifts } from '../../service/cloud/drift/drifts.ts';
+import { describeDrift, type Drift, type Drifts } from '../../service/cloud/drift/drifts.ts';
 import type { Reviews } from '../../service/cloud/proposals/reviews.ts';
 import type { Containers } from '../../service/networks/containers.ts';
 import type { Realizations } from '../../service/cloud/realization/realizations.ts';
@@ -103,9 +103,7 @@ export function summaryHandlers(
       const refused_hosts = hosts ? refusedAgents.names : [];
       const replaced_services = hosts ? [...health.replacedServices] : [];
       const where = { vrf: selection.vrf, account: selection.account };
-      const address_conflicts = (await drifts.lastConflicts(scope, where))
-        .slice(0, MAX_CONFLICTS)
-        .map((drift) => ({ drift: drift.id, problem: describeDrift(drift) }));
+      const { open, conflicts, accepted } = await drifts.lastCritical(scope, where);
       respondJson(ctx, 200, {
         ...health.summary,
         ...(health.lostQuorum && { lost_quorum: health.lostQuorum }),
@@ -115,8 +113,9 @@ export function summaryHandlers(
         ...counts,
         ...(counts.missing > 0 && { missing_seconds: missingSeconds }),
         ...(errors.length > 0 && { errors: errors.map(viewFinding) }),
-        critical_drift: await drifts.countLastCritical(scope, where),
-        ...(address_conflicts.length > 0 && { address_conflicts }),
+        critical_drift: open,
+        ...(conflicts.length > 0 && { address_conflicts: viewConflicts(conflicts), conflict_count: conflicts.length }),
+        ...(accepted.length > 0 && { accepted_conflicts: viewConflicts(accepted) }),
         pending_proposals: reviews.countPending(scope),
         hosts: countHosts(hosts ?? []),
         ...(refused_hosts.length > 0 && { refused_hosts }),
@@ -156,6 +155,15 @@ export function summaryHandlers(
 }
 
 const formatDay = (at: number) => new Date(at).toISOString().slice(0, 10);
+
+function viewConflicts(conflicts: readonly Drift[]): NonNullable<Summary['address_conflicts']> {
+  return conflicts.slice(0, MAX_CONFLICTS).map((drift) => ({
+    drift: drift.id,
+    problem: describeDrift(drift),
+    ip: drift.subject,
+    ...(drift.allocation?.vm_id && { vm_id: drift.allocation.vm_id }),
+  }));
+}
 
 function countHosts(hosts: readonly HostStatus[]): Summary['hosts'] {
   const living = hosts.filter(({ status }) => status !== 'dead');

@@ -1,5 +1,11 @@
 import type { Drift as DriftBody, DriftProposalResult, Link, Mapping, ObservedSide } from '../../api/schemas/drift.ts';
-import { describeDrift, type Drift, type Drifts, type Observation } from '../../service/cloud/drift/drifts.ts';
+import {
+  adviceOn,
+  describeDrift,
+  type Drift,
+  type Drifts,
+  type Observation,
+} from '../../service/cloud/drift/drifts.ts';
 import type { LocatedLink, VrfMapping } from '../../service/cloud/drift/links.ts';
 import type { DriftProposalOutcome, Prospects } from '../../service/cloud/realization/drift-proposals.ts';
 import { confirmationOf } from '../realization.ts';
@@ -17,6 +23,7 @@ export function viewDrift(drifts: Drifts, prospects: Prospects, drift: Drift): D
     observed: observation ? viewObserved(drifts, observation) : null,
     desired: viewDesired(drift),
     overlaps: other ? viewObserved(drifts, other.observation) : null,
+    ...adviceOn(drift),
     remedies: [...remedies],
     action,
     proposal,

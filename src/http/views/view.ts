@@ -65,7 +65,8 @@ export class Views {
       host: tags.host,
       source,
       expected: tags.expected === 'yes',
-      ...(rival !== undefined && { conflict_with: rival }),
+      ...(rival && { conflict_with: rival.mac }),
+      ...(rival?.isAccepted && { conflict_accepted: true }),
     };
   }
 

@@ -1,13 +1,20 @@
 import type { DesiredBlock } from '../../drift/diff/desired.ts';
+import { driftIdOf } from '../../drift/diff/diff.ts';
 import type { WireFinding, WireState } from '../../drift/diff/drift.ts';
 import { hostOfGuest, LAPSE_MS } from '../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../drift/observed/observed.ts';
+import type { DriftIgnored } from '../../drift/records/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { describeVm, vmWithMac } from '../core/vm-words.ts';
 import { isLeftToRouter } from '../holds/idle-addresses.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
 import { findSpot, isManaged, spotAt } from './spot.ts';
+
+export interface SeenConflict {
+  readonly mac: string;
+  readonly isAccepted: boolean;
+}
 
 /**
  * Reads the devices that agents have seen on their segments (agent/wire/). These sightings are stored as the resources of one provider.
@@ -32,9 +39,19 @@ export class Sightings implements WireState {
     return this.#sinceChange(network, offset).at(-1);
   }
 
-  /** The MAC of another device that uses an allocated address, even if its owner was seen more recently. */
-  conflictAt(network: Network, offset: bigint): string | undefined {
-    return this.rivalAt(network, offset)?.resource.mac;
+  /** The conflict with another device that uses an allocated address, even if its owner was seen more recently. */
+  conflictAt(network: Network, offset: bigint): SeenConflict | undefined {
+    const rival = this.rivalAt(network, offset);
+    return rival && { mac: rival.resource.mac, isAccepted: this.acceptanceAt(network, offset) !== undefined };
+  }
+
+  /** The record by which an operator has accepted conflicts at an address, with `ippool drift ignore`. */
+  acceptanceAt(network: Network, offset: bigint): DriftIgnored | undefined {
+    const { records, now } = this.#options;
+    return records.findIgnored(
+      driftIdOf({ kind: 'mac_mismatch', block: network, subject: network.ipAt(offset) }),
+      now(),
+    );
   }
 
   /** The last sighting of a device other than the owner at an allocated address. */

@@ -112,7 +112,9 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
       ),
     ],
     ['Seen with', seen && <span class="address">{seen.mac}</span>],
-    ['Conflict with', seen?.conflict_with && <span class="address conflict">{seen.conflict_with}</span>],
+    seen?.conflict_accepted
+      ? ['Accepted conflict with', <span class="address">{seen.conflict_with}</span>]
+      : ['Conflict with', seen?.conflict_with && <span class="address conflict">{seen.conflict_with}</span>],
     ['Lease ends', expires_at !== null && <LocalTime at={expires_at} />],
     ['Released', released_at !== null && <LocalTime at={released_at} />],
   ];

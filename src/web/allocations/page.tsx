@@ -18,6 +18,7 @@ import { changeQuery } from '../table/filter-bar.tsx';
 import type { RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { Allocate } from './allocate.tsx';
+import { ConflictPill } from './conflict-pill.tsx';
 import { AddTag, Release, Renew } from './forms.tsx';
 import { formatAllocation } from './addresses.ts';
 import { AllocationDescription, AllocationName } from './name.tsx';
@@ -47,7 +48,7 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
         <a class="address" href={linkTo('allocations', allocation.id)}>
           {formatAllocation(allocation)}
         </a>{' '}
-        {allocation.last_seen?.conflict_with && <small class="pill alarm">Conflict</small>}
+        <ConflictPill seen={allocation.last_seen} />
         {allocation.vrf !== 'default' && (
           <small class="tag" title="VRF">
             {allocation.vrf}

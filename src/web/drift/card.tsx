@@ -110,7 +110,7 @@ function Sides({ drift }: { readonly drift: Drift }) {
  * @param props.children the buttons that act on the drift
  */
 export function Card({ drift, children }: { readonly drift: Drift; readonly children: ComponentChildren }) {
-  const { severity, kind, subject, vrf, problem, proposal, ignored } = drift;
+  const { severity, kind, subject, vrf, problem, remedy, proposal, ignored } = drift;
   return (
     <article class={`drift ${severity}`}>
       <div>
@@ -122,6 +122,7 @@ export function Card({ drift, children }: { readonly drift: Drift; readonly chil
           </small>
         </h2>
         <p>{problem}</p>
+        {remedy !== undefined && !ignored && <p>{remedy}.</p>}
         {proposal !== null && (
           <p>
             The proposal <a href={linkTo('proposals', proposal)}>{proposal}</a> is open for it.

@@ -12,6 +12,7 @@ const STATES: Readonly<Record<VmCondition, State>> = {
   migrating: ['Migrating', 'warn'],
   'unknown host': ['Unknown hypervisor', 'warn'],
   'no MAC': ['No MAC', 'warn'],
+  accepted: ['Accepted conflict', ''],
   seen: ['Seen', 'good'],
   allocated: ['Allocated', ''],
 };

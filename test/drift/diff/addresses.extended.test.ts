@@ -44,11 +44,29 @@ describe('the diff of addresses', () => {
   it("if discovery finds an unexpected MAC on an address, ippool offers to update the allocation's MAC, unless the expected MAC is also found", () => {
     const world = linkedWorld();
     world.allocate('lan', '10.0.0.9', { mac: OWN });
-    world.see(address('10.0.0.9', { mac: OTHER }));
+    world.see(address('10.0.0.9', { mac: OTHER, vm: 'vm-10.0.0.9' }));
     assert.deepEqual(world.drifts()[0]?.remedies, ['adopt', 'decline']);
     world.see(address('10.0.0.9', { id: 'own', mac: OWN }));
     assert.deepEqual(world.drifts()[0]?.remedies, ['decline']);
   });
+
+  for (const [title, allocation, report, isOffered] of [
+    ['a lease of a laptop at the address of a VM', {}, { source: 'lease', hostname: 'laptop' }, false],
+    ['a neighbor without a name at the address of a VM', {}, { source: 'neighbor' }, false],
+    ['another VM at the address of a VM that is on a host', { host: 'hv1' }, { vm: 'other' }, false],
+    ['another VM at the address of a VM that a provider lists', { vm_id: 'listed' }, { vm: 'other' }, false],
+    ['another VM at the address of a VM that is gone', {}, { vm: 'other' }, true],
+    ["a lease under the VM's own name", { vm_id: 'web1' }, { source: 'lease', hostname: 'WEB1' }, true],
+    ['a lease at the address of a device', { vm_id: '' }, { source: 'lease' }, true],
+  ] as const) {
+    it(`"adopt" is ${isOffered ? 'offered' : 'not offered'} for ${title}`, () => {
+      const world = linkedWorld();
+      world.see({ kind: 'vm', id: 'listed' });
+      world.allocate('lan', '10.0.0.9', { mac: OWN, ...allocation });
+      world.see(address('10.0.0.9', { mac: OTHER, ...report }));
+      assert.equal(world.drifts()[0]?.remedies.includes('adopt'), isOffered);
+    });
+  }
 
   it('drift detection ignores an unexpected MAC on an allocated range or a floating address, and a MAC seen only before the allocation', () => {
     const world = linkedWorld();

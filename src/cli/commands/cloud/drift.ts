@@ -1,6 +1,7 @@
 import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES, DRIFT_STATUSES, shownTagsOf } from '../../../api/wording/drift-words.ts';
 import type { Drift } from '../../../client/client.ts';
 import { plural } from '../../../base/plural.ts';
+import { remedyText } from '../../../base/remedy.ts';
 import type { Command } from '../../command.ts';
 import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../flags/drift-filter.ts';
 import { missingInputError } from '../../parse/input.ts';
@@ -124,7 +125,15 @@ const driftShow: Command = {
       ['VRF', vrf],
       ['Overlaps', overlaps?.key],
       ['Ignored', ignored ? `until ${ignored.until} by ${ignored.by}: ${ignored.reason}` : undefined],
-      ...remedies.map((remedy) => ['Remedy', `ippool drift ${remedy} ${id}`] as const),
+      ['Remedy', remedyText(drift)],
+      // Declining only keeps later VMs from an address, so it is no remedy for a conflict.
+      ...remedies
+        .filter((remedy) => remedy !== 'decline' || kind !== 'mac_mismatch')
+        .map((remedy) => ['Remedy', `ippool drift ${remedy} ${id}`] as const),
+      [
+        'To accept it',
+        kind === 'mac_mismatch' && !ignored ? `ippool drift ignore ${id} --reason TEXT --until DATE` : undefined,
+      ],
       ['Proposal', proposal ?? (action ? `none; ippool drift ${action.replace('_', '-')} ${id}` : undefined)],
     ]);
     if (out.isJson) return 0;

@@ -17,7 +17,7 @@ const HELP: Readonly<Record<Remedy, readonly [help: string, example: string]>> =
     '--kind name_mismatch,tag_mismatch --apply',
   ],
   adopt: ['Assign allocated addresses to the MAC and VM that actually use them', '-n default'],
-  decline: ['Stop allocating addresses that another device uses', '--kind mac_mismatch --apply'],
+  decline: ['Stop allocating addresses that another device uses', '--kind in_use_but_free --apply'],
   release: [
     'Release addresses that were not seen, or were declined and are no longer in use',
     '--kind unseen -n default',

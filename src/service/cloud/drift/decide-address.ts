@@ -131,7 +131,8 @@ export class AddressRemedy {
     const events = decideUpdateNetwork(this.#options.pool, this.#network, { excluded }, origin);
     if (events.length === 0) return undefined;
     const facts = { block: this.#network.id, address, provider, ...(mac !== undefined && { mac }) };
-    return { events, also: [{ type: 'address_declined', ...facts, ...origin }], result: `Hold ${address} back` };
+    const result = `Hold ${address} back${this.#allocation ? ' from later owners. This does not end the conflict' : ''}`;
+    return { events, also: [{ type: 'address_declined', ...facts, ...origin }], result };
   }
 
   #lift(origin: Origin): RemedyChange | undefined {

@@ -62,6 +62,6 @@ export class DesiredPool implements DesiredState {
 }
 
 function toDesired(network: Network, { offset, last, vm_id, allocated_at, attributes }: Allocation): DesiredAllocation {
-  const { hostname, mac, floating = false } = attributes;
-  return { ip: network.ipAt(offset), vm_id, hostname, mac, isShared: floating || last !== offset, allocated_at };
+  const { hostname, mac, host, floating = false } = attributes;
+  return { ip: network.ipAt(offset), vm_id, hostname, mac, host, isShared: floating || last !== offset, allocated_at };
 }

@@ -5,7 +5,7 @@ import type { DriftIgnored } from '../../../drift/records/events.ts';
 import type { Observation } from '../../../drift/resource.ts';
 import { PoolError } from '../../../errors.ts';
 import { type AddressFilter, isAnyPlaced } from '../../../net/placement.ts';
-import { nextSlice } from '../../../timing/time-slicer.ts';
+import { nextSlice, TimeSlicer } from '../../../timing/time-slicer.ts';
 import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../../core/network-filter.ts';
 import { isLimited, type Scope } from '../../core/scope.ts';
 import type { DriftOptions } from './options.ts';
@@ -20,7 +20,7 @@ import type { PositionedDrift } from './reports.ts';
  * how resources are matched and rated. To change the provider instead, see ../realization/drift-proposals.ts.
  */
 
-export { describeDrift } from '../../../drift/diff/problem.ts';
+export { adviceOn, describeDrift } from '../../../drift/diff/problem.ts';
 export type { Drift, Observation };
 
 /**
@@ -45,6 +45,17 @@ export interface DriftCounts {
   readonly by_kind: Record<DriftKind, number>;
 }
 
+interface CriticalDrifts {
+  /** The number of those that are not ignored. */
+  open: number;
+  /** The open drifts in which another device uses an allocated address. */
+  readonly conflicts: Drift[];
+  /** The conflicts that an operator has accepted by ignoring them. */
+  readonly accepted: Drift[];
+}
+
+/** The cost of checking whether a drift still applies, in steps of the time slicer. */
+const RECHECK = 8;
 /** The number of drifts that are filtered in one turn of the event loop. */
 const SLICE = 2000;
 
@@ -83,18 +94,35 @@ export class Drifts {
     return last && this.#count(last.drifts, () => true);
   }
 
-  /** Counts the open critical drifts in the last diff, so that reading the summary does not trigger a new diff. */
-  async countLastCritical(scope: Scope, filter: Pick<DriftCriteria, 'vrf' | 'account'>): Promise<number> {
-    return (await this.#count(this.#options.reports.lastCritical, this.#selector(scope, filter))).total;
+  /** Sums up the critical drifts that the last diff found and that still apply, so that reading the summary does not trigger a new diff. */
+  async lastCritical(scope: Scope, filter: Pick<DriftCriteria, 'vrf' | 'account'>): Promise<CriticalDrifts> {
+    const isSelected = this.#selector(scope, { ...filter, status: 'all' });
+    const found: CriticalDrifts = { open: 0, conflicts: [], accepted: [] };
+    await new TimeSlicer(scope.isAbandoned).each(
+      this.#options.reports.lastCritical,
+      (drift) => {
+        if (!isSelected(drift) || this.#isOutdated(drift)) return;
+        const isOpen = !this.findIgnored(drift);
+        if (isOpen) found.open++;
+        if (drift.kind === 'mac_mismatch') found[isOpen ? 'conflicts' : 'accepted'].push(drift);
+      },
+      RECHECK,
+    );
+    return found;
   }
 
-  /** Returns the open conflicts, where two devices use one address, among the drifts that {@link countLastCritical} counts. */
-  async lastConflicts(scope: Scope, filter: Pick<DriftCriteria, 'vrf' | 'account'>): Promise<Drift[]> {
-    const isSelected = this.#selector(scope, { ...filter, kind: ['mac_mismatch'] });
-    const found: Drift[] = [];
-    for await (const slice of pausedSlicesOf(this.#options.reports.lastCritical))
-      found.push(...slice.filter(isSelected));
-    return found;
+  /** Whether a change in ippool has ended a drift since the diff: its network is gone, or its address has been recorded or given up. */
+  #isOutdated({ kind, block, subject, allocation, observation }: Drift): boolean {
+    const { pool, desired } = this.#options;
+    if (block && !desired.find(block.id)) return true;
+    const isOfAddress =
+      kind === 'mac_mismatch' || (kind === 'in_use_but_free' && observation?.resource.kind === 'address');
+    const network = block && isOfAddress ? pool.find(block.id) : undefined;
+    const offset = network?.offsetOf(subject);
+    if (!network || offset === undefined) return false;
+    const current = network.byOffset(offset);
+    if (!allocation) return current !== undefined || network.assignable.unassignableAt(offset) !== undefined;
+    return current?.allocated_at !== allocation.allocated_at || current.attributes.mac !== allocation.mac;
   }
 
   /** @throws PoolError `drift_not_found` */

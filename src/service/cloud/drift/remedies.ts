@@ -1,3 +1,4 @@
+import { remedyText } from '../../../base/remedy.ts';
 import type { Unplanned } from '../../../drift/diff/addresses.ts';
 import type { Drift } from '../../../drift/diff/drift.ts';
 import { shortDigestOf } from '../../../drift/digest.ts';
@@ -16,7 +17,7 @@ import { AddressRemedy } from './decide-address.ts';
 import { BlockRemedies } from './decide-block.ts';
 import type { RemedyChange } from './decide-link.ts';
 import { DesiredPool } from './desired.ts';
-import { type DriftCriteria, type Drifts, pausedSlicesOf } from './drifts.ts';
+import { adviceOn, type DriftCriteria, type Drifts, pausedSlicesOf } from './drifts.ts';
 import type { DriftOptions } from './options.ts';
 import { type RemedyOutcome, RemedyTally } from './remedy-report.ts';
 
@@ -75,7 +76,7 @@ export class Remedies {
 
   async #apply(scope: Scope, request: DriftsToRemedy, permit: Permit): Promise<RemedyTally> {
     const { remedy, limit, ids } = request;
-    const { transactions } = this.#options;
+    const { transactions, reports } = this.#options;
     const report = new RemedyTally(limit);
     const tried = new Set<string>();
     let deadline: number | undefined;
@@ -99,6 +100,8 @@ export class Remedies {
       }
       if (remedy !== 'import' || ids) break;
     }
+    // The summary reads the last comparison, which must not keep an alarm that this request has ended.
+    if (report.applied > 0 && report.remaining === 0 && reports.lastCritical.length > 0) await reports.latest();
     return report;
   }
 
@@ -191,7 +194,11 @@ function failure({ id, subject }: Drift, error: unknown): RemedyOutcome {
   return { id, subject, outcome: 'failed', description: error.message, code: error.code };
 }
 
-function inapplicableError(remedy: Remedy, { kind, remedies }: Drift): PoolError {
+function inapplicableError(remedy: Remedy, drift: Drift): PoolError {
+  const { kind, remedies } = drift;
+  const advice = remedyText(adviceOn(drift));
+  if (remedy === 'adopt' && advice !== undefined)
+    return new PoolError('invalid_request', `remedy is invalid: the owner may still use ${drift.subject}. ${advice}`);
   const instead =
     remedies.length > 0 ? `use ${remedies.join(' or ')}` : 'see docs/concepts/drift.md for how to resolve it';
   return new PoolError('invalid_request', `remedy is invalid: ${remedy} does not apply to this ${kind}; ${instead}`);

@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { formatMetadata } from '../../../api/metadata/metadata-text.ts';
 import type { Client, ListedAddress, NetworkAllocation } from '../../../client/client.ts';
 import { Age } from '../../age.tsx';
+import { ConflictPill } from '../../allocations/conflict-pill.tsx';
 import { AllocationDescription, AllocationName } from '../../allocations/name.tsx';
 import { withSameOwner } from '../../allocations/same-owner.ts';
 import { counted, isPlenty, LocalTime } from '../../parts.tsx';
@@ -112,7 +113,7 @@ export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress
           {last_seen?.conflict_with === undefined ? (
             <small class={`pill ${state}`}>{exclusion === 'retired' ? 'Retired' : STATE_TITLES[state]}</small>
           ) : (
-            <small class="pill alarm">Conflict</small>
+            <ConflictPill seen={last_seen} />
           )}
           {last_seen && (
             <small class="below whole">
@@ -193,7 +194,7 @@ function Stranger({ row: { state, last_seen } }: { readonly row: ListedAddress }
   const mac = state === 'allocated' ? last_seen?.conflict_with : stranger;
   if (mac === undefined || state === 'excluded' || state === 'reserved') return null;
   return (
-    <small class="below conflict">
+    <small class={last_seen?.conflict_accepted ? 'below' : 'below conflict'}>
       {state === 'allocated' ? 'conflict with' : 'used by'} <span class="address">{mac}</span>
     </small>
   );

@@ -86,7 +86,9 @@ export function AddressTable({ client, live, route, can, network, onOpen }: List
         load={({ filters, ...place }) => client.networks.addresses(id, { ...searchQuery(filters), ...place })}
         // The key includes the VM, so that a selection or an open edit field is dropped when the address moves to another VM.
         keyOf={({ ip, allocation }) => (allocation ? `${allocation.id} ${allocation.vm_id ?? ''}` : ip)}
-        lookOf={({ state, last_seen }) => (last_seen?.conflict_with === undefined ? state : 'in-conflict')}
+        lookOf={({ state, last_seen }) =>
+          last_seen?.conflict_with === undefined || last_seen.conflict_accepted ? state : 'in-conflict'
+        }
         concerns={({ network_id, type }) => network_id === id || type === 'networks_reshaped'}
         path={`/api/v1/networks/${id}/addresses${search === '' ? '' : `?${search}`}`}
         empty="The network has no addresses."

@@ -179,7 +179,7 @@ describe('the remedies of addresses', () => {
     const intruders = [address('10.0.1.9', { id: 'arp', mac: OTHER_MAC }), address('10.0.1.10')];
     await site.see(intruders);
     assert.equal((await site.apply('decline')).applied, 2);
-    assert.deepEqual(await site.lines(), ['declined 10.0.1.9', 'declined 10.0.1.10']);
+    assert.deepEqual(await site.lines(), ['mac_mismatch 10.0.1.9', 'declined 10.0.1.9', 'declined 10.0.1.10']);
     await site.remove('/ip/release/i-1?network=web').expect(200);
     const take = (ip: string) => site.post('/allocations', { network: 'web', vm_id: `vm-${ip}`, ip });
     for (const ip of ['10.0.1.9', '10.0.1.10']) assert.equal((await take(ip)).ok, false);
