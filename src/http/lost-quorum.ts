@@ -2,9 +2,15 @@ import type { Middleware } from 'koa';
 import { describeLostQuorum, type LostQuorum, withoutNodeNames } from '../api/wording/lost-quorum.ts';
 import { PoolError } from '../errors.ts';
 import type { Health } from '../service/core/health.ts';
+import { type Scope, seesHosts } from '../service/core/scope.ts';
 
 export function lostQuorumError(lost_quorum: LostQuorum): PoolError {
   return new PoolError('store_unavailable', describeLostQuorum(lost_quorum), { retry_after: 1, lost_quorum });
+}
+
+/** Returns what a caller may learn of a lost quorum. @param scope undefined if its token has not been verified */
+export function lostQuorumFor(scope: Scope | undefined, lost: LostQuorum): LostQuorum {
+  return scope && seesHosts(scope) ? lost : withoutNodeNames(lost);
 }
 
 /**
@@ -17,7 +23,7 @@ export function reportLostQuorum(health: Health): Middleware {
     return next().catch((error: unknown) => {
       const lost = health.lostQuorum;
       if (!lost || !(error instanceof PoolError) || error.code !== 'store_unavailable') throw error;
-      throw lostQuorumError(ctx.state.scope ? lost : withoutNodeNames(lost));
+      throw lostQuorumError(lostQuorumFor(ctx.state.scope as Scope | undefined, lost));
     });
   };
 }

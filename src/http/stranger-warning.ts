@@ -3,6 +3,7 @@ import { WARNING_LIMITS } from '../api/values/warning-limits.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import type { AllocationOutcome } from '../service/allocations/allocations.ts';
 import type { ObservedStrangers } from '../service/sightings/strangers.ts';
+import { scopeOf } from './access.ts';
 import { addWarnings } from './warning.ts';
 
 /** Warns of the allocations in a response whose addresses another device was using, or for which another address was meant. */
@@ -13,7 +14,8 @@ export function warnOfStrangers(
 ): void {
   for (const result of results) {
     if (!('allocation' in result)) continue;
-    const text = strangers.warningFor(result) ?? ('warnings' in result ? result.warnings?.[0] : undefined);
+    const text =
+      strangers.warningFor(scopeOf(ctx), result) ?? ('warnings' in result ? result.warnings?.[0] : undefined);
     if (text === undefined) continue;
     if ([ctx.res.getHeader('Warning')].flat().length >= WARNING_LIMITS.strangers) return;
     addWarnings(ctx, text);

@@ -100,7 +100,10 @@ export type ClusterStatus = Static<typeof ClusterStatus>;
 export const ServiceNodes = Type.Object({
   nodes: Type.Array(
     Type.Object({
-      name: Type.String({ description: 'the node ID; empty for a single server' }),
+      name: Type.String({
+        description:
+          'the node ID; empty for a single server, and for a token that is limited to a tenant or to networks',
+      }),
       urls: Type.Array(Type.String(), { description: 'the URLs to try, in this order; empty if the node is down' }),
       is_self: Type.Boolean({ description: 'whether this node has answered' }),
     }),

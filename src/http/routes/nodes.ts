@@ -4,6 +4,8 @@ import type { NODE_LIST_OPERATIONS } from '../../api/operations/cluster.ts';
 import type { ServiceNodes } from '../../api/schemas/cluster.ts';
 import { invalid, PoolError } from '../../errors.ts';
 import type { Health } from '../../service/core/health.ts';
+import { seesHosts } from '../../service/core/scope.ts';
+import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { coveredUrls, type Directions, distinct, ownUrlsOf } from '../join-directions.ts';
 import { respondJson } from '../respond.ts';
@@ -23,7 +25,10 @@ export function nodeListHandlers(directions: Directions, health: Health): Handle
         throw new PoolError('store_unavailable', 'This node is not ready: ask another node, or try again later');
       const { nodes, is_complete } = await allNodes(ctx, directions);
       const isDirect = nodes.some(({ is_self, urls }) => is_self && urls.includes(url)) || isOwnLoopback(ctx, url);
-      const listed = isDirect ? nodes.map((node) => ({ ...node, urls: usefulUrls(ctx, node.urls) })) : [];
+      const shown = seesHosts(scopeOf(ctx))
+        ? nodes
+        : nodes.flatMap((node) => (node.is_self || node.urls.length > 0 ? { ...node, name: '' } : []));
+      const listed = isDirect ? shown.map((node) => ({ ...node, urls: usefulUrls(ctx, node.urls) })) : [];
       respondJson(ctx, 200, { nodes: listed, is_complete: isDirect && is_complete } satisfies ServiceNodes);
     },
   };

@@ -39,6 +39,16 @@ const TAKEN: Readonly<Partial<Record<ErrorCode, string>>> = {
   mac_taken: 'mac is in use: choose another',
 };
 
+/** The replacement messages for errors that have `host` or `hosts` in their details, for a caller who may not learn those names. */
+const WITHOUT_HOSTS: Readonly<Partial<Record<ErrorCode, string>>> = {
+  agents_pending:
+    'A backup was restored, so this network allocates nothing until its hosts have registered their VMs again. Try again later, or ask an operator',
+  address_reserved:
+    'The address is kept for a hypervisor, or for a guest that may still use it. Choose another, or ask an operator',
+  network_in_use: 'The agent of a hypervisor serves this network, and could not follow this change. Ask an operator',
+  pool_exhausted: 'No available IPs in pool: free addresses are pinned by static hosts of dnsmasq. Ask an operator',
+};
+
 /** The errors that name the owner of an address or a MAC, or tell which address a VM has. */
 const ABOUT_OWNERS: ReadonlySet<ErrorCode> = new Set([
   'address_mismatch',
@@ -344,11 +354,9 @@ export class Visibility {
         'The address, the MAC, or the VM is already in use, and a join secret may not learn by whom. An admin can find out with ippool search';
       return new PoolError(error.code, text, { field });
     }
-    if (error.code === 'agents_pending' && error.details.hosts && !seesHosts(scope)) {
-      const text =
-        'A backup was restored, so this network allocates nothing until its hosts have registered their VMs again. Try again later, or ask an operator';
-      return new PoolError(error.code, text, { network });
-    }
+    const { host, hosts, ...others } = error.details;
+    const anonymous = (host ?? hosts) === undefined || seesHosts(scope) ? undefined : WITHOUT_HOSTS[error.code];
+    if (anonymous !== undefined) return new PoolError(error.code, anonymous, others);
     // An error that refuses to link a VM (hosts/linking.ts) keeps its message, which already omits what a host's token must not learn.
     const held = scope.host === undefined || error.details.link_refused ? undefined : TAKEN[error.code];
     if (held !== undefined) return new PoolError(error.code, held, { field, ...(index !== undefined && { index }) });

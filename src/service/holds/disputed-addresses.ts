@@ -96,7 +96,11 @@ export function refuseDisputed(hosts: HostTable, network: Network, event: IpAllo
   const disputes = within(hostDisputesIn(hosts, network, subjects), { first: place.offset, last: place.last });
   const dispute = disputes.find(({ vm_id }) => !isSameVm(vm_id, event.linked_uuid ?? event.vm_id));
   if (dispute)
-    throw new PoolError('address_reserved', describeDispute(dispute), { ip: dispute.ip, network: network.id });
+    throw new PoolError('address_reserved', describeDispute(dispute), {
+      ip: dispute.ip,
+      network: network.id,
+      hosts: [dispute.host],
+    });
 }
 
 /** Wraps `strangers` so that the allocator skips disputed addresses, just as it skips the addresses of unknown devices. */

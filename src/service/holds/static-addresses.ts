@@ -63,7 +63,12 @@ export function refuseStatic(hosts: HostTable, network: Network, event: IpAlloca
   const rival = uses.find((use) => !isSettled(use));
   if (!rival) return;
   const text = `${rival.ip} is a static address of ${describeGuest(rival.guest)}, with the MAC ${rival.mac}. Choose another address, or remove it from that guest and its snapshots`;
-  throw new PoolError('address_reserved', text, { field: 'ip', ip: rival.ip, network: network.id });
+  throw new PoolError('address_reserved', text, {
+    field: 'ip',
+    ip: rival.ip,
+    network: network.id,
+    hosts: [rival.guest.host],
+  });
 }
 
 /** Wraps `strangers` so that the allocator skips static addresses, just as it skips the addresses of unknown devices. */

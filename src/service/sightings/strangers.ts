@@ -10,6 +10,7 @@ import { describePin, type Pins, rivalPinAt } from '../../pool/network/pins.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
+import { type Scope, seesHosts } from '../core/scope.ts';
 import { observedPins } from './pins.ts';
 import type { Sightings } from './sightings.ts';
 import { isManaged, KEPT_FOR_HOST, spotAt, UNOWNED } from './spot.ts';
@@ -80,14 +81,14 @@ export class ObservedStrangers implements Strangers {
   }
 
   /** The warning for an allocation whose address another device was using while it was free, or is pinned to. */
-  warningFor({
-    network,
-    allocation: { offset, last, attributes, allocated_at },
-  }: LocatedAllocation): string | undefined {
+  warningFor(
+    scope: Scope,
+    { network, allocation: { offset, last, attributes, allocated_at } }: LocatedAllocation,
+  ): string | undefined {
     if (this.isEmpty) return undefined;
     const pin = rivalPinAt(this.pins, network, offset, attributes.mac);
     if (pin)
-      return `${pin.ip} is ${describePin(pin)}. Unless this allocation is for that client, remove that entry, or choose another address`;
+      return `${pin.ip} is ${describePin(seesHosts(scope) ? pin : undefined)}. Unless this allocation is for that client, remove that entry, or choose another address`;
     const { observed, now } = this.#options;
     const isRival = (each: Observation<ObservedAddress>) =>
       (attributes.mac === undefined || each.resource.mac !== attributes.mac) &&
