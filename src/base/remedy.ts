@@ -22,6 +22,14 @@ export function reportedProblem(text: string): { readonly cause: string } & With
   return end === -1 ? { cause: text } : { cause: text.slice(0, end), remedy: text.slice(end + 2) };
 }
 
+/**
+ * Advises on a script that sends a host name which only resembles that of an agent. Moving its VMs would not help: the script could then
+ * neither resume nor release them.
+ */
+export function scriptHostRemedy(meant = 'HOST'): string {
+  return `If that host is ${meant}, set IPPOOL_HOST=${shellWord(meant)} for the script that starts its VMs. vm-run.sh then needs --take-over once for each VM with --keep`;
+}
+
 /** Returns the words that name a network in an advised command. */
 export function networkWordsOf(network: string, vrf: string | undefined): string {
   return vrf === undefined ? shellWord(network) : `${shellWord(network)} --vrf ${shellWord(vrf)}`;

@@ -1,9 +1,11 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { PROBLEM_SEVERITIES } from '../values/vm-problems.ts';
 
 // The chain from a VM's allocation to a working address.
 
 const LinkName = Type.Enum(['allocation', 'mac', 'host', 'agent', 'dnsmasq', 'start', 'lease', 'dns', 'seen']);
+const Severity = Type.Enum(PROBLEM_SEVERITIES);
 const OptionalText = Type.Union([Type.String(), Type.Null()]);
 
 export const Chain = Type.Object({
@@ -17,6 +19,10 @@ export const Chain = Type.Object({
       }),
       text: Type.String(),
       remedy: OptionalText,
+      code: Type.Optional(
+        Type.String({ description: 'the code under which ippool status lists this finding, if it does' }),
+      ),
+      severity: Type.Optional(Severity),
     }),
     {
       description: 'in order, and for each address; without the links that do not apply or that depend on a broken one',
@@ -36,3 +42,20 @@ export const Chain = Type.Object({
   ),
 });
 export type Chain = Static<typeof Chain>;
+
+export const VmProblems = Type.Array(
+  Type.Object({
+    code: Type.String({ description: 'as in ippool status; later releases may add codes' }),
+    severity: Severity,
+    problem: Type.String(),
+    remedy: Type.Optional(Type.String()),
+    command: Type.String(),
+    vm_ids: Type.Array(Type.String(), { description: 'up to 20 VMs that the problem affects' }),
+    ip: Type.Optional(Type.String({ description: 'the address that two devices use' })),
+  }),
+  {
+    description:
+      "the findings of the VMs' diagnoses, the most severe first; up to 20 with one code and severity, and up to 10 s old if there are more than 5000 allocations",
+  },
+);
+export type VmProblems = Static<typeof VmProblems>;
