@@ -1,106 +1,105 @@
+// Finds the networks and pools that run out of addresses, for `ippool check` and `ippool status`. shortage-words.ts describes them.
 import { subtractSpans } from '../collections/span.ts';
-import { PoolError } from '../errors.ts';
-import { type Cidr, formatCidr } from '../net/cidr.ts';
-import { assertValidNetwork, refuseUnreachable } from '../pool/decide/network-validation.ts';
+import type { Steps } from '../collections/steps.ts';
+import type { AddressSpace } from '../pool/address-space.ts';
+import { type Exhaustion, exhaustionIn } from '../pool/decide/choice/room.ts';
 import type { Network } from '../pool/network/network.ts';
-import { networkStatusOf } from '../pool/network/network-status.ts';
+import { isExistingPool } from '../pool/network/ranges.ts';
+import { occupiedIn, type Strangers } from '../pool/network/strangers.ts';
+import { Assignable } from '../pool/space/assignable.ts';
 import { countsOf } from '../pool/space/counts.ts';
-import { statsOutsidePools } from '../pool/space/pool-stats.ts';
-import { isScattered } from '../pool/network/scattered.ts';
-import { blockAt } from '../pool/tree/blocks.ts';
-import { growsIntoOccupied, type PlanSurroundings, type RoomFinder } from '../pool/tree/surroundings.ts';
-import { type CheckFinding, type CheckRemedy, findingOf, subjectOf, subnetFlagOf } from './finding.ts';
+import type { NetworkPool } from '../pool/space/network-pools.ts';
+import { statsOfPool, statsOutsidePools } from '../pool/space/pool-stats.ts';
 
-/** A network counts as nearly full from this percentage of its capacity. */
-const FULL = 90n;
 /** Smaller networks, such as those between two routers, are meant to be full. */
-const MIN_CAPACITY = 8n;
+const MIN_SIZE = 8n;
 
-/** The part of a network that runs out of addresses. */
+/** What decides about a shortage, besides the network itself. */
+export interface FillContext {
+  readonly space: AddressSpace;
+  readonly strangers: Strangers;
+  /** Whether new VMs come to the network without anybody choosing it, because it is the default or an agent serves it. */
+  readonly isInDemand: (network: Network) => boolean;
+  /** Returns the name of the network's tenant, if that has used up its quota. */
+  readonly tenantAtQuota: (network: Network) => string | undefined;
+}
+
+/** A network, or a part of one, that is full or nearly full. */
 export interface AddressShortage {
+  readonly network: Network;
+  /** Set if only the requests that name this pool are affected. */
+  readonly pool?: NetworkPool;
+  /** Why requests fail, or undefined if they still succeed. */
+  readonly exhaustion: Exhaustion | { readonly cause: 'tenant_quota'; readonly tenant: string } | undefined;
   readonly allocated: bigint;
   readonly capacity: bigint;
-  /** Whether only the addresses outside the pools are running out. */
+  /** Whether the counts are those of the addresses outside the pools. */
   readonly isOutsidePools: boolean;
 }
 
 /**
- * Returns the network's shortage, or undefined if it has enough room, both overall and for requests that name no pool. A full network with
- * a capacity below {@link MIN_CAPACITY} has no shortage.
+ * Returns a network's shortage if a request that names no pool would fail, or if enough addresses are allocated, either overall or outside
+ * the pools. A network that is meant to be full has no shortage.
+ *
+ * @param percent the share of allocated addresses from which a network is nearly full
  */
-export function shortageOf(network: Network, occupied: readonly bigint[]): AddressShortage | undefined {
-  const isShort = (allocated: bigint, capacity: bigint) => allocated > 0n && allocated * 100n >= capacity * FULL;
-  const counts = countsOf(network, occupied);
-  const whole = { allocated: counts.used, capacity: counts.capacity, isOutsidePools: false };
-  if (isShort(whole.allocated, whole.capacity)) return whole.capacity < MIN_CAPACITY ? undefined : whole;
+export function* shortageOf(
+  network: Network,
+  context: FillContext,
+  percent: number,
+): Steps<AddressShortage | undefined> {
+  if (takesNoVms(network)) return undefined;
+  const tenant = context.tenantAtQuota(network);
+  const exhaustion =
+    (yield* exhaustionIn(context.space, network, context.strangers)) ??
+    (tenant === undefined ? undefined : ({ cause: 'tenant_quota', tenant } as const));
+  const occupied = occupiedIn(network, context.strangers);
+  if (!exhaustion && network.count + occupied.length === 0) return undefined;
+  const isShort = ({ allocated, capacity }: Use) => allocated > 0n && allocated * 100n >= capacity * BigInt(percent);
+  const { used: allocated, capacity } = countsOf(network, occupied);
+  const whole = { allocated, capacity, isOutsidePools: false };
+  const use = isShort(whole) && exhaustion?.cause !== 'pools' ? whole : (useOutsidePools(network, occupied) ?? whole);
+  if (!exhaustion && !isShort(use)) return undefined;
+  return isTiny(network, context) ? undefined : { network, exhaustion, ...use };
+}
+
+/** Returns the pools in which a request that names them would fail, although a request without a pool succeeds. */
+export function* fullPoolsOf(network: Network, context: FillContext): Steps<AddressShortage[]> {
+  const full: AddressShortage[] = [];
+  for (const pool of takesNoVms(network) ? [] : (network.pools?.all ?? [])) {
+    if (isExistingPool(pool.settings) || pool.settings.max_addresses === 0) continue;
+    const exhaustion = yield* exhaustionIn(context.space, network, context.strangers, pool.settings.name);
+    if (!exhaustion || isTiny(network, context)) continue;
+    const { allocated, available, cooling } = statsOfPool(network, pool);
+    const capacity = allocated + available + cooling;
+    // A pool whose addresses are all reserved or excluded only documents them.
+    if (capacity > 0n) full.push({ network, pool, exhaustion, allocated, capacity, isOutsidePools: false });
+  }
+  return full;
+}
+
+/** The number of addresses that a network could allocate if it had no reservations. */
+export function sizeWithoutReservations({ cidr, gateway, settings, origin }: Network): bigint {
+  return new Assignable(cidr, gateway, settings, [], origin).size;
+}
+
+function takesNoVms({ settings }: Network): boolean {
+  return settings.drain === true || settings.max_addresses === 0;
+}
+
+/** Whether a network is so small that it is meant to be full. One whose addresses are all reserved or excluded only documents them. */
+function isTiny(network: Network, { isInDemand }: FillContext): boolean {
+  const { size } = network.assignable;
+  if (size >= MIN_SIZE || isInDemand(network)) return false;
+  return size === 0n || network.reservations.size === 0 || sizeWithoutReservations(network) < MIN_SIZE;
+}
+
+type Use = Pick<AddressShortage, 'allocated' | 'capacity' | 'isOutsidePools'>;
+
+function useOutsidePools(network: Network, occupied: readonly bigint[]): Use | undefined {
   const outside = statsOutsidePools(network, occupied);
   if (!outside) return undefined;
-  const { available, cooling } = outside;
-  const allocated = outside.allocated - outsideRangesAndPools(network);
-  const capacity = allocated + available + cooling;
-  return isShort(allocated, capacity) ? { allocated, capacity, isOutsidePools: true } : undefined;
-}
-
-/** The number of allocated addresses that lie neither in the ranges nor in a pool. */
-function outsideRangesAndPools(network: Network): bigint {
   const gaps = subtractSpans(network.pools?.remainder.spans ?? [], network.assignable.rangeSpans);
-  return gaps.reduce((sum, gap) => sum + network.contentsOf(gap).addresses, 0n);
-}
-
-/**
- * Builds the finding for a network that is running out of addresses.
- *
- * @param around undefined if the caller may not see the network's neighbors, and cannot add or enlarge networks
- * @param isRealized whether the network must keep the CIDR of its subnet at a provider
- */
-export function undersized(
-  network: Network,
-  { allocated, capacity, isOutsidePools }: AddressShortage,
-  around: PlanSurroundings | undefined,
-  isRealized: boolean,
-  rooms: RoomFinder,
-): CheckFinding {
-  const { cidr, cidrText } = network;
-  const larger = isScattered(cidr, network.settings) ? undefined : blockAt(cidr, cidr.base, cidr.prefixLength - 1);
-  const block = larger && around && !isRealized && canGrow(around, network, larger) ? formatCidr(larger) : undefined;
-  const where = isOutsidePools ? ' outside its pools, where a request without a pool gets its address' : '';
-  return findingOf(
-    'undersized',
-    [subjectOf(network)],
-    `${cidrText} has ${allocated} of ${capacity} addresses allocated${where}`,
-    remedyFor(network, block, around, rooms),
-    { facts: `${cidrText} ${allocated === capacity ? 'full' : 'nearly full'}`, block },
-  );
-}
-
-/** @param larger the CIDR that the network can grow to, or undefined if it cannot grow */
-function remedyFor(
-  network: Network,
-  larger: string | undefined,
-  around: PlanSurroundings | undefined,
-  rooms: RoomFinder,
-): CheckRemedy {
-  const { id, vrf, cidr } = network;
-  if (!around) return ['Release unused addresses, or ask for a larger network', `ippool list -n ${id}`];
-  if (isScattered(cidr, network.settings))
-    return ['Order more addresses, and add them to its ranges', `ippool network update ${id} --range RANGES`];
-  if (larger !== undefined)
-    return ['Let it grow, or add another network', `ippool network resize ${id} --cidr ${larger} --dry-run`];
-  const remedy = 'It cannot grow: add another network';
-  const container = around.pool.tree.parent(network);
-  const isOpen = container !== undefined && networkStatusOf(container.settings) === 'active';
-  return isOpen && rooms.find(around, container, cidr.prefixLength)
-    ? [remedy, `ippool network carve ${container.id} --length ${cidr.prefixLength}${subnetFlagOf(network)}`]
-    : [remedy, `ippool network add CIDR --vrf ${vrf}${subnetFlagOf(network)}`];
-}
-
-function canGrow(around: PlanSurroundings, network: Network, larger: Cidr): boolean {
-  try {
-    refuseUnreachable(larger, network.settings);
-    assertValidNetwork(around.pool, network, network.vrf, larger, network.settings);
-    return !growsIntoOccupied(around, network, larger);
-  } catch (error) {
-    if (error instanceof PoolError) return false;
-    throw error;
-  }
+  const allocated = gaps.reduce((rest, gap) => rest - network.contentsOf(gap).addresses, outside.allocated);
+  return { allocated, capacity: allocated + outside.available + outside.cooling, isOutsidePools: true };
 }

@@ -1,5 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { WITHHELD_TITLES, type WithheldCause } from '../values/withheld.ts';
 import { NetworkAllocation } from './allocations.ts';
 import { Tenure } from './history.ts';
 import { Count, Network, Time } from './networks.ts';
@@ -52,6 +53,15 @@ export const ListedAddress = Type.Object({
   end_ip: Type.Optional(Type.String({ description: 'the last address, if the entry has several' })),
   count: Count,
   state: AddressReport.properties.state,
+  withheld: Type.Optional(
+    Type.Unsafe<WithheldCause>(
+      Type.Union(
+        Object.keys(WITHHELD_TITLES).map((cause) => Type.Literal(cause)),
+        { description: 'for free addresses: why no new VM gets them; absent if it does' },
+      ),
+    ),
+  ),
+  pool: Type.Optional(Type.String({ description: 'for free addresses: the pool that they are in' })),
   allocation: Type.Optional(NetworkAllocation),
   reservation: Type.Optional(Reservation),
   last_seen: Type.Optional(LastSeen),

@@ -50,6 +50,40 @@ const VmCounts = Type.Object(
   { description: 'only with vms=true; with more than 5000 allocations, absent until the first count has ended' },
 );
 
+const Full = (description: string) =>
+  Type.Object(
+    {
+      count: Type.Integer(),
+      first: Type.Array(
+        Type.Object({
+          network_id: Type.String(),
+          problem: Type.String(),
+          remedy: Type.String(),
+          command: Type.String(),
+        }),
+        { description: 'up to ten of them, each with its cause' },
+      ),
+    },
+    { description },
+  );
+
+const Shortages = Type.Object(
+  {
+    full_networks: Full('the networks in which a request that names no address or pool would fail'),
+    full_pools: Full('the pools of other networks in which a request would fail'),
+    nearly_full_networks: Type.Object(
+      {
+        count: Type.Integer(),
+        first: Type.Array(Type.Object({ network_id: Type.String(), title: Type.String() }), {
+          description: 'up to three of them',
+        }),
+      },
+      { description: 'the other networks that are 80% allocated, as a whole or outside their pools' },
+    ),
+  },
+  { description: 'leaves out the networks that are meant to be full; absent before 0.6.0' },
+);
+
 const AddressConflict = Type.Object({
   drift: Type.String(),
   problem: Type.String(),
@@ -84,6 +118,7 @@ export const Summary = Type.Object({
   levels: Type.Array(Type.Object({ percent: Type.Integer(), networks: Type.Integer() }), {
     description: 'the number of networks at or above each utilization percentage',
   }),
+  shortages: Type.Optional(Shortages),
   fullest: Type.Array(
     Type.Object({ id: Type.String(), name: Type.String(), vrf: Type.String(), stats: NetworkStats }),
     { description: 'the ten networks with the highest utilization' },

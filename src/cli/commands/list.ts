@@ -1,3 +1,4 @@
+import { WITHHELD_TITLES, type WithheldCause } from '../../api/values/withheld.ts';
 import { ALLOCATIONS, SEEN_ALLOCATIONS, withShortTable } from '../views/allocation.ts';
 import type { Network } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
@@ -22,7 +23,7 @@ export const list: Command = {
   flags: [
     NETWORK_FLAG,
     VRF_FLAG,
-    { name: 'free', kind: 'switch', help: 'List the ranges of free addresses instead' },
+    { name: 'free', kind: 'switch', help: 'List the ranges of addresses that a new VM can get instead' },
     { name: 'all', short: 'a', kind: 'switch', help: 'Include released and expired allocations' },
     { name: 'vm', kind: 'text', help: 'Only for this VM, by ID or host name (with -o name, only by ID)' },
     { name: 'vm-prefix', kind: 'text', help: 'Only for VMs whose ID starts with this text' },
@@ -85,7 +86,11 @@ async function listFree(context: Context): Promise<number> {
   const [service, name] = [await client(), input.operand ?? input.text('network')];
   const networks =
     name === undefined ? await service.networks.list({ vrf: input.text('vrf') }) : [await networkNamed(context, name)];
-  await out.list(freeRangesIn(service, networks), FREE_RANGES);
+  const withheld = new Set<WithheldCause>();
+  await out.list(freeRangesIn(service, networks, withheld), FREE_RANGES);
+  const causes = Array.from(withheld, (cause) => WITHHELD_TITLES[cause]).join('; ');
+  if (withheld.size > 0 && out.isTable && out.stdout.isTTY)
+    out.note(`Left out, because no new VM gets them: ${causes}.`);
   return 0;
 }
 

@@ -1,8 +1,9 @@
 // The list of `ippool list --free`.
+import type { WithheldCause } from '../../api/values/withheld.ts';
 import type { Client, Network } from '../../client/client.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { readableCount } from '../output/count.ts';
-import type { ListLayout } from '../output/table.ts';
+import type { ListLayout, OutputColumn } from '../output/table.ts';
 
 /** The number of ranges in a page. */
 const PAGE = 1000;
@@ -17,35 +18,56 @@ interface FreeRange {
   readonly network_id: string;
   readonly network_name: string;
   readonly vrf: string;
+  readonly pool?: string;
 }
+
+const COLUMNS: readonly OutputColumn<FreeRange>[] = [
+  { name: 'range', head: 'Free', rank: 1, cell: ({ range }) => range },
+  {
+    name: 'count',
+    head: 'Count',
+    rank: 2,
+    right: true,
+    cell: ({ count }) => String(count),
+    readable: ({ count }) => readableCount(count),
+  },
+  { name: 'network', head: 'Network', rank: 5, cell: ({ network }) => network },
+  { name: 'network_name', head: 'Name', rank: 4, shrinksTo: 12, cell: ({ network_name }) => network_name },
+  { name: 'vrf', head: 'VRF', rank: 3, cell: ({ vrf }) => (vrf === DEFAULT_VRF ? '' : vrf), exact: ({ vrf }) => vrf },
+];
 
 export const FREE_RANGES: ListLayout<FreeRange> = {
   none: 'No address is free.',
   nameOf: ({ range }) => range,
-  columns: [
-    { name: 'range', head: 'Free', rank: 1, cell: ({ range }) => range },
-    {
-      name: 'count',
-      head: 'Count',
-      rank: 2,
-      right: true,
-      cell: ({ count }) => String(count),
-      readable: ({ count }) => readableCount(count),
-    },
-    { name: 'network', head: 'Network', rank: 5, cell: ({ network }) => network },
-    { name: 'network_name', head: 'Name', rank: 4, shrinksTo: 12, cell: ({ network_name }) => network_name },
-    { name: 'vrf', head: 'VRF', rank: 3, cell: ({ vrf }) => (vrf === DEFAULT_VRF ? '' : vrf), exact: ({ vrf }) => vrf },
-  ],
+  columns: COLUMNS,
+  terminal: { usual: [...COLUMNS, { name: 'pool', head: 'Pool', rank: 2, cell: ({ pool = '' }) => pool }], others: [] },
 };
 
-export async function* freeRangesIn(client: Client, networks: readonly Network[]): AsyncGenerator<FreeRange, void> {
+/** Yields the addresses that ippool would give to a new VM. @param withheld receives the causes for which it has left others out */
+export async function* freeRangesIn(
+  client: Client,
+  networks: readonly Network[],
+  withheld: Set<WithheldCause>,
+): AsyncGenerator<FreeRange, void> {
   for (const { id, cidr, name, vrf } of networks) {
     let cursor: string | undefined;
     do {
       const { rows, next } = await client.networks.addresses(id, { state: 'free', cursor, limit: PAGE });
-      for (const { ip, end_ip = ip, count } of rows) {
+      for (const { ip, end_ip = ip, count, pool, withheld: cause } of rows) {
         const range = end_ip === ip ? ip : `${ip}-${end_ip}`;
-        yield { range, ip, end_ip, count, network: cidr, network_id: id, network_name: name, vrf };
+        if (cause) withheld.add(cause);
+        else
+          yield {
+            range,
+            ip,
+            end_ip,
+            count,
+            network: cidr,
+            network_id: id,
+            network_name: name,
+            vrf,
+            ...(pool && { pool }),
+          };
       }
       cursor = next;
     } while (cursor !== undefined);

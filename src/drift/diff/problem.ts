@@ -1,5 +1,4 @@
 import { shellWord } from '../../base/shell-quote.ts';
-import type { WithRemedy } from '../../base/remedy.ts';
 import type { DriftKind } from '../kind.ts';
 import type { Location, Observation } from '../resource.ts';
 import type { Drift } from './drift.ts';
@@ -48,7 +47,7 @@ export function conflictRemedyOf(ip: string, rival: 'guest' | 'device'): string 
 }
 
 /** Returns what to do about a conflict, which no change of ippool's records can end. It is empty for other kinds of drift. */
-export function adviceOn({ kind, subject, allocation, vms }: Drift): WithRemedy {
+export function adviceOn({ kind, subject, allocation, vms }: Drift): { remedy?: string; command?: string } {
   if (kind !== 'mac_mismatch' || !allocation) return {};
   if (allocation.vm_id === '') return { remedy: 'Give that device another address, or adopt its MAC' };
   const remedy = conflictRemedyOf(subject, vms ? 'guest' : 'device');

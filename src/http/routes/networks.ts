@@ -86,7 +86,7 @@ export function networkHandlers(
         throw invalid('free_ranges', 'it works only with tree=true, and without deleted and sort');
       }
       const matches = matcherOf(query);
-      const isFull = (block: Block) => block.kind === 'network' && networks.countsIn(block).available === 0n;
+      const isFull = (block: Block) => block.kind === 'network' && networks.isFull(block);
       const isWanted = (block: Block) => matches(block) && !(has_room && isFull(block));
       if (query.deleted) {
         const found = deleted.list(scope, vrf).filter(({ block }) => isWanted(block));

@@ -8,6 +8,7 @@ import type { Cluster } from '../../service/cluster/cluster.ts';
 import { labelKeysOf } from '../../service/networks/network-map.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
 import type { Hosts } from '../../service/hosts/hosts.ts';
+import type { Checks } from '../../service/reports/checks.ts';
 import type { NetworkGroup, Summaries } from '../../service/reports/summaries.ts';
 import type { HostStatus } from '../../service/hosts/status.ts';
 import { runsOnlyScripts, type VmCount, type VmCounts } from '../../service/reports/vm-counts.ts';
@@ -25,9 +26,11 @@ import type { Networks } from '../../service/networks/networks.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { viewMap } from '../views/map-view.ts';
+import { lostQuorumFor } from '../lost-quorum.ts';
 import { realizationFor } from '../realization.ts';
 import type { RefusedAgents } from '../refused-agents.ts';
 import { respondJson } from '../respond.ts';
+import { viewShortages } from '../views/shortage-view.ts';
 import { viewStats } from '../views/stats-view.ts';
 import { Views } from '../views/view.ts';
 import { viewFinding } from './checks.ts';
@@ -39,6 +42,7 @@ const MAX_CONFLICTS = 3;
 interface Services {
   readonly vmCounts: VmCounts;
   readonly summaries: Summaries;
+  readonly checks: Checks;
   readonly forecasts: CapacityForecasts;
   readonly reservations: Reservations;
   readonly search: SearchService;
@@ -97,7 +101,11 @@ export function summaryHandlers(
     'GET /api/v1/summary': async (ctx, { query: { include, vms, ...selection } }) => {
       const scope = scopeOf(ctx);
       const included = include && (await clusterFor(scope));
-      const { fullest, containers, groups, errors, missingSeconds, ...counts } = await summaries.of(scope, selection);
+      const { selected, fullest, containers, groups, errors, missingSeconds, ...counts } = await summaries.of(
+        scope,
+        selection,
+      );
+      const shortages = await viewShortages(services.checks.shortages, scope, selected);
       const vmCount = vms ? await services.vmCounts.of(scope, selection) : undefined;
       const hosts = isLimited(scope) ? undefined : services.hosts.list(scope);
       const refused_hosts = hosts ? refusedAgents.names : [];
@@ -106,7 +114,7 @@ export function summaryHandlers(
       const { open, conflicts, accepted } = await drifts.lastCritical(scope, where);
       respondJson(ctx, 200, {
         ...health.summary,
-        ...(health.lostQuorum && { lost_quorum: health.lostQuorum }),
+        ...(health.lostQuorum && { lost_quorum: lostQuorumFor(scope, health.lostQuorum) }),
         ...(replaced_services.length > 0 && { replaced_services }),
         cluster_mode: health.isCluster,
         ...included,
@@ -126,6 +134,7 @@ export function summaryHandlers(
           ...roundedCounts(rest),
         })),
         levels: [...counts.levels],
+        shortages,
         fullest: fullest.map((stats) => ({ ...nameOf(stats.network), stats: viewStats(stats) })),
         containers: containers.map(({ container, networks, ...use }) => {
           const sizes = roundedCounts({ total: sizeOf(container.cidr), ...use });

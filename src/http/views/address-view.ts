@@ -4,13 +4,18 @@ import type { ListedRun } from '../../service/search/address-list.ts';
 import type { Views } from './view.ts';
 
 /** Converts a run of addresses to an entry in the list of a network's addresses. */
-export function viewRun(view: Views, { network, run }: ListedRun): Partial<Record<keyof ListedAddress, unknown>> {
+export function viewRun(
+  view: Views,
+  { network, run, withheld }: ListedRun,
+): Partial<Record<keyof ListedAddress, unknown>> {
   const { first, last, state, allocation, reservation, cooling, exclusion } = run;
   return {
     ip: network.ipAt(first),
     end_ip: last === first ? undefined : network.ipAt(last),
     count: countOf(network.assignable.sizeOf(run)),
     state,
+    withheld,
+    pool: state === 'free' ? network.pools?.at(first)?.settings.name : undefined,
     allocation: allocation && view.allocation({ network, allocation }),
     reservation: reservation && view.reservation({ network, reservation }),
     last_seen: last === first ? view.lastSeen(network, first) : undefined,

@@ -1,5 +1,8 @@
 import type { Network } from '../network/network.ts';
 
+/** The levels that the summary counts and the log reports, in percent of the capacity. See ../decide/choice/room.ts for what is "full". */
+export const FILL_LEVELS = [80, 90, 100] as const;
+
 /** How full a network is. Statistics, health checks, and filters share these counts, so that they agree. */
 export interface Counts {
   /** The allocated addresses, including the static addresses of guests. */

@@ -44,8 +44,12 @@ export class FreeSpace {
 
   /** The lowest free offset. */
   get lowest(): bigint | undefined {
-    const { first } = this.#assignable.space;
-    return this.#free ? this.#free.next(first) : this.#assignable.nextAssignable(first);
+    return this.next(this.#assignable.space.first);
+  }
+
+  /** The first free offset at or after `from`. Unlike reading {@link free}, this does not build the set of an unused network. */
+  next(from: bigint): bigint | undefined {
+    return this.#free ? this.#free.next(from) : this.#assignable.nextAssignable(from);
   }
 
   /** How many offsets are free, including those of pending decisions. */

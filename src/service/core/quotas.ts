@@ -87,6 +87,17 @@ export class Quotas {
     return events.map((event) => (event.type === 'ip_allocated' ? { ...event, allocated_by: token.name } : event));
   }
 
+  /** Returns a lookup of a network's tenant, if that may have no further address. It counts the addresses of each tenant only once. */
+  tenantsAtQuota(): (network: NetworkLocation) => string | undefined {
+    const known = new Map<TenantSet, boolean>();
+    return (network) => {
+      const tenant = this.#tokens.tenants.limitedBy(network);
+      if (tenant?.addresses === undefined) return undefined;
+      if (!known.has(tenant)) known.set(tenant, this.#amountOfTenant(tenant).addresses >= tenant.addresses);
+      return known.get(tenant) ? tenant.name : undefined;
+    };
+  }
+
   /** @throws PoolError `quota_exceeded` if moving a network into a VRF would put the VRF's tenant over its quota */
   refuseMove(scope: Scope, { id, amount }: Network, vrf: string): void {
     const added = Object.assign(new Amount(), amount);

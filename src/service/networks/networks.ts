@@ -23,6 +23,8 @@ import { guestPrefixLength, innerGateway } from '../../pool/network/network-shap
 import { changeMetadata, guestMetadataOf, type MetadataChange } from '../../pool/network/metadata.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { type Counts, countsOf } from '../../pool/space/counts.ts';
+import { finish } from '../../collections/steps.ts';
+import { exhaustionIn } from '../../pool/decide/choice/room.ts';
 import { occupiedIn } from '../../pool/network/strangers.ts';
 import { lifecycleOf, networkStatusOf } from '../../pool/network/network-status.ts';
 
@@ -201,6 +203,10 @@ export class Networks {
 
   /** The counts that lists filter and sort by. They are cheaper than the statistics. */
   readonly countsIn = (network: Network): Counts => countsOf(network, occupiedIn(network, this.#strangers));
+
+  /** Whether a request of a new VM for any address would find none. */
+  readonly isFull = (network: Network): boolean =>
+    finish(exhaustionIn(this.#transactions.local(), network, this.#strangers)) !== undefined;
 
   /** Returns the free ranges of a network in address order. @param limit the maximum number of ranges */
   async freeRanges(scope: Scope, text: string, limit: number, vrf?: string): Promise<Range[]> {

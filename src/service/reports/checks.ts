@@ -1,7 +1,6 @@
 import { contains } from '../../net/cidr.ts';
 import { AllocationCheck } from '../../health-checks/allocations.ts';
 import { checkContainers } from '../../health-checks/containers.ts';
-import { shortageOf, undersized } from '../../health-checks/fill.ts';
 import { CHECK_SEVERITIES, type CheckFinding, type CheckSeverity } from '../../health-checks/finding.ts';
 import { NameHashes } from '../../health-checks/name-hashes.ts';
 import { DuplicateNameCheck } from '../../health-checks/names.ts';
@@ -11,16 +10,13 @@ import { byAddress, checkOverlaps } from '../../health-checks/overlaps.ts';
 import { type SurveyPart, Surveys } from '../../health-checks/survey.ts';
 import { RuleSwitches } from '../../health-checks/switches.ts';
 import { type Agents, checkHosts } from '../../health-checks/unknown-hosts.ts';
-import { type PlanSurroundings, RoomFinder } from '../../pool/tree/surroundings.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { occupiedIn } from '../../pool/network/strangers.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { GLANCE, TimeSlicer } from '../../timing/time-slicer.ts';
-import { findFree } from '../networks/free-space.ts';
-import type { Occupancy } from '../core/occupied.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { checkGuestSettings } from './guest-check.ts';
+import { Shortages, type ShortagesOptions } from './shortages.ts';
 import type { Core } from '../core/core.ts';
 
 export type { CheckFinding };
@@ -32,11 +28,8 @@ export interface CheckSettings {
   readonly names: RegExp | undefined;
 }
 
-export interface ChecksOptions {
-  readonly occupancy: Occupancy;
-  readonly hosts: Agents;
-  /** The realized networks, by ID. They must keep the CIDR of their subnet. */
-  readonly realized: ReadonlyMap<string, unknown>;
+export interface ChecksOptions extends ShortagesOptions {
+  readonly hosts: Agents & ShortagesOptions['hosts'];
   readonly settings?: CheckSettings | undefined;
 }
 
@@ -57,6 +50,8 @@ interface CheckReport {
   readonly allocations: number;
 }
 
+/** A network is `undersized` from this percentage of its capacity. */
+const UNDERSIZED = 90;
 /** The maximum number of findings listed for each rule. */
 const MAX_FINDINGS = 1000;
 /** The cost of reading and checking one allocation, and one network, in steps of the time slicer. */
@@ -64,6 +59,7 @@ const [READ, BLOCK] = [8, 40] as const;
 
 /** Runs health checks on networks and allocations, in slices so that other requests are not delayed. */
 export class Checks {
+  readonly shortages: Shortages;
   readonly #core: Core;
   readonly #options: ChecksOptions;
   readonly #settings: CheckSettings;
@@ -74,13 +70,13 @@ export class Checks {
   constructor(core: Core, options: ChecksOptions) {
     this.#core = core;
     this.#options = options;
+    this.shortages = new Shortages(core, options);
     this.#settings = options.settings ?? { switches: new RuleSwitches(), names: undefined };
   }
 
   /** @throws PoolError `network_not_found`, `ambiguous_vrf` */
   async run(scope: Scope, { network, vrf, severity = 'info' }: CheckRequest): Promise<CheckReport> {
-    const { transactions, visibility, tenants, strangers } = this.#core;
-    const { realized } = this.#options;
+    const { transactions, visibility, tenants } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     const networks: Network[] = [];
@@ -92,7 +88,6 @@ export class Checks {
     const found = new Findings(this.#settings.switches, severity);
     const byId = new Map<string, string | undefined>();
     const groups = new Map<string | undefined, Network[]>();
-    const rooms = new RoomFinder();
     for (const block of blocks) {
       if (slicer.isDue(BLOCK)) await slicer.pause();
       const tenant = tenants.nameOf(block);
@@ -108,12 +103,10 @@ export class Checks {
       const group = groups.get(tenant);
       if (group) group.push(block);
       else groups.set(tenant, [block]);
-      transactions.local(); // ends the cool-downs that are due
-      const shortage = shortageOf(block, occupiedIn(block, strangers));
-      if (!shortage) continue;
-      const around = await this.#surroundingsOf(scope, block);
-      found.add([undersized(block, shortage, around, realized.has(block.id), rooms)], tenant);
     }
+    const shortages = (await this.shortages.find(scope, networks, UNDERSIZED)).filter(({ pool }) => !pool);
+    for (const finding of await this.shortages.describe(scope, shortages))
+      found.add([finding], byId.get(finding.objects[0]?.id ?? ''));
     const steps = [checkContainers(await slicer.sort(blocks, byPosition))];
     for (const group of groups.values()) {
       const spansVrfs = (await slicer.filter(group, ({ vrf }) => vrf !== group[0]?.vrf)).length > 0;
@@ -152,18 +145,6 @@ export class Checks {
     const { transactions, visibility, tenants } = this.#core;
     const found = transactions.local().ofVm(vmId);
     return found.some(({ network }) => tenants.nameOf(network) === tenant && visibility.canSee(scope, network));
-  }
-
-  /** Prepares the state for a search for free space next to a network. Returns undefined if the caller cannot see the whole VRF. */
-  async #surroundingsOf(scope: Scope, network: Network): Promise<PlanSurroundings | undefined> {
-    const { transactions, visibility } = this.#core;
-    const { occupancy } = this.#options;
-    if (!visibility.canSee(scope, { id: '', vrf: network.vrf })) return undefined;
-    const findOccupied = await occupancy.load();
-    const pool = transactions.local();
-    const container = pool.tree.parent(network);
-    if (container) await findFree(pool.tree, container);
-    return { pool, findOccupied };
   }
 
   /** Returns a network, or a container with all blocks inside it. Checked alone, a container would look empty. */

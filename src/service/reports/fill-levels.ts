@@ -1,11 +1,10 @@
 import { countOf } from '../../net/count.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Network } from '../../pool/network/network.ts';
+import { countsOf, FILL_LEVELS } from '../../pool/space/counts.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Delivered } from '../../store/delivered.ts';
 
-/** The fill levels, in percent of the addresses that are not reserved or excluded. */
-const LEVELS = [100, 90, 80] as const;
 /** Hysteresis: usage must fall this many percentage points below a level, so that one VM that comes and goes does not flood the log. */
 const MARGIN = 5;
 
@@ -67,10 +66,9 @@ export class FillLevels {
 
   #check(network: Network): void {
     if (!this.#mayHaveChanged(network)) return;
-    const { id, vrf, cidrText: cidr, released } = network;
-    const allocated = usedIn(network);
+    const { id, vrf, cidrText: cidr } = network;
+    const { used: allocated, capacity: total } = countsOf(network, []);
     const before = this.#passed.get(id) ?? 0;
-    const total = allocated + network.available + (released?.cooling ?? 0n);
     const percent = percentOf(allocated, total);
     const now = levelAfter(before, percent);
     if (now === before) return;
@@ -93,6 +91,6 @@ function percentOf(part: bigint, total: bigint): number {
 
 /** Returns the new level, given the previous level and the current usage in percent. */
 function levelAfter(before: number, percent: number): number {
-  const now = LEVELS.find((level) => percent >= level) ?? 0;
+  const now = FILL_LEVELS.findLast((level) => percent >= level) ?? 0;
   return now < before && percent > before - MARGIN ? before : now;
 }

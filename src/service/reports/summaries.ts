@@ -6,7 +6,7 @@ import type { RuleSwitches } from '../../health-checks/switches.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import { hasMetadata } from '../../pool/network/metadata.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { countsOf, fullnessOf } from '../../pool/space/counts.ts';
+import { countsOf, FILL_LEVELS, fullnessOf } from '../../pool/space/counts.ts';
 import { occupiedIn, type Strangers } from '../../pool/network/strangers.ts';
 import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { DAY_MS } from '../../base/time-units.ts';
@@ -54,6 +54,8 @@ interface FamilyUse {
 
 /** All networks at a glance. */
 export interface NetworksSummary {
+  /** The networks that the filter selects. */
+  readonly selected: readonly Network[];
   readonly networks: number;
   readonly addresses: readonly FamilyUse[];
   readonly levels: readonly { readonly percent: number; readonly networks: number }[];
@@ -67,8 +69,6 @@ export interface NetworksSummary {
   readonly groups: Readonly<Record<'vrf' | 'tenant' | 'account' | 'label', readonly NetworkGroup[]>>;
 }
 
-/** The fill levels, in percent of the addresses that can be allocated. */
-const LEVELS = [80, 90, 100] as const;
 const MAX_FULL = 10;
 const MAX_CONTAINERS = 10;
 /** The limit for each rule. */
@@ -94,6 +94,7 @@ export class Summaries {
     const count = new Count(now() + DAY_MS, strangers);
     const groups = { vrf: new Groups(), tenant: new Groups(), account: new Groups(), label: new Groups() };
     const errors: CheckFinding[] = [];
+    const selected: Network[] = [];
     const marked: Network[] = [];
     for await (const entries of this.#containers.tree(scope, {})) {
       for (const { block, parent } of entries) {
@@ -106,6 +107,7 @@ export class Summaries {
         const labels = settings.meta?.labels;
         if (labels) for (const label of Object.entries(labels)) groups.label.add(label.join('='), allocated);
         if (!isSelected(block, tenant, filter)) continue;
+        selected.push(block);
         count.add(block, parent);
         if (allocated > 0n) this.#addErrors(errors, block, tenant);
         if (block.amount.missing > 0n) marked.push(block);
@@ -117,6 +119,7 @@ export class Summaries {
     const { vrf, tenant, account, label } = groups;
     return {
       ...count.result(),
+      selected,
       missingSeconds: Math.max(0, Math.floor((now() - missingSince) / 1000)),
       errors,
       groups: { vrf: vrf.largest(), tenant: tenant.largest(), account: account.largest(), label: label.largest() },
@@ -159,7 +162,7 @@ class Count {
   readonly #strangers: Strangers;
   readonly #families = new Map<4 | 6, FamilyUse>();
   readonly #containers = new Map<Container, ContainerUse>();
-  readonly #levels = LEVELS.map((percent) => ({ percent, networks: 0 }));
+  readonly #levels = FILL_LEVELS.map((percent) => ({ percent, networks: 0 }));
   /** Ranked by utilization, from 0 (empty) to 1 (full). */
   readonly #fullest = new TopK<number, Network>(MAX_FULL, (a, b) => b - a);
   #expiring = 0;
@@ -204,7 +207,7 @@ class Count {
     use.allocated += allocated;
   }
 
-  result(): Omit<NetworksSummary, 'groups' | 'missingSeconds' | 'errors'> {
+  result(): Omit<NetworksSummary, 'selected' | 'groups' | 'missingSeconds' | 'errors'> {
     const addresses = [...this.#families.values()].sort((a, b) => a.family - b.family);
     return {
       networks: addresses.reduce((sum, { networks }) => sum + networks, 0),

@@ -1,8 +1,11 @@
+import type { WithheldCause } from '../../api/values/withheld.ts';
 import { clipSpans, type Span } from '../../collections/span.ts';
+import type { Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import { parseRange } from '../../net/range.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Network } from '../../pool/network/network.ts';
+import type { Strangers } from '../../pool/network/strangers.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
 import { predicateOf } from '../allocations/list-predicate.ts';
 import type { Scope } from '../core/scope.ts';
@@ -11,6 +14,7 @@ import { type Keyed, type SortedPage, type SortKey, sortList } from '../core/sor
 import { TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import { type AddressRun, ofVmsOnly, type Runs, runsIn, runsMentioning, singlingOut } from './address-runs.ts';
+import { whyWithheld } from './withheld.ts';
 import type { Core } from '../core/core.ts';
 
 /** The sort keys of the list. Its entries are runs: neighboring addresses in the same state (see address-runs.ts). */
@@ -50,6 +54,8 @@ interface AddressQuery extends SortedPage {
 export interface ListedRun {
   readonly network: Network;
   readonly run: AddressRun;
+  /** For free addresses: why no new VM gets them. */
+  readonly withheld: WithheldCause | undefined;
 }
 
 /** The cost of one run, in steps of a {@link TimeSlicer}. */
@@ -60,10 +66,12 @@ const DIGITS = 32;
 /** Lists all addresses of a network, the free ones too. The cost depends on what is in use, not on the size of the network. */
 export class AddressLister {
   readonly #transactions: Transactions;
-  /** The unallocated offsets at which agents see a device, in order. Each gets an entry of its own. */
-  readonly #strangersIn: (network: Network) => readonly bigint[];
+  readonly #strangers: Strangers;
+  /** Returns the offsets at which a device may be suspected, in order. A free address with a device gets an entry of its own. */
+  readonly #strangersIn: (network: Network) => Steps<readonly bigint[]>;
 
-  constructor({ transactions }: Core, strangersIn: (network: Network) => readonly bigint[]) {
+  constructor({ transactions, strangers }: Core, strangersIn: (network: Network) => Steps<readonly bigint[]>) {
+    this.#strangers = strangers;
     this.#strangersIn = strangersIn;
     this.#transactions = transactions;
   }
@@ -81,8 +89,11 @@ export class AddressLister {
     const { sort = 'ip', state, after } = query;
     const valueOf = VALUES[sort.replace('-', '') as Field];
     const slicer = new TimeSlicer(scope.isAbandoned);
+    const strangers = this.#strangers.isEmpty ? undefined : this.#strangers;
+    const candidates = strangers ? await slicer.run(this.#strangersIn(network)) : [];
+    const isSuspected = (at: bigint) => strangers?.findSuspected(network, { first: at, last: at }) !== undefined;
     const runsFrom = (first: bigint) =>
-      ofVmsOnly(network, singlingOut(this.#strangersIn(network), this.#find(scope, network, first, query.text)));
+      ofVmsOnly(network, singlingOut(candidates, isSuspected, this.#find(scope, network, first, query.text)));
     const pool = this.#transactions.local();
     async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {
       refuseReplaced(pool, network);
@@ -90,7 +101,8 @@ export class AddressLister {
       for (const run of runsFrom(first)) {
         if (typeof run !== 'number' && (state ?? run.state) === run.state) {
           const id = (network.origin + run.last).toString(16).padStart(DIGITS, '0');
-          slice.push({ key: [valueOf(run), id], entry: { network, run } });
+          const withheld = run.state === 'free' ? whyWithheld(network, run, strangers) : undefined;
+          slice.push({ key: [valueOf(run), id], entry: { network, run, withheld } });
         }
         if (!slicer.isDue(typeof run === 'number' ? run : RUN)) continue;
         yield slice;

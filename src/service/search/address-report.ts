@@ -1,12 +1,14 @@
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { type AddressState, addressStateAt, whyUnavailable } from '../../pool/decide/choice/address-state.ts';
+import { isAtQuota } from '../../pool/decide/choice/room.ts';
 import type { CoolingSpan } from '../../pool/space/cooling-span.ts';
-import type { Amount } from '../../pool/table/amount.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { networkStatusOf } from '../../pool/network/network-status.ts';
 import { describePin } from '../../pool/network/pins.ts';
 import type { Reservation } from '../../pool/reservation/reservation.ts';
 import { unsuspectedIn, type Strangers } from '../../pool/network/strangers.ts';
+import { type Scope, seesHosts } from '../core/scope.ts';
+import { whyWithheld } from './withheld.ts';
 
 /** The current state of an address. */
 export interface AddressDetails {
@@ -38,17 +40,22 @@ const STATES = {
 } as const satisfies Record<AddressState['kind'], AddressDetails['state']>;
 
 /** @param offset the offset of the address in the network */
-export function reportAddress(network: Network, offset: bigint, strangers: Strangers | undefined): AddressDetails {
+export function reportAddress(
+  network: Network,
+  offset: bigint,
+  strangers: Strangers | undefined,
+  scope: Scope,
+): AddressDetails {
   const now = addressStateAt(network, offset);
-  const isWithheld = strangers?.findWithheld(network, { first: offset, last: offset }, undefined) !== undefined;
-  const pin = strangers?.pins?.at(network, offset)[0];
-  const reason =
-    whyUnavailable(network, offset, now) ??
-    (pin && `it is ${describePin(pin)}`) ??
-    (isWithheld ? 'an unknown device uses it, so it is allocated only if requested explicitly' : undefined) ??
-    (network.settings.drain
-      ? `the network is ${networkStatusOf(network.settings)} and allows no new allocations`
-      : undefined);
+  const withheld = whyWithheld(network, { first: offset, last: offset }, strangers);
+  const reasons = {
+    pin: `it is ${describePin(seesHosts(scope) ? strangers?.pins?.at(network, offset)[0] : undefined)}`,
+    device: 'an unknown device uses it, so it is allocated only if requested explicitly',
+    static_address: 'a guest has it as a static address',
+    inactive: `the network is ${networkStatusOf(network.settings)} and allows no new allocations`,
+    quota: 'the network or its pool has reached its quota',
+  };
+  const reason = whyUnavailable(network, offset, now) ?? (withheld && reasons[withheld]);
   return {
     network,
     offset,
@@ -64,21 +71,16 @@ export function reportAddress(network: Network, offset: bigint, strangers: Stran
 
 function alternativesTo(network: Network, offset: bigint, strangers: Strangers | undefined): string[] {
   const free = unsuspectedIn(network, strangers);
-  const { assignable, pools, settings, amount } = network;
+  const { assignable, pools } = network;
   const found: string[] = [];
-  if (isFull(settings, amount)) return found;
+  if (isAtQuota(network)) return found;
   for (const start of [offset, assignable.space.first]) {
     for (let at = free.next(start); at !== undefined && found.length < ALTERNATIVES; at = free.next(at + 1n)) {
       if (start !== offset && at > offset) break; // the first pass has covered the rest
       const pool = pools?.at(at);
-      if (pool && isFull(pool.settings, pool.amount)) at = pool.last;
+      if (pool && isAtQuota(pool)) at = pool.last;
       else found.push(network.ipAt(at));
     }
   }
   return found;
-}
-
-/** Whether a network or a pool in it has reached its quota. */
-function isFull({ max_addresses }: { readonly max_addresses?: number }, { addresses }: Readonly<Amount>): boolean {
-  return max_addresses !== undefined && addresses >= max_addresses;
 }

@@ -19,6 +19,9 @@ export interface AddressRun extends Span {
 /** Yields runs in address order. Between runs it may yield a number, the amount of work done, so that the caller can pause. */
 export type Runs = Generator<AddressRun | number, void, void>;
 
+/** The work of looking for a device at one address. */
+const LOOKUP = 8;
+
 /** Yields the runs that cover a span. An allocation is never cut, even if it reaches beyond the span. */
 export function runsIn(network: Network, span: Span): Runs {
   return withGaps(
@@ -50,8 +53,8 @@ export function* runsMentioning(network: Network, span: Span, text: string, pred
   }
 }
 
-/** Splits the free runs, so that each of the given offsets is a run of its own. @param offsets in ascending order */
-export function* singlingOut(offsets: readonly bigint[], runs: Runs): Runs {
+/** Splits the free runs, so that each suspected offset is a run of its own. @param offsets the candidates, in ascending order */
+export function* singlingOut(offsets: readonly bigint[], isSuspected: (offset: bigint) => boolean, runs: Runs): Runs {
   let next = 0;
   for (const run of runs) {
     if (typeof run === 'number' || run.state !== 'free') {
@@ -61,6 +64,8 @@ export function* singlingOut(offsets: readonly bigint[], runs: Runs): Runs {
     let { first } = run;
     for (let offset = offsets[next]; offset !== undefined && offset <= run.last; offset = offsets[++next]) {
       if (offset < first) continue;
+      yield LOOKUP;
+      if (!isSuspected(offset)) continue;
       if (offset > first) yield { ...run, first, last: offset - 1n };
       yield { ...run, first: offset, last: offset };
       first = offset + 1n;
@@ -120,7 +125,10 @@ function unallocatedAt(network: Network, first: bigint): AddressRun {
   const end = spanAt(assignable.spans, first)?.last ?? assignable.lastAlike(first);
   const span = { first, last: cooling ? lower(end, cooling.offset - 1n) : end };
   const reason = assignable.unassignableAt(assignable.subnets?.vmAt(first) ?? first);
-  if (reason === undefined) return { ...span, state: 'free' };
+  if (reason === undefined) {
+    const border = spanAt(network.pools?.regionAt(first).spans ?? [], first)?.last ?? span.last;
+    return { first, last: lower(span.last, border), state: 'free' };
+  }
   if (typeof reason === 'string') return { ...span, state: 'excluded', exclusion: reason };
   return { ...span, state: 'reserved', reservation: reason };
 }

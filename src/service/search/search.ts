@@ -98,7 +98,7 @@ export class SearchService {
     const network = this.#visibility.resolveNetwork(scope, text, vrf);
     const offset = network.offsetOf(ip);
     if (offset === undefined) throw invalidAddressError(ip, network);
-    return reportAddress(network, offset, this.#strangers);
+    return reportAddress(network, offset, this.#strangers, scope);
   }
 
   /**

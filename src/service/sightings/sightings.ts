@@ -1,3 +1,4 @@
+import type { Steps } from '../../collections/steps.ts';
 import type { DesiredBlock } from '../../drift/diff/desired.ts';
 import { driftIdOf } from '../../drift/diff/diff.ts';
 import type { WireFinding, WireState } from '../../drift/diff/drift.ts';
@@ -6,9 +7,12 @@ import type { AgentSighting } from '../../drift/observed/observed.ts';
 import type { DriftIgnored } from '../../drift/records/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { describeVm, vmWithMac } from '../core/vm-words.ts';
+import { hostDisputesIn } from '../holds/disputed-addresses.ts';
 import { isLeftToRouter } from '../holds/idle-addresses.ts';
+import { staticUsesIn } from '../holds/static-addresses.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
+import { ReportedAddresses } from './reported-addresses.ts';
 import { findSpot, isManaged, spotAt } from './spot.ts';
 
 export interface SeenConflict {
@@ -28,9 +32,11 @@ export interface SeenConflict {
  */
 export class Sightings implements WireState {
   readonly #options: SightingOptions;
+  readonly #reported: ReportedAddresses;
 
   constructor(options: SightingOptions) {
     this.#options = options;
+    this.#reported = new ReportedAddresses(options.observed);
   }
 
   /** The last sighting of an address since it changed its owner. */
@@ -92,10 +98,22 @@ export class Sightings implements WireState {
     });
   }
 
-  /** The unallocated offsets at which a device is seen, in order. */
-  strangersIn(network: Network): bigint[] {
-    const offsets = this.contradictions(network).flatMap(({ spot }) => (spot.allocation ? [] : spot.offset));
-    return offsets.sort((a, b) => Number(a - b));
+  /** Returns, in order, every offset at which the allocator may suspect a device, and some more. An offset may be repeated. */
+  *strangersIn(network: Network): Steps<bigint[]> {
+    const { hosts, observed } = this.#options;
+    const offsets = yield* this.#reported.within(network);
+    const pins = hosts.namesServing(network.id).map((host) => observed.pins.ofHost(host));
+    for (const all of [observed.unexpected, ...pins]) {
+      for (const { region, resource } of all) {
+        const offset = region === network.vrf ? network.offsetOf(resource.ip) : undefined;
+        if (offset !== undefined) offsets.push(offset);
+        yield 2;
+      }
+    }
+    for (const { value } of staticUsesIn(hosts, network, network.assignable.space))
+      offsets.push(value - network.origin);
+    for (const { offset } of hostDisputesIn(hosts, network)) offsets.push(offset);
+    return offsets.sort((a, b) => Number(a > b) - Number(a < b));
   }
 
   *findings(): Iterable<WireFinding> {

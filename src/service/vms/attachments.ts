@@ -17,6 +17,8 @@ import { HOUR_MS } from '../../base/time-units.ts';
 import type { Scope } from '../core/scope.ts';
 import { affectedOf, type VmChanges } from './changes.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
+import { finish } from '../../collections/steps.ts';
+import { exhaustionIn } from '../../pool/decide/choice/room.ts';
 import type { Vm, VmAddress } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
@@ -101,11 +103,12 @@ export class Attachments {
     const networks = (await this.#resolve(scope, attached)).map((network) => this.#successorOf(scope, network));
     if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool)))
       throw invalid('ipam.pool', `none of the networks has a pool named ${pool}`);
-    for (const { available, cidrText, settings, pools, free } of networks) {
+    const { transactions, strangers } = this.#options;
+    for (const network of networks) {
+      const { cidrText, settings, pools } = network;
       if (settings.drain) throw new PoolError('network_draining', `${cidrText} is not active: see ippool network show`);
-      const region = (pool === undefined ? undefined : pools?.named(pool)) ?? pools?.usual;
-      const isRegionFull = region?.spans.every(({ first, last }) => (free.next(first) ?? last + 1n) > last);
-      if (available === 0n || isRegionFull)
+      const named = pool !== undefined && pools?.named(pool) ? pool : undefined;
+      if (finish(exhaustionIn(transactions.local(), network, strangers, named)))
         throw new PoolError('pool_exhausted', `${cidrText} or its pool is full: release addresses, or resize it`);
     }
   }

@@ -1,6 +1,7 @@
 import { Random, SEED } from '../../faults/random.ts';
 import { attempt, pass, unreserve } from './calls.ts';
 import { Dice } from './dice.ts';
+import { misjudgedFullness } from './fullness.ts';
 import { randomNetworks } from './networks.ts';
 import { Site, type Storage } from './site.ts';
 import { AGENT, type Allocation, allocationsIn, copyOf, type Model, networkAround, type Reservation } from './state.ts';
@@ -14,7 +15,7 @@ export function seedsOf(usual: number): number[] {
 }
 
 /**
- * Sends random requests to a new site, and compares each response and all allocations with the model.
+ * Sends random requests to a new site, and compares each response, all allocations, and the networks that are called full with the model.
  *
  * @returns the rows of the manual's table that have yielded an address
  */
@@ -42,6 +43,8 @@ export async function runSeed(seed: number, storage: Storage): Promise<Set<strin
       pass(model, dice.oneIn(20, 25) ?? 1);
       await site.turnTo(model.now);
       readInputs(model, site);
+      const misjudged = misjudgedFullness(model, await site.ask('GET summary'));
+      if (misjudged) throw new Error(misjudged);
       const step = await dice.pick(STEPS)(dice, model, site);
       if (!step) continue;
       const { isOk, body } = await site.send(step);

@@ -48,7 +48,7 @@ describe('a pinned address', () => {
     const { hv1, hv2 } = await start(t);
     await hv1.report(pinning([2, 1]));
     const warnings = String((await hv2.client.ip.allocate({ vm_id: 'other', ip: ip(2) })).warnings);
-    assert.match(warnings, /pinned .* on hv1/);
+    assert.match(warnings, /pinned to a client/);
     assert.ok(!warnings.includes(macOf(1)), warnings);
   });
 

@@ -40,7 +40,7 @@ export function findPlace(network: Network, need: Need, strategy: SearchStrategy
  * Chooses addresses at which no unknown device was seen. If none is free, it accepts an address whose sighting is
  * doubtful, or shows the MAC in the request. It never accepts an address with a credible sighting of another device.
  */
-function unusedPlace(network: Network, need: Need, strategy: SearchStrategy): ChosenOffsets | undefined {
+export function unusedPlace(network: Network, need: Need, strategy: SearchStrategy): ChosenOffsets | undefined {
   const { strangers, mac } = need;
   if (!strangers) return unusedAround(network, need, strategy);
   return (

@@ -46,8 +46,7 @@ function whyNotChosen(network: Network, offset: bigint, need: Need, isReserved: 
   if (demandIn(span, need) !== undefined) return 'is demanded by another NIC';
   if (macChoice?.findObstacle(span) !== undefined)
     return `has the fixed MAC ${fixedMacAt(network, offset) ?? ''}: give the NIC that MAC, or choose another address`;
-  const pin = rivalPinAt(strangers?.pins, network, offset, mac);
-  if (pin) return `is ${describePin(pin)}`;
+  if (rivalPinAt(strangers?.pins, network, offset, mac)) return `is ${describePin()}`;
   if ((strangers?.findWithheld(network, span, mac) ?? strangers?.configured?.find(network, span)) !== undefined)
     return 'is used by another device';
   if (isReserved) return undefined;

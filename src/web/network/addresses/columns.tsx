@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { formatMetadata } from '../../../api/metadata/metadata-text.ts';
+import { WITHHELD_TITLES } from '../../../api/values/withheld.ts';
 import type { Client, ListedAddress, NetworkAllocation } from '../../../client/client.ts';
 import { Age } from '../../age.tsx';
 import { ConflictPill } from '../../allocations/conflict-pill.tsx';
@@ -108,9 +109,11 @@ export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress
       look: 'medium',
       canSort: true,
       value: ({ state }) => state,
-      cell: ({ state, exclusion, last_seen }) => (
+      cell: ({ state, exclusion, withheld, last_seen }) => (
         <>
-          {last_seen?.conflict_with === undefined ? (
+          {withheld ? (
+            <small class="pill">Withheld</small>
+          ) : last_seen?.conflict_with === undefined ? (
             <small class={`pill ${state}`}>{exclusion === 'retired' ? 'Retired' : STATE_TITLES[state]}</small>
           ) : (
             <ConflictPill seen={last_seen} />
@@ -164,7 +167,8 @@ function Addresses({ row: { ip, end_ip, allocation } }: { readonly row: ListedAd
 }
 
 /** Shows why a row's addresses have no owner. */
-function Unallocated({ row: { count, reservation, cooling, exclusion, last_seen } }: { readonly row: ListedAddress }) {
+function Unallocated({ row }: { readonly row: ListedAddress }) {
+  const { count, reservation, cooling, exclusion, withheld, pool, last_seen } = row;
   if (exclusion) {
     return (
       <>
@@ -175,9 +179,11 @@ function Unallocated({ row: { count, reservation, cooling, exclusion, last_seen 
   }
   if (reservation)
     return <>{`${reservation.reason}${reservation.vm_id === null ? '' : ` (for ${reservation.vm_id})`}`}</>;
+  if (withheld) return <>{WITHHELD_TITLES[withheld]}</>;
   if (!cooling && last_seen) return <>Unknown device</>;
-  if (!cooling && isPlenty(count)) return <>Free addresses</>;
-  if (!cooling) return <>{counted(Number(count), 'free address', 'free addresses')}</>;
+  const where = pool === undefined ? '' : ` in the pool ${pool}`;
+  if (!cooling && isPlenty(count)) return <>{`Free addresses${where}`}</>;
+  if (!cooling) return <>{`${counted(Number(count), 'free address', 'free addresses')}${where}`}</>;
   return (
     <>
       Released{cooling.vm_id !== null && ` by ${cooling.vm_id}`}

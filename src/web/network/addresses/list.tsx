@@ -34,7 +34,7 @@ export function AddressTable({ client, live, route, can, network, onOpen }: List
     value: () => '',
     cell: (row) => (
       <>
-        {row.state === 'free' && status === 'active' && can('allocate') && (
+        {row.state === 'free' && status === 'active' && (row.withheld ?? 'device') === 'device' && can('allocate') && (
           <button type="button" aria-label={`Allocate ${row.ip}`} onClick={() => onOpen('allocate', row.ip)}>
             Allocate
           </button>

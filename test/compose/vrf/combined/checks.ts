@@ -68,7 +68,8 @@ export async function checkReports({ app, model }: Sequence): Promise<void> {
     assert.equal(metrics.find((each) => each.network?.id === id)?.free, free.length, `metrics of ${id}`);
     assert.equal(report.find((each) => each.network.id === id)?.available, BigInt(free.length), `report of ${id}`);
     const real = app.pool.network(id);
-    const isFree = (n: number) => reportAddress(real, real.offsetOf(model.space.ip(n)) ?? -1n).state === 'free';
+    const isFree = (n: number) =>
+      reportAddress(real, real.offsetOf(model.space.ip(n)) ?? -1n, undefined, SCOPE).state === 'free';
     assert.equal(numbersIn(network).filter(isFree).join(), free.join(), `addresses of ${id} that are reported as free`);
   }
   assert.deepEqual((await app.verification.run(SCOPE)).bySeverity, { high: 0, medium: 0, low: 0 });

@@ -1,0 +1,80 @@
+// The problems of networks that `ippool status` and the console's overview list.
+import { NEARLY_FULL } from '../api/wording/percent.ts';
+import type { WithRemedy } from '../base/remedy.ts';
+import type { Summary } from './client.ts';
+
+interface NetworkProblem extends WithRemedy {
+  readonly kind:
+    'networks_full' | 'pools_full' | 'networks_nearly_full' | 'vms_missing' | 'critical_drift' | 'proposals_pending';
+  readonly problem: string;
+  readonly command: string;
+  readonly count: number;
+  /** The IDs of the networks that the problem names. */
+  readonly subjects?: readonly string[];
+}
+
+type Shortages = NonNullable<Summary['shortages']>;
+
+const FULLEST = 'ippool stats --sort utilization_percent --reverse';
+const NEARLY = `Networks at least ${NEARLY_FULL}% full`;
+
+export function networkAttention(summary: Summary): NetworkProblem[] {
+  const { shortages, missing, critical_drift, pending_proposals } = summary;
+  return [
+    ...(shortages ? shortageProblems(shortages) : levelProblems(summary)),
+    ...counted('vms_missing', 'Addresses of VMs that no longer seem to exist', missing, 'ippool list --missing'),
+    ...counted('critical_drift', 'Critical drift', critical_drift, 'ippool drift list --severity critical'),
+    ...counted(
+      'proposals_pending',
+      'Proposals awaiting approval',
+      pending_proposals,
+      'ippool proposal list --status pending',
+    ),
+  ];
+}
+
+function shortageProblems({ full_networks, full_pools, nearly_full_networks }: Shortages): NetworkProblem[] {
+  const each = (
+    kind: NetworkProblem['kind'],
+    { count, first }: Shortages['full_pools'],
+    more: string,
+    command: string,
+  ) => [
+    ...first.map(({ network_id, problem, remedy, command }) => ({
+      kind,
+      problem,
+      remedy,
+      command,
+      count: 1,
+      subjects: [network_id],
+    })),
+    ...counted(kind, more, count - first.length, command),
+  ];
+  const { count, first } = nearly_full_networks;
+  const subjects = first.map(({ network_id }) => network_id);
+  const names = [...first.map(({ title }) => title), ...(count > first.length ? ['and others'] : [])].join(', ');
+  const nearly = counted(
+    'networks_nearly_full',
+    NEARLY,
+    count,
+    count === 1 ? `ippool stats ${subjects.join()}` : FULLEST,
+  );
+  return [
+    ...each('networks_full', full_networks, 'More full networks', 'ippool check'),
+    ...each('pools_full', full_pools, 'More full pools', 'ippool pool list'),
+    ...nearly.map((item) => ({ ...item, problem: `${item.problem}, namely ${names}`, subjects })),
+  ];
+}
+
+/** A service before 0.6.0 counts only how many addresses are allocated. */
+function levelProblems({ levels }: Summary): NetworkProblem[] {
+  const atLeast = (level: number) => levels.find(({ percent }) => percent === level)?.networks ?? 0;
+  return [
+    ...counted('networks_full', 'Full networks', atLeast(100), FULLEST),
+    ...counted('networks_nearly_full', NEARLY, atLeast(NEARLY_FULL) - atLeast(100), FULLEST),
+  ];
+}
+
+function counted(kind: NetworkProblem['kind'], what: string, count: number, command: string): NetworkProblem[] {
+  return count > 0 ? [{ kind, problem: `${what}: ${count}`, command, count }] : [];
+}

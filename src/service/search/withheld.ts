@@ -1,0 +1,20 @@
+import type { WithheldCause } from '../../api/values/withheld.ts';
+import type { Span } from '../../collections/span.ts';
+import { isAtQuota } from '../../pool/decide/choice/room.ts';
+import type { Network } from '../../pool/network/network.ts';
+import type { Strangers } from '../../pool/network/strangers.ts';
+
+/**
+ * Returns why ippool would not choose free addresses for a new VM, or undefined if it would.
+ *
+ * @param span one address, or several in one pool at which no device is suspected
+ */
+export function whyWithheld(network: Network, span: Span, strangers: Strangers | undefined): WithheldCause | undefined {
+  if (span.first === span.last && strangers?.findWithheld(network, span, undefined) !== undefined) {
+    if (strangers.pins?.at(network, span.first)[0]) return 'pin';
+    return strangers.configured?.find(network, span) === undefined ? 'device' : 'static_address';
+  }
+  if (network.settings.drain) return 'inactive';
+  const pool = network.pools?.at(span.first);
+  return isAtQuota(network) || (pool && isAtQuota(pool)) ? 'quota' : undefined;
+}
