@@ -26,7 +26,10 @@ export interface NamedSpan extends Span {
 }
 
 /** Returns the fully qualified DNS name of an allocation's VM in lower case, or undefined if it has no VM or no host name. */
-export function dnsNameOf({ settings }: Network, { vm_id, attributes: { hostname } }: Allocation): string | undefined {
+export function dnsNameOf(
+  { settings }: Network,
+  { vm_id, attributes: { hostname } }: Pick<Allocation, 'vm_id' | 'attributes'>,
+): string | undefined {
   if (hostname === undefined || vm_id === '') return undefined;
   const domain = settings.meta?.domain;
   return (domain === undefined || hostname.includes('.') ? hostname : `${hostname}.${domain}`).toLowerCase();

@@ -2,6 +2,7 @@ import type { Allocation } from '../pool/allocation/allocation.ts';
 import type { Network } from '../pool/network/network.ts';
 import { shellWord } from '../base/shell-quote.ts';
 import { type CheckFinding, findingOf, MAX_SUBJECTS, type FindingSubject } from './finding.ts';
+import { isMeantToBeShared } from './intended-names.ts';
 import { dnsNameOf } from './name-hashes.ts';
 import { abbreviateNames } from './allocations.ts';
 
@@ -15,6 +16,8 @@ interface Named {
   /** The VMs with this name, and their allocations. Collecting stops at about {@link MAX_SUBJECTS}. */
   readonly vms: Set<string>;
   readonly objects: FindingSubject[];
+  /** Whether all of them are meant to share the name. */
+  isIntended: boolean;
 }
 
 /**
@@ -29,7 +32,8 @@ export class DuplicateNameCheck {
     const name = dnsNameOf(network, allocation);
     if (name === undefined) return;
     const key = `${network.vrf}:${name}`;
-    const known = this.#names.get(key) ?? { network, name, vms: new Set(), objects: [] };
+    const known = this.#names.get(key) ?? { network, name, vms: new Set(), objects: [], isIntended: true };
+    known.isIntended &&= isMeantToBeShared({ network, allocation });
     if (known.objects.length === 0 && this.#names.size < MAX_NAMES) this.#names.set(key, known);
     // One VM may have more addresses than a finding lists, so a second VM is recorded even if the list is full.
     if (known.objects.length >= MAX_SUBJECTS && (known.vms.size > 1 || known.vms.has(allocation.vm_id))) return;
@@ -39,9 +43,9 @@ export class DuplicateNameCheck {
 
   /** Yields each finding with the network of its first VM, and undefined for each name without a finding. */
   *findings(): Generator<readonly [CheckFinding, Network] | undefined, void, void> {
-    for (const [key, { network, name, vms, objects }] of this.#names) {
+    for (const [key, { network, name, vms, objects, isIntended }] of this.#names) {
       const [first, another] = objects;
-      if (!first || !another || vms.size < 2) {
+      if (!first || !another || vms.size < 2 || isIntended) {
         yield undefined;
         continue;
       }

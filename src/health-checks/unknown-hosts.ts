@@ -2,6 +2,7 @@ import { hostMeantBy } from '../net/host-name.ts';
 import { isStartedByScript, resemblesAgent } from '../pool/allocation/script-hosts.ts';
 import type { Network } from '../pool/network/network.ts';
 import { factMaskOf } from '../pool/table/record-cursor.ts';
+import { scriptHostRemedy } from '../base/remedy.ts';
 import { shellWord } from '../base/shell-quote.ts';
 import { AllocationCheck } from './allocations.ts';
 import { type CheckFinding, findingOf, type FindingSubject, MAX_SUBJECTS } from './finding.ts';
@@ -36,8 +37,11 @@ export function* checkHosts(networks: readonly Network[], agents: Agents): Gener
     const meant = hostMeantBy(host, [...agents.all.keys()]);
     const problem = `VMs are assigned to the host ${host}, but no agent has registered under that name`;
     const [remedy, command] =
-      meant === undefined
-        ? ['If the name is wrong, move its VMs', `ippool vm list --host ${shellWord(host)}`]
+      meant === undefined || withScripts.has(host)
+        ? [
+            withScripts.has(host) ? scriptHostRemedy(meant) : 'If the name is wrong, move its VMs',
+            `ippool vm list --host ${shellWord(host)}`,
+          ]
         : [
             `Move the VMs if that host is ${meant}`,
             `ippool vm move --from ${shellWord(host)} --to ${shellWord(meant)} --force`,

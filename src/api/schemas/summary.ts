@@ -4,6 +4,7 @@ import { Finding } from './check.ts';
 import { ClusterStatus } from './cluster.ts';
 import { Host } from './hosts.ts';
 import { NetworkStats } from './networks.ts';
+import { VmProblems } from './why.ts';
 import { ExactCount, HealthReport } from '../schema.ts';
 
 // The summary of all networks, and its forecast.
@@ -35,6 +36,9 @@ const VmCounts = Type.Object(
           Type.Boolean({
             description: 'only if the host has no agent: whether one of its VMs is in a network that agents serve',
           }),
+        ),
+        has_script_vms: Type.Optional(
+          Type.Boolean({ description: 'true if a script has started a VM of such a host' }),
         ),
         runs_scripts: Type.Optional(
           Type.Boolean({ description: 'true if scripts start the VMs of such a host, so that it needs no agent' }),
@@ -145,6 +149,7 @@ export const Summary = Type.Object({
   errors: Type.Optional(
     Type.Array(Finding, { description: 'up to ten errors of each health check; absent if there is none' }),
   ),
+  vm_problems: Type.Optional(VmProblems),
   critical_drift: Type.Integer({
     description: 'critical drift that is not ignored, as of the last comparison; filtered by VRF and account only',
   }),

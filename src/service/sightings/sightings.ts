@@ -66,6 +66,11 @@ export class Sightings implements WireState {
     return rival && network.byOffset(offset) ? rival : undefined;
   }
 
+  /** See {@link findDoubted}. */
+  isDoubted(network: Network, { key }: AgentSighting): boolean {
+    return findDoubted(this.contradictions(network)).has(key);
+  }
+
   /** Returns the sightings of a MAC at addresses that are free or belong to other owners, newest first. */
   straysOf(network: Network, mac: string): AgentSighting[] {
     const all = [...this.#options.observed.unexpected].flatMap(({ region, resource }) => {
