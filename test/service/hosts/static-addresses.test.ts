@@ -75,7 +75,7 @@ describe('the static address of a guest', () => {
     await admin.networks.add({ name: 'small', unique_mac: true, cidr: '10.7.0.0/24', ranges: ['10.7.0.1-10.7.0.9'] });
     const guests = [1, 2, 3, 4, 5, 6, 7, 8, 9].map((number) => container(number, `10.7.0.${number}`));
     await report(guests, 'pve1', { bindings: [{ networks: ['small'] }] });
-    assert.match(JSON.stringify(await admin.check({})), /10\.7\.0\.0\/24 has 9 of 9 addresses allocated/);
+    assert.match(JSON.stringify(await admin.check({})), /10\.7\.0\.0\/24\) is full: it has 9 of 9 addresses allocated/);
   });
 
   it("a guest's static address may lie outside the allocation ranges, unless it is excluded, reserved, or a host's own", async (t) => {
