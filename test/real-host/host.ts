@@ -20,6 +20,14 @@ export function missingRealHost(): string | false {
   return missingMachine() || missingProgram(() => ['real-host-tools', 'real-host', 'real-guest'].map(cached));
 }
 
+/** What a host needs to run a container engine. */
+interface Engine {
+  /** Unpacked packages, which become a part of the host's root. */
+  readonly packages: string;
+  /** The engine mounts overlays in this folder, so it cannot be on the host's own overlay. */
+  readonly dataFolder: string;
+}
+
 /**
  * Debian 13 with systemd as process 1 and libvirt, but without Node.js, in systemd-nspawn. Its network has no way out. All its
  * changes are kept in memory, and survive a reboot. scripts/test-host.sh builds it.
@@ -28,6 +36,7 @@ export class RealHost {
   readonly name: string;
   readonly #folder = evidenceFolder('host-');
   readonly #shared: Readonly<Record<string, string>>;
+  readonly #engine: Engine | undefined;
   /**
    * Keeps a mount namespace with a tmpfs for the host's changes, until its standard input closes. The temporary folder cannot hold
    * them: in a container it is on an overlay, which cannot be the upper layer of another.
@@ -41,14 +50,15 @@ export class RealHost {
   #nspawn!: ChildProcess;
   #exited!: Promise<unknown>;
 
-  private constructor(shared: Readonly<Record<string, string>>, name: string) {
+  private constructor(shared: Readonly<Record<string, string>>, name: string, engine: Engine | undefined) {
     this.#shared = shared;
+    this.#engine = engine;
     this.name = name;
   }
 
   /** @param shared files and folders of this machine that the host can read, by their names in its /srv */
-  static async make(shared: Readonly<Record<string, string>>, name = 'hv1'): Promise<RealHost> {
-    const host = new RealHost(shared, name);
+  static async make(shared: Readonly<Record<string, string>>, name = 'hv1', engine?: Engine): Promise<RealHost> {
+    const host = new RealHost(shared, name, engine);
     await once(host.#layers.stdout, 'readable');
     await host.boot().catch(async (error: unknown) => {
       await host.stop();
@@ -58,7 +68,7 @@ export class RealHost {
   }
 
   /** Runs lines of shell as root, up to the first failure. */
-  attempt(lines: string): Promise<Finished> {
+  attempt(lines: string, limitMs = 3 * LIMIT_MS): Promise<Finished> {
     const pid = this.#init();
     if (pid === undefined) return Promise.resolve({ code: 1, stdout: '', stderr: 'The host is not running' });
     const args = [
@@ -75,15 +85,15 @@ export class RealHost {
       lines,
     ];
     return new Promise((resolve) => {
-      execFile('nsenter', args, { timeout: 3 * LIMIT_MS }, (error, stdout, stderr) => {
+      execFile('nsenter', args, { timeout: limitMs }, (error, stdout, stderr) => {
         resolve({ code: error === null ? 0 : Number(error.code ?? 1), stdout, stderr });
       }).stdin?.end();
     });
   }
 
   /** Runs lines of shell, which must succeed, and resolves with their output. */
-  async run(lines: string): Promise<string> {
-    const { code, stdout, stderr } = await this.attempt(lines);
+  async run(lines: string, limitMs?: number): Promise<string> {
+    const { code, stdout, stderr } = await this.attempt(lines, limitMs);
     if (code !== 0) assert.fail(`${stderr}${lines}\n${stdout}\n${await this.#log()}`);
     return stdout;
   }
@@ -154,20 +164,26 @@ export class RealHost {
 
   async boot(): Promise<void> {
     const tools = cached('real-host-tools');
-    const binds = Object.entries(this.#shared).map(([name, path]) => quoted(`--bind-ro=${path}:/srv/${name}`));
+    const lower = [`${cached('real-host')}/root`];
+    const flags = Object.entries(this.#shared).map(([name, path]) => quoted(`--bind-ro=${path}:/srv/${name}`));
+    if (this.#engine !== undefined) {
+      lower.push(this.#engine.packages);
+      // runc gives each container a keyring.
+      flags.push(`--bind="$PWD"/layers/engine:${this.#engine.dataFolder}`, '--system-call-filter=@keyring');
+    }
     this.#cgroup = new Cgroup(basename(this.#folder));
     // The second mount hides a hierarchy of cgroup v1, on which systemd refuses to boot.
     const script = `exec >> console.log 2>&1
       echo $$ > ${this.#cgroup.path}/cgroup.procs
       mount -t tmpfs none /run
       mount -t cgroup2 none /sys/fs/cgroup
-      mkdir -p layers/upper layers/work root
-      mount -t overlay none -o lowerdir=${cached('real-host')}/root,upperdir=layers/upper,workdir=layers/work root
+      mkdir -p layers/upper layers/work layers/engine root
+      mount -t overlay none -o lowerdir=${lower.join(':')},upperdir=layers/upper,workdir=layers/work root
       sed -i '/^hv1$\\|^127/s/hv1/${this.name}/' root/etc/hostname root/etc/hosts
       echo ${this.name} | md5sum | cut -c -32 > root/etc/machine-id
       LD_LIBRARY_PATH=${tools}/usr/lib/${machine()}-linux-gnu/systemd exec ${tools}/usr/bin/systemd-nspawn --quiet --boot \\
         --directory root --machine ${this.name} --register=no --keep-unit --private-network --resolv-conf=off --timezone=off \\
-        --link-journal=no --console=read-only --system-call-filter=bpf ${binds.join(' ')}`;
+        --link-journal=no --console=read-only --system-call-filter=bpf ${flags.join(' ')}`;
     const enter = ['--target', String(this.#layers.pid), '--mount', '--wd'];
     this.#nspawn = spawn('nsenter', [...enter, 'unshare', '--mount', '--net', 'sh', '-ec', script], {
       stdio: 'ignore',
