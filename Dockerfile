@@ -1,7 +1,7 @@
 # Build:  docker build -t ippool .
-# Run:    docker run -d -p 127.0.0.1:8080:8080 -v ippool-data:/var/lib/ippool --read-only --cap-drop ALL ippool
-# Use:    docker exec NAME ippool list
-# Settings are environment variables (IPPOOL_NETWORK …) or flags after the image name. See config/compose.yaml.
+# Run:    docker run -d --name ippool -p 127.0.0.1:8080:8080 -v ippool-data:/var/lib/ippool --read-only --cap-drop ALL ippool
+# Use:    docker exec ippool ippool list
+# Settings are environment variables (IPPOOL_NETWORK …) or flags after the image name. See docs/start/install.md.
 
 # BASE can be any image with Node 20.19 or later and npm, such as node:22-bookworm-slim. Only the Node binary and its
 # shared libraries are copied into the final image. Debian's `nodejs` package does not work, because it needs more files.
@@ -43,7 +43,7 @@ VOLUME /var/lib/ippool
 # The user ID is numeric, so that Kubernetes can verify that it is not root (runAsNonRoot).
 USER 10001:10001
 EXPOSE 8080
-HEALTHCHECK --interval=10s --timeout=3s --start-period=10s --retries=3 CMD ["healthcheck"]
+HEALTHCHECK --interval=30s --timeout=3s --start-period=10s --retries=3 CMD ["healthcheck"]
 # Node runs as process 1, without a shell, so it receives SIGTERM directly and finishes open requests within 8 s.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["ippool"]

@@ -2,6 +2,9 @@
 # docker compose -f config/compose.cluster.yaml up -d
 # curl -H 'Content-Type: application/json' -d '{"vm_id":"vm-1"}' http://127.0.0.1:8080/api/v1/ip/allocate
 #
+# The cluster starts with an empty pool, and cannot run beside another Compose file of this folder. To carry a pool
+# over, and for backups and upgrades, see docs/operate/container.md.
+#
 # On one machine, the cluster survives the loss of any one process. To survive the loss of a machine, run one node and
 # one etcd member on each of three machines.
 
@@ -12,7 +15,8 @@ x-ippool: &ippool
     - ALL
   security_opt:
     - no-new-privileges:true
-  pids_limit: 64
+  # Each `docker exec` of ippool takes about ten threads, which count as processes.
+  pids_limit: 1024
   restart: unless-stopped
   stop_grace_period: 20s
   # This also makes `docker compose down` stop the nodes first, so that they can deregister while etcd still runs.
@@ -60,6 +64,9 @@ services:
       IPPOOL_ADVERTISE_URL: http://ippool-1:8080
     ports:
       - '127.0.0.1:8081:8080'
+    networks:
+      default:
+        ipv4_address: 172.30.77.251
   ippool-2:
     <<: *ippool
     depends_on: [ippool-1, etcd-1, etcd-2, etcd-3]
@@ -69,6 +76,9 @@ services:
       IPPOOL_ADVERTISE_URL: http://ippool-2:8080
     ports:
       - '127.0.0.1:8082:8080'
+    networks:
+      default:
+        ipv4_address: 172.30.77.252
   ippool-3:
     <<: *ippool
     depends_on: [ippool-1, etcd-1, etcd-2, etcd-3]
@@ -78,6 +88,9 @@ services:
       IPPOOL_ADVERTISE_URL: http://ippool-3:8080
     ports:
       - '127.0.0.1:8083:8080'
+    networks:
+      default:
+        ipv4_address: 172.30.77.253
 
   etcd-1:
     <<: *etcd
@@ -109,12 +122,12 @@ services:
 
   nginx:
     image: nginx:1.27-alpine
-    # Starts nginx with config/nginx.conf, after replacing its loopback addresses with the containers' names.
+    # Starts nginx with config/nginx.conf, after replacing its loopback addresses with those of the nodes.
     command:
       - sh
       - -c
       - >-
-        sed -e 's/127.0.0.1:808\([123]\)/ippool-\1:8080/' -e 's/listen 127.0.0.1:8080/listen 8080/'
+        sed -e 's/127.0.0.1:808\([123]\)/172.30.77.25\1:8080/' -e 's/listen 127.0.0.1:8080/listen 8080/'
         /etc/ippool-nginx.conf > /etc/nginx/conf.d/default.conf && exec nginx -g 'daemon off;'
     depends_on:
       - ippool-1
@@ -131,8 +144,8 @@ services:
         ipv4_address: *nginx-address
     restart: unless-stopped
 
-# The subnet is fixed so that nginx has a known address. If this host already uses the subnet, change it here
-# and change the address in IPPOOL_TRUSTED_PROXY to match.
+# The nodes trust nginx by its address. Their own addresses are fixed too, because nginx looks up a name only when it
+# starts, and fails if that node is stopped. If this host already uses the subnet, replace 172.30.77 in the whole file.
 networks:
   default:
     ipam:

@@ -3,6 +3,9 @@
 # docker compose -f config/compose.postgres.yaml up -d
 # curl -H 'Content-Type: application/json' -d '{"vm_id":"vm-1"}' http://127.0.0.1:8080/api/v1/ip/allocate
 #
+# The cluster starts with an empty pool, and cannot run beside another Compose file of this folder. To carry a pool
+# over, and for backups and upgrades, see docs/operate/container.md.
+#
 # The service survives the loss of any one node. For the database, use your usual backups and failover;
 # see docs/operate/postgres.md.
 
@@ -13,7 +16,8 @@ x-image: &image
     - ALL
   security_opt:
     - no-new-privileges:true
-  pids_limit: 64
+  # Each `docker exec` of ippool takes about ten threads, which count as processes.
+  pids_limit: 1024
 
 x-ippool: &ippool
   <<: *image
@@ -43,6 +47,9 @@ services:
       IPPOOL_ADVERTISE_URL: http://ippool-1:8080
     ports:
       - '127.0.0.1:8081:8080'
+    networks:
+      default:
+        ipv4_address: 172.30.78.251
   ippool-2:
     <<: *ippool
     environment:
@@ -51,6 +58,9 @@ services:
       IPPOOL_ADVERTISE_URL: http://ippool-2:8080
     ports:
       - '127.0.0.1:8082:8080'
+    networks:
+      default:
+        ipv4_address: 172.30.78.252
   ippool-3:
     <<: *ippool
     environment:
@@ -59,6 +69,9 @@ services:
       IPPOOL_ADVERTISE_URL: http://ippool-3:8080
     ports:
       - '127.0.0.1:8083:8080'
+    networks:
+      default:
+        ipv4_address: 172.30.78.253
 
   # Runs at every start, and creates the tables or upgrades them to the image's version. The nodes' role cannot
   # change the tables directly; it may only do so through ippool's database functions.
@@ -100,12 +113,12 @@ services:
 
   nginx:
     image: nginx:1.27-alpine
-    # Starts nginx with config/nginx.conf, after replacing its loopback addresses with the containers' names.
+    # Starts nginx with config/nginx.conf, after replacing its loopback addresses with those of the nodes.
     command:
       - sh
       - -c
       - >-
-        sed -e 's/127.0.0.1:808\([123]\)/ippool-\1:8080/' -e 's/listen 127.0.0.1:8080/listen 8080/'
+        sed -e 's/127.0.0.1:808\([123]\)/172.30.78.25\1:8080/' -e 's/listen 127.0.0.1:8080/listen 8080/'
         /etc/ippool-nginx.conf > /etc/nginx/conf.d/default.conf && exec nginx -g 'daemon off;'
     depends_on:
       - ippool-1
@@ -122,8 +135,8 @@ services:
         ipv4_address: *nginx-address
     restart: unless-stopped
 
-# The subnet is fixed so that nginx has a known address. If this host already uses the subnet, change it here
-# and change the address in IPPOOL_TRUSTED_PROXY to match.
+# The nodes trust nginx by its address. Their own addresses are fixed too, because nginx looks up a name only when it
+# starts, and fails if that node is stopped. If this host already uses the subnet, replace 172.30.78 in the whole file.
 networks:
   default:
     ipam:

@@ -2,6 +2,9 @@
 # the repository. Start the server, and allocate an address:
 # docker compose -f config/compose.yaml up -d
 # curl -H 'Content-Type: application/json' -d '{"vm_id":"vm-1"}' http://127.0.0.1:8080/api/v1/ip/allocate
+#
+# The data is in the volume config_ippool-data, which is named after this file's folder. It is not the volume of
+# `docker run`. To carry a pool over, and for backups and upgrades, see docs/operate/container.md.
 
 services:
   ippool:
@@ -16,7 +19,6 @@ services:
     ports:
       - '127.0.0.1:${IPPOOL_PORT:-8080}:8080'
     # The server writes only to this folder, so the read-only container needs no tmpfs.
-    # `ippool restore` from a pipe also needs a writable TMPDIR.
     volumes:
       - ippool-data:/var/lib/ippool
     read_only: true
@@ -24,7 +26,8 @@ services:
       - ALL
     security_opt:
       - no-new-privileges:true
-    pids_limit: 64
+    # Each `docker exec` of ippool takes about ten threads, which count as processes.
+    pids_limit: 1024
     restart: unless-stopped
     # ippool normally stops within 8 s. If the shutdown hangs, ippool logs an error and exits after 15 s.
     stop_grace_period: 20s
