@@ -72,6 +72,7 @@ install_all() {
   cached moto from_conda_forge moto=5.1.22 flask=3.1.3 flask-cors=6.0.2 jsonpath-ng=1.8.0
   cached nodejs-org-24 unpack_node 24 package/LICENSE
   cached nodejs-org-21 unpack_node 21
+  cached nodejs-org-22.9 unpack_node 22.9.0
   # Two versions that are too old for ippool, and one that cannot be packaged, because it needs conda's libraries.
   for version in 12 18 22; do
     cached "nodejs-conda-$version" from_conda_forge "nodejs=$version"
@@ -99,9 +100,12 @@ install_all() {
     cached real-host-ssh unpack_from_release trixie openssh-client openssh-server libwrap0 libwtmpdb0 libsqlite3-0
     cached real-host-resolvers unpack_from_release trixie systemd-resolved libnss-libvirt
     cached real-host-etcd unpack_from_release trixie etcd-server etcd-client
+    cached real-host-docker unpack_from_release trixie docker.io docker-cli docker-buildx docker-compose containerd runc tini
+    cached real-host-nginx unpack_from_release trixie nginx
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
   cached release-14017d7e build_release 14017d7e
+  cached npm-downloads fill_npm_cache "$(cksum <package-lock.json)" . "$cache/release-14017d7e"
   cached release-b32a0571 build_release b32a0571
   cached release-82748a21 build_release 82748a21
   cached release-8ca1b2e1 build_release 8ca1b2e1
@@ -325,6 +329,17 @@ from_npm() {
   mkdir "$1"
   cp "$2/package.json" "$2/package-lock.json" "$1"
   (cd "$1" && npm ci --prefix . --ignore-scripts --no-audit --no-fund)
+}
+
+# Downloads what the lock files of some checkouts list, for builds without a network. The checksum before the checkouts only marks the
+# cache as outdated.
+fill_npm_cache() {
+  for checkout in "${@:3}"; do
+    mkdir -p "$1/project"
+    cp "$checkout/package.json" "$checkout/package-lock.json" "$1/project"
+    (cd "$1/project" && npm ci --prefix . --cache "$1" --include=dev --ignore-scripts --no-audit --no-fund)
+    rm -r "$1/project"
+  done
 }
 
 # Builds the host or the guest of test/real-host. The checksum that follows only marks the cache as outdated.

@@ -20,13 +20,11 @@ const IMAGES: readonly [image: RegExp, command: string, env: Readonly<Record<str
 
 /**
  * The services of a compose file as processes instead of containers. Each has a network namespace with an address and a name,
- * the environment of the file, and its volume, which is all that stays after `down`.
+ * the environment of the file, and its volume.
  */
 export class ComposeProject {
   readonly #machine: Machine;
   readonly #services: Readonly<Record<string, ComposeService>>;
-  /** How often it was started: new containers get other addresses. */
-  #starts = 0;
 
   private constructor(machine: Machine, services: Readonly<Record<string, ComposeService>>) {
     this.#machine = machine;
@@ -42,33 +40,21 @@ export class ComposeProject {
   }
 
   addressOf(name: string): string {
-    return `10.9.0.${10 * this.#starts + Object.keys(this.#services).indexOf(name)}`;
+    return `10.9.0.${10 + Object.keys(this.#services).indexOf(name)}`;
   }
 
   /** Starts every service after those that it depends on. */
   async up(): Promise<void> {
-    this.#starts++;
     const names = this.#order();
     const hosts = names.map((name) => `${this.addressOf(name)} ${name}\n`);
     writeFileSync(join(this.#machine.folder, 'hosts'), `127.0.0.1 localhost\n${hosts.join('')}`);
     for (const [index, name] of names.entries()) {
-      const link = `v${this.#starts}-${index}`; // one that ends with its namespace may exist for a moment longer
+      const link = `v${index}`;
       await this.#run(`ip netns add ${name} && ip link add ${link} type veth peer name eth0 netns ${name}`);
       await this.#run(`ip link set ${link} master br0 up && ip -n ${name} link set lo up`);
       await this.#run(`ip -n ${name} addr add ${this.addressOf(name)}/24 dev eth0 && ip -n ${name} link set eth0 up`);
     }
     for (const name of names) await this.#start(name);
-  }
-
-  /** Stops every service before those that it depends on, and removes all but the volumes. */
-  async down(): Promise<void> {
-    for (const name of this.#order().reverse()) {
-      await this.#run(`kill -TERM $(ip netns pids ${name})`);
-      // As long as `docker stop` waits before it kills.
-      const grace = this.#services[name]?.stop_grace_period ?? '10s';
-      await this.#run(`timeout ${grace} sh -c 'while [ -n "$(ip netns pids ${name})" ]; do sleep 0.1; done'`);
-      await this.#run(`ip netns delete ${name}`);
-    }
   }
 
   #order(): string[] {
@@ -91,7 +77,7 @@ export class ComposeProject {
     });
     const words = [program, ...command.map(quoted)].join(' ');
     const script = ['mount -t tmpfs tmpfs /var/lib', ...mounts, `exec env ${env.join(' ')} ${words}`].join(' && ');
-    await this.#machine.start(`ip netns exec ${name} sh -c ${quoted(script)}`, `${name}-${this.#starts}.log`);
+    await this.#machine.start(`ip netns exec ${name} sh -c ${quoted(script)}`, `${name}.log`);
   }
 
   async #run(line: string): Promise<void> {

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { chmod, copyFile, cp, mkdir, readdir, realpath, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { pageText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { pathOf } from '../support/programs/tools.ts';
 
@@ -13,6 +14,28 @@ const PROGRAMS = ['sh', 'env', 'install', 'flock', 'dpkg-query'];
 const RECORDS = /^(?:libc6|libgcc-s1|libstdc\+\+6)\b.*\.list$/;
 const PASSWD = 'root:x:0:0:root:/root:/bin/sh\n';
 
+/** A stand-in for an image on which the Dockerfile builds. */
+export interface Base {
+  /** As in the Dockerfile. */
+  readonly name: string;
+  readonly root: string;
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** Lays out the stand-ins in the subfolders `node` and `busybox`. */
+export async function layBases(folder: string): Promise<Base[]> {
+  const dockerfile = pageText('Dockerfile');
+  const [, node = '', major = ''] = /^ARG BASE=(node:(\d+)-\S+)$/m.exec(dockerfile) ?? [];
+  const [, busybox = ''] = /^ARG BUSYBOX=(\S+)$/m.exec(dockerfile) ?? [];
+  const roots = { node: join(folder, 'node'), busybox: join(folder, 'busybox') };
+  const env = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin', ...(await layNode(roots.node, major)) };
+  await layBusybox(roots.busybox);
+  return [
+    { name: node, root: roots.node, env },
+    { name: busybox, root: roots.busybox, env: {} },
+  ];
+}
+
 /**
  * Lays out the root of an image that stands in for node:24-bookworm-slim, so that no registry of images is needed. Node is
  * the binary of nodejs.org, as in that image, from its package on npm; everything else comes from this host.
@@ -20,7 +43,7 @@ const PASSWD = 'root:x:0:0:root:/root:/bin/sh\n';
  * @param major version of Node
  * @returns variables that the image needs to reach the npm registry as this host does
  */
-export async function layBase(root: string, major: string): Promise<Readonly<Record<string, string>>> {
+async function layNode(root: string, major: string): Promise<Readonly<Record<string, string>>> {
   for (const folder of ['usr/bin', 'usr/lib/node_modules', 'etc', 'dev', 'proc', 'sys', 'root', 'tmp', 'var/lib']) {
     await mkdir(join(root, folder), { recursive: true });
   }
@@ -51,7 +74,7 @@ export async function layBase(root: string, major: string): Promise<Readonly<Rec
 }
 
 /** Lays out the root of an image that stands in for busybox, with the static one of Debian. */
-export async function layBusybox(root: string): Promise<void> {
+async function layBusybox(root: string): Promise<void> {
   await mkdir(join(root, 'bin'), { recursive: true });
   await copyFile(existing('busybox'), join(root, 'bin/busybox'));
 }

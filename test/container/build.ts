@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { layBase, layBusybox } from './base.ts';
+import { type Base, layBases } from './base.ts';
 import type { Buildah } from './buildah.ts';
 
 export const SOURCE = fileURLToPath(new URL('../../', import.meta.url));
@@ -13,15 +13,7 @@ const run = promisify(execFile);
 
 /** Builds the Dockerfile as `docker build .` does, on stand-ins for the images that it names. Returns the name. */
 export async function buildImage(buildah: Buildah): Promise<string> {
-  const dockerfile = await readFile(join(SOURCE, 'Dockerfile'), 'utf8');
-  const [, base = ''] = /^ARG BASE=(\S+)$/m.exec(dockerfile) ?? [];
-  const [, busybox = ''] = /^ARG BUSYBOX=(\S+)$/m.exec(dockerfile) ?? [];
-  const [, major = ''] = /^node:(\d+)-/.exec(base) ?? [];
-  const roots = { base: join(buildah.folder, 'base', 'root'), busybox: join(buildah.folder, 'busybox') };
-  const env = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin', ...(await layBase(roots.base, major)) };
-  await layBusybox(roots.busybox);
-  await commit(buildah, roots.base, base, env);
-  await commit(buildah, roots.busybox, busybox, {});
+  for (const base of await layBases(join(buildah.folder, 'bases'))) await commit(buildah, base);
   const options = ['--isolation', 'chroot', '--network', 'host', '--pull-never', '--layers=false'];
   // Otherwise, npm would download all packages anew.
   const downloads = join((await run('npm', ['config', 'get', 'cache'])).stdout.trim(), '_cacache');
@@ -31,7 +23,7 @@ export async function buildImage(buildah: Buildah): Promise<string> {
 }
 
 /** Makes an image of a folder under the name that the Dockerfile has for it, so that none is looked for elsewhere. */
-async function commit(buildah: Buildah, root: string, name: string, env: Readonly<Record<string, string>>) {
+async function commit(buildah: Buildah, { root, name, env }: Base) {
   const container = (await buildah.run('from', 'scratch')).trim();
   await buildah.run('add', '--quiet', container, root, '/');
   await buildah.run('config', ...Object.entries(env).map(([key, value]) => `--env=${key}=${value}`), container);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
-import { chown, copyFile, lstat, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { chown, lstat, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { Spec, Validation } from '@cyclonedx/cyclonedx-library';
@@ -81,7 +81,7 @@ describe('the image of the Dockerfile', { skip }, () => {
   });
 
   it("the image contains Node's binary unchanged, so that its published checksum matches", async () => {
-    const base = await readFile(join(buildah.folder, 'base/root/usr/bin/node'));
+    const base = await readFile(join(buildah.folder, 'bases/node/usr/bin/node'));
     assert.ok(base.equals(await readFile(join(root, 'usr/bin/node'))));
   });
 
@@ -114,19 +114,6 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.match(await readFile(join(root, 'var/lib/dpkg/status.d/libc6'), 'utf8'), /^Version: /m);
   });
 
-  it("a new container on the same volume still has a VM's address after SIGTERM", async (t) => {
-    const volume = await newVolume('kept');
-    const first = await start(t, volume);
-    const given = await allocate(first, 'vm-1');
-    assert.equal(given.status, 201);
-    assert.equal(await first.stop(), 0);
-
-    const second = await start(t, volume);
-    const again = await allocate(second, 'vm-1');
-    assert.deepEqual(again, { ...given, status: 200 });
-    assert.equal(await second.stop(), 0);
-  });
-
   it('the image works with the restrictions of config/compose.yaml', async (t) => {
     const server = await start(t, await newVolume('strict'));
     const status = await readFile(`/proc/${server.pid}/status`, 'utf8');
@@ -145,10 +132,25 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.equal((await allocate(server, 'vm-1')).status, 201);
   });
 
-  it("the image's health check times out before the next check begins", () => {
+  it("many commands can run at once within config/compose.yaml's limit on processes", async (t) => {
+    const server = await start(t, await newVolume('parallel'));
+    // The server is stopped until all commands have connected, so that they do run at once.
+    process.kill(server.pid, 'SIGSTOP');
+    const commands = Array.from({ length: 12 }, (_, index) =>
+      server.exec(['ippool', 'allocate', '--vm', `vm-${index}`]),
+    );
+    const connections = () => server.inNetwork('ss', '--no-header', '--tcp', 'dport = 8080');
+    let isOver = false;
+    void Promise.race(commands).then(() => (isOver = true));
+    await until(async () => isOver || (await connections()).match(/\n/g)?.length === commands.length);
+    process.kill(server.pid, 'SIGCONT');
+    for (const { code, stderr } of await Promise.all(commands)) assert.equal(code, 0, stderr);
+  });
+
+  it("the image's health check runs every 30 seconds, and times out before the next one begins", () => {
     const { Test, Interval = 0, Timeout = 0 } = image.Healthcheck ?? {};
     assert.deepEqual(Test, ['CMD', 'healthcheck']);
-    assert.ok(Interval <= 30e9 && Timeout <= 5e9 && Timeout < Interval);
+    assert.ok(Interval === 30e9 && Timeout <= 5e9 && Timeout < Interval);
   });
 
   const checked: Record<string, (volume: string) => RunOptions> = {
@@ -181,28 +183,6 @@ describe('the image of the Dockerfile', { skip }, () => {
       await untilHealthy(server);
     });
   }
-
-  it('the image keeps the CA of --tls-auto in the volume, where the CLI finds it', async (t) => {
-    const volume = await newVolume('tls-auto');
-    const auto = { IPPOOL_TLS_AUTO: 'true', IPPOOL_TLS_NAME: 'ippool.example.com' };
-    const first = await start(t, volume, [], auto);
-    await untilHealthy(first);
-    const created = await first.exec('env IPPOOL_TLS_AUTO=true ippool token create admin --role admin -q'.split(' '));
-    assert.equal(created.code, 0, created.stderr);
-    const ca = join(buildah.folder, 'first-ca.pem');
-    await copyFile(join(volume, 'tls/ca.pem'), ca);
-    await first.stop();
-
-    const second = await start(t, volume, [], auto);
-    const flags = ['--cacert', ca, '--oauth2-bearer', created.stdout.trim(), '--connect-to', '::127.0.0.1:8080'];
-    const networks = await second.inNetwork(
-      'curl',
-      '-sSf',
-      ...flags,
-      `https://${auto.IPPOOL_TLS_NAME}/api/v1/networks`,
-    );
-    assert.match(networks, /"172\.16\.0\.0\/24"/);
-  });
 
   it("the image's health check ignores proxy variables, and does not use the metrics port", async (t) => {
     const volume = await newVolume('metrics');
@@ -286,8 +266,8 @@ describe('the image of the Dockerfile', { skip }, () => {
   }
 
   /** Starts a container as config/compose.yaml does, and waits until it is ready. */
-  async function start(t: TestContext, volume: string, args: readonly string[] = [], env = {}): Promise<Box> {
-    const box = create(t, volume, { ...composed, args: [...composed.args, ...args], env: { ...composed.env, ...env } });
+  async function start(t: TestContext, volume: string, args: readonly string[] = []): Promise<Box> {
+    const box = create(t, volume, { ...composed, args: [...composed.args, ...args] });
     await box.untilReady();
     return box;
   }

@@ -21,7 +21,7 @@ const CAPABILITIES =
   'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID SYS_CHROOT'.split(
     ' ',
   );
-/** These keys do not restrict the process. test/config-files/compose.integration.test.ts checks the port and the volume. */
+/** These keys do not restrict the process. test/real-host/docker checks the port and the volume. */
 const ENGINE_KEYS = ['build', 'image', 'ports', 'restart', 'stop_grace_period', 'volumes'];
 
 /** Reads the options of config/compose.yaml. Fails if the file has a setting that a box would ignore. */
@@ -54,7 +54,8 @@ export async function composeOptions(): Promise<RunOptions> {
 
 /** Reads the options of the README's `docker run`. Fails if the command has a flag that a box would ignore. */
 export function readmeOptions(): RunOptions {
-  const [, args] = /^docker run(?: -d| (?:--name|-p|-v) \S+)* ippool (.*)$/m.exec(unwrappedText('README.md')) ?? [];
+  const [, args] =
+    /^docker run(?: -d| (?:--name|--restart|-p|-v) \S+)* ippool (.*)$/m.exec(unwrappedText('README.md')) ?? [];
   assert.ok(args, "add the new flags of the README's docker run to RunOptions");
   return { args: args.split(' '), env: {}, capabilities: CAPABILITIES, isReadOnly: false, noNewPrivileges: false };
 }

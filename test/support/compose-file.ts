@@ -1,8 +1,6 @@
 import { execFile } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { LIMIT_MS } from './limit.ts';
-import { startServer } from './server.ts';
 
 const run = promisify(execFile);
 
@@ -43,16 +41,4 @@ export async function readCompose(
     timeout: LIMIT_MS,
   });
   return (JSON.parse(stdout) as { services: Record<string, ComposeService> }).services;
-}
-
-/** Runs the command with curl that a compose file has in its comment against a new server. Returns the address. */
-export async function runFirstRequest(file: string): Promise<string> {
-  const [, command = ''] = /^# (curl .*)$/m.exec(await readFile(file, 'utf8')) ?? [];
-  const server = await startServer({ args: ['--memory'] });
-  try {
-    const { stdout } = await run('sh', ['-c', command.replace('http://127.0.0.1:8080', server.url)]);
-    return (JSON.parse(stdout) as { ip: string }).ip;
-  } finally {
-    await server.stop();
-  }
 }

@@ -38,11 +38,11 @@ function cells(row: string): string[] {
  * @param heading with its marks, such as `## Three nodes`; the section ends at the next heading of any level
  * @throws Error when the page has no such section
  */
-export function shellBlocks(page: string, heading: string): string[][] {
+export function shellBlocks(page: string, heading: string, language: 'sh' | 'shell' = 'sh'): string[][] {
   const [, rest] = unwrappedText(page).split(`\n${heading}\n`);
   const own = rest?.split(/\n#{1,6} (?=[A-Z])/)[0];
   if (own === undefined) throw new Error(`${page} has no section ${heading}`);
-  return [...own.matchAll(/^```sh\n([^]*?)^```$/gm)].map(([, block = '']) =>
+  return [...own.matchAll(new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\`$`, 'gm'))].map(([, block = '']) =>
     block.split('\n').filter((line) => line !== ''),
   );
 }

@@ -1,0 +1,251 @@
+// Runs the container commands of the README, the manual, and the Compose files under a real Docker engine. test/container covers what
+// needs control groups.
+import assert from 'node:assert/strict';
+import { after, before, beforeEach, describe, it } from 'node:test';
+import { pageText, shellBlocks, tableRows, unwrappedText } from '../../support/page.ts';
+import { sized } from '../../support/size.ts';
+import { missingDockerHost } from './engine.ts';
+import { Site } from './site.ts';
+
+const PAGE = 'docs/operate/container.md';
+const [BUILD, RUN] = unwrappedText('README.md').match(/^docker (?:build|run) .*/gm)!;
+const INSTALL = shellBlocks('docs/start/install.md', '## Run the container', 'shell');
+const TLS = shellBlocks('docs/operate/certificates.md', '## In a container', 'shell');
+const [BACK_UP, RESTORE, UPGRADE, [MOVE], RESTORE_CLUSTER, [UPGRADE_CLUSTER]] = [
+  '## Back up',
+  '## Restore',
+  '## Upgrade',
+  '## Move from docker run to Compose',
+  '## Clusters',
+  '### Upgrade a cluster',
+].map((heading) => shellBlocks(PAGE, heading));
+
+/** The manual's forms for a single server, in the order of its blocks. */
+const FORMS = [
+  { name: 'docker run', enter: 'cd .', container: 'ippool' },
+  { name: 'Compose', enter: 'cd config', container: 'config-ippool-1' },
+];
+const CLUSTERS = ['compose.cluster.yaml', 'compose.postgres.yaml'];
+const NODES = ['ippool-1', 'ippool-2', 'ippool-3'];
+const PORTS = [8081, 8082, 8083, 8080];
+const ONE_VM = { 'vm-1': '172.16.0.2' };
+
+/** The commands in the comment at the top of a Compose file. */
+function commandsOf(file: string): { start: string[]; request: string } {
+  const start = [...pageText(`config/${file}`).matchAll(/^# ((?:printf|docker|curl) .*)/gm)].map(([, line]) => line);
+  return { request: start.pop()!, start };
+}
+
+const select = (file: string) => `cd config; export COMPOSE_FILE=${file}`;
+
+describe('ippool under Docker', { skip: missingDockerHost() }, () => {
+  let site: Site;
+  before(async () => {
+    site = await Site.make();
+  });
+  beforeEach(() => site.reset());
+  after(() => site?.stop());
+
+  /** Follows the installation page, whose last command needs a server that is ready. */
+  async function install(form: number): Promise<void> {
+    const lines = INSTALL[form];
+    await site.run(...lines.slice(0, -1));
+    await site.untilReady(8080);
+    assert.match(await site.run(FORMS[form].enter, lines.at(-1)!), /No allocations|vm-1/);
+  }
+
+  async function assertNamesInManual(startedWith: string): Promise<void> {
+    const [, ...cells] = tableRows(PAGE, 'started with').find(([first]) => first === `\`${startedWith}\``)!;
+    const names = (await site.names()).split('\n');
+    for (const cell of cells) assert.ok(names.includes(cell.split('`')[1]), `${cell} in ${names.join(' ')}`);
+  }
+
+  it("the README's container allocates an address, and the installation page's container finds it in the same volume", async () => {
+    await site.run(BUILD, RUN);
+    await site.untilReady(8080);
+    const [request] = /^curl .*\/allocate$/m.exec(unwrappedText('README.md'))!;
+    assert.match(await site.run(request), /"ip":"172\.16\.0\.2"/);
+    await assertNamesInManual('docker run');
+
+    assert.equal(await site.run('docker stop ippool > /dev/null', 'docker wait ippool'), '0\n');
+    await site.run('docker rm ippool');
+    await install(0);
+    await site.assertPool(ONE_VM);
+  });
+
+  it("the manual's line carries a pool from docker run to Compose, so that the next VM gets another address", async () => {
+    const refusal = async () => {
+      const { code, stderr } = await site.attempt('cd config', ...MOVE);
+      assert.notEqual(code, 0);
+      return stderr;
+    };
+    await site.run(BUILD, RUN);
+    await site.allocate('vm-1');
+    assert.match(await refusal(), /in use by another ippool/);
+
+    await site.run('docker stop ippool', 'cd config', ...MOVE);
+    await install(1);
+    assert.equal(await site.allocate('vm-2'), '172.16.0.3');
+    await site.assertPool({ ...ONE_VM, 'vm-2': '172.16.0.3' });
+
+    await site.run('cd config', 'docker compose stop');
+    assert.match(await refusal(), /already contains data/);
+    await site.run('cd config', `${MOVE[0]} --replace`, 'docker compose up -d');
+    await site.assertPool(ONE_VM);
+
+    await site.run('docker rm ippool', 'docker volume rm ippool-data', 'cd config', 'docker compose down --volumes');
+    assert.equal(await site.names(), '');
+    assert.match(await refusal(), /it is empty\. Nothing was changed/);
+  });
+
+  for (const [form, { name, enter, container }] of FORMS.entries()) {
+    it(`with ${name}, a restore returns to the backup, and a failed backup keeps the earlier file`, async () => {
+      await install(form);
+      await site.allocate('vm-1');
+      await site.run(enter, ...BACK_UP[form]);
+      await site.allocate('vm-2');
+      await site.run(`docker exec ${container} ippool token create admin --role admin`);
+      assert.notEqual((await site.attempt(enter, ...BACK_UP[form])).code, 0);
+      await site.run(enter, ...RESTORE[form]);
+      await site.assertPool(ONE_VM);
+    });
+
+    it(`with ${name}, a backup and the saved CA bring a server with TLS and tokens back on a new volume`, async () => {
+      const [start, ...commands] = TLS[form];
+      const [save, putBack] = TLS[2].map((line) => line.replace(/(?<=cp |from )ippool/, container));
+      const variables = "      IPPOOL_TLS_AUTO: 'true'\\n      IPPOOL_TLS_NAME: ippool.example.com";
+      const curl = 'curl -sSf --cacert ca.pem --connect-to ::127.0.0.1: https://ippool.example.com:8080';
+      await site.run(BUILD, `sed -i "/environment:/a\\\\${variables}" config/compose.yaml`, enter, start);
+      await site.host.until('curl -sSfk https://127.0.0.1:8080/readyz');
+      const [token] = /ipp_\S+/.exec(await site.run(enter, ...commands)) ?? assert.fail('no token');
+      const allocate = (vmId: string) =>
+        site.host.until(
+          `cd ippool; ${enter}; ${curl}/api/v1/ip/allocate --oauth2-bearer ${token} --json '{"vm_id":"${vmId}"}'`,
+        );
+      await allocate('vm-1');
+      await site.run(enter, `export IPPOOL_TOKEN=${token}`, ...BACK_UP[form], save);
+
+      await site.run(`docker rm --force ${container}`, 'docker volume prune --all --force');
+      await site.run(enter, start.replace(/(?:run|up) -d/, 'create'), putBack, ...RESTORE[form]);
+      assert.match(await allocate('vm-2'), /"ip":"172\.16\.0\.3"/);
+    });
+  }
+
+  it("a folder of the host works as the volume with both of the installation page's recipes", async () => {
+    const page = pageText('docs/start/install.md').replaceAll('FOLDER', '/root/ippool/data');
+    const [, chown, user] = /`(chown -R 10001.*?)`, or pass `(--user .*?)`/.exec(page)!;
+    const start = RUN.replace('-v ippool-data', '-v /root/ippool/data');
+    await site.run(BUILD, 'mkdir data', chown, start);
+    await site.allocate('vm-1');
+    await site.run('docker rm --force ippool', 'chown -R 1234:1234 data', start.replace('-d', `-d ${user}`));
+    await site.assertPool(ONE_VM);
+  });
+
+  it("the manual's upgrade keeps the pool of a container that the Rust ippool's command started without a volume", async () => {
+    const [start] = /^docker run .*/m.exec(pageText('test/docs/guides/rust-ippool.sh'))!;
+    await site.run(BUILD, start);
+    await site.allocate('vm-1');
+    await site.run(...UPGRADE[0]);
+    await site.assertPool(ONE_VM);
+  });
+
+  it('compose.yaml starts with the commands in its comment, and keeps its network when the variable is no longer set', async () => {
+    const { start, request } = commandsOf('compose.yaml');
+    await site.run('export IPPOOL_NETWORK=10.1.0.0/16', ...start);
+    await site.untilReady(8080);
+    assert.match(await site.run(request), /"ip":"10\.1\.0\.2"/);
+    await assertNamesInManual('compose.yaml');
+    await site.run('cd config', 'docker compose down', ...UPGRADE[1]);
+    assert.equal(await site.allocate('vm-2'), '10.1.0.3');
+  });
+
+  for (const [index, file] of CLUSTERS.entries()) {
+    const { start, request } = commandsOf(file);
+
+    it(`${file} takes over a single server's pool, and nginx serves it from the nodes that run`, async () => {
+      await install(1);
+      await site.allocate('vm-1');
+      await site.run('cd config', ...BACK_UP[1], 'docker compose -f compose.yaml down');
+      await site.run(...start.slice(0, -1), select(file), ...RESTORE_CLUSTER[index]);
+      await site.run('docker image rm ippool', start.at(-1)!);
+      await site.untilReady(...PORTS);
+      await site.assertPool(ONE_VM);
+      await assertNamesInManual(file);
+
+      await site.run(select(file), 'docker compose stop ippool-1', 'docker compose restart nginx');
+      const pool = { ...ONE_VM, 'vm-2': await site.allocate('vm-2') };
+
+      // New containers start in another order: nginx before any node, and then only the last node.
+      await site.run(select(file), 'docker compose down', 'docker compose create');
+      await site.run(`docker start $(docker ps --all --format '{{.Names}}' | grep -v ippool- | sort --reverse)`);
+      await site.run('docker start config-ippool-3-1');
+      await site.assertPool(pool);
+      assert.match(await site.host.until(request), /"ip":"172\.16\.0\.2"/);
+      await site.run(select(file), BACK_UP[1][0].replace('ippool ippool', 'ippool-3 ippool'));
+    });
+  }
+
+  it('the nodes of compose.postgres.yaml have a role that cannot change the tables', async () => {
+    await site.run(...commandsOf('compose.postgres.yaml').start.slice(0, -1));
+    await site.run(select('compose.postgres.yaml'), 'docker compose run --rm tables', 'docker compose create ippool-1');
+    const variables = `docker inspect --format '{{join .Config.Env "\\n"}}' config-ippool-1-1 | grep -E '^(PG|IPPOOL_POSTGRES)'`;
+    const psql = `sh -c 'psql $IPPOOL_POSTGRES -c "DELETE FROM ippool.allocation"'`;
+    const { stderr } = await site.attempt(`docker exec --env-file <(${variables}) config-postgres-1 ${psql}`);
+    assert.match(stderr, /permission denied for table allocation/);
+  });
+
+  if (sized(true, false)) return;
+
+  /** The images that the running containers of ippool use. */
+  async function images(): Promise<string[]> {
+    const ids = await site.run(`docker inspect --format '{{.Image}}' $(docker ps --quiet --filter name=ippool)`);
+    return [...new Set(ids.trim().split('\n'))];
+  }
+
+  /** Starts release 0.5.0 and upgrades it. The pool and all names must stay, also after a power cut. */
+  async function assertUpgrade(start: readonly string[], upgrade: () => Promise<unknown>): Promise<void> {
+    await site.checkOut('previous');
+    await site.run(...start);
+    const first = { 'vm-1': await site.allocate('vm-1') };
+    const [names, [old]] = [await site.names(), await images()];
+
+    await site.checkOut('current');
+    await upgrade();
+    await site.assertPool(first);
+    assert.equal(await site.names(), names);
+    assert.ok(!(await images()).includes(old));
+    const both = { ...first, 'vm-2': await site.allocate('vm-2') };
+
+    await site.host.kill();
+    await site.host.boot();
+    await site.assertPool(both);
+  }
+
+  it("the README's container of 0.5.0 keeps its pool through an upgrade and a power cut, and becomes healthy", async () => {
+    await assertUpgrade([BUILD, RUN], () => site.run(...UPGRADE[0]));
+    await site.host.until(`docker inspect --format '{{.State.Health.Status}}' ippool | grep -x healthy`);
+  });
+
+  it('compose.yaml of 0.5.0 keeps its pool and its names through an upgrade and a power cut', () =>
+    assertUpgrade(commandsOf('compose.yaml').start, () => site.run('cd config', ...UPGRADE[1])));
+
+  for (const file of CLUSTERS) {
+    it(`${file} of 0.5.0 keeps its pool and its names, and the manual's upgrade stops a node only when the last one is healthy`, () =>
+      assertUpgrade(commandsOf(file).start, async () => {
+        const format = `'{{index .Actor.Attributes "com.docker.compose.service"}} {{.Action}}'`;
+        const lines = UPGRADE_CLUSTER.filter((line) => file.includes('postgres') || !line.includes('PostgreSQL'));
+        await site.untilReady(...PORTS);
+        await site.host.until(`[ $(docker ps --quiet --filter name=ippool --filter health=healthy | wc -l) = 3 ]`);
+        await site.run(
+          `docker events --filter event=die --filter event=health_status --format ${format} > events &`,
+          `trap "kill $!" EXIT`,
+          select(file),
+          ...lines,
+        );
+        assert.deepEqual(
+          (await site.run('cat events')).match(/^ippool-.*/gm),
+          NODES.flatMap((node) => [`${node} die`, `${node} health_status: healthy`]),
+        );
+      }));
+  }
+});
