@@ -360,7 +360,8 @@ async function build(
     };
     await store.open(applier.deliverTo(receivers, store.backlog));
     searchOrigin?.moveAll();
-    clock.notBefore(pool.time);
+    clock.restart(pool.time);
+    if (cluster) clock.follow(); // a cluster corrects no leases, so a record from 1970 must not hold its clock back
     logClock(log, clock, pool.time);
     if (origin) await openToCallers(config, { log, tokens, useCase: cases.tokens, isNew: applier.isEmpty });
     if (origin && !config.readsOnly)

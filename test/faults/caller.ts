@@ -19,6 +19,11 @@ export class Caller {
     return this.#call('POST', '/api/v1/ip/allocate', { vm_id });
   }
 
+  /** @param ttl seconds */
+  lease(vm_id: string, ttl: number): Promise<Answer> {
+    return this.#call('POST', '/api/v1/allocations', { network: 'default', vm_id, ttl });
+  }
+
   release(vm_id: string): Promise<Answer> {
     return this.#call('DELETE', `/api/v1/ip/release/${vm_id}`);
   }

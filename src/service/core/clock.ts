@@ -72,6 +72,19 @@ export class Clock {
     return Math.max(0, this.now() - Math.floor(this.#wall()));
   }
 
+  /**
+   * Forgets all earlier readings, and continues from the newest stored event. Call it once the store is open: a request that arrives
+   * before then reads a wall clock that may still be unset, or that a node has not yet compared with those of the other nodes.
+   *
+   * @param time milliseconds since 1970
+   */
+  restart(time: number): void {
+    this.#last = 0;
+    this.#lastElapsed = this.#elapsed();
+    this.#unsetSince = undefined;
+    this.notBefore(time);
+  }
+
   /** Moves the clock forward to the time of an event that has happened. @param time milliseconds since 1970 */
   notBefore(time: number): void {
     if (time <= this.#last) return;

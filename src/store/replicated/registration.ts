@@ -2,12 +2,14 @@ import { PoolError } from '../../errors.ts';
 import type { Document } from './engine.ts';
 import { escapedName, NODE, textIn } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
-import { skewOf } from './skew.ts';
+import { skewOf, TOLERANCE_MS } from './skew.ts';
 import { sleep } from '../../timing/retry.ts';
 
 const RENEW_MS = 5000;
 const POLL_INTERVAL_MS = 500;
 const RAISE_MS = 60_000;
+/** Every running node renews its facts within this many polls. */
+const RENEWAL_POLLS = RENEW_MS / POLL_INTERVAL_MS + 2;
 
 /** A finished segment and the digest at its end, which must be the same on all nodes. */
 export interface SegmentEnding {
@@ -28,7 +30,7 @@ export interface RegistrationOptions extends Pick<
 /** What a node publishes. */
 interface Facts {
   readonly url?: string;
-  readonly clock?: number;
+  readonly clock?: number | undefined;
   readonly process?: string;
   readonly ending?: SegmentEnding;
   readonly format?: number;
@@ -38,18 +40,23 @@ interface Facts {
 interface Seen extends Facts {
   readonly position: number;
   readonly at: number;
+  /** Whether the first poll found them. They may be of any age, because etcd expires nothing while it has no quorum. */
+  readonly mayBeOld: boolean;
 }
 
 /** Publishes this node's facts while it runs, and reads those of the other nodes. A failed renewal does not stop the node. */
 export class Registration {
   readonly #options: RegistrationOptions;
-  #others: ReadonlyMap<string, Seen> = new Map();
+  #others = new Map<string, Seen>();
+  #hasPolled = false;
+  /** Whether {@link time} differs from this machine's clock because of facts that may be old. */
+  #isTimeInDoubt = false;
   #skew = 0;
   /**
    * The result of the last poll: `at` is its time on the monotonic clock, `most` was the cluster's {@link time} at that moment, and
-   * `slowest` was the time on the slowest clock.
+   * `slowest` was the time on the slowest clock. Until the first poll, both are this machine's time.
    */
-  #looked = { at: 0, most: 0, slowest: 0 };
+  #looked: { readonly at: number; readonly most: number; readonly slowest: number };
   #commonFormat = 1;
   /**
    * When a poll last found a node that prevents raising `#commonFormat`, or initially when this node started. The format is raised only
@@ -66,12 +73,14 @@ export class Registration {
 
   constructor(options: RegistrationOptions) {
     this.#options = options;
-    this.#limited = options.clock();
+    const [own, at] = [options.now(), options.clock()];
+    this.#looked = { at, most: own, slowest: own };
+    this.#limited = at;
   }
 
   /**
-   * The cluster's time, on which most nodes' clocks agree. With only two nodes, the earlier clock is used. A jump of the local clock has no
-   * effect until the next poll compares it with the others.
+   * The cluster's time, on which most nodes' clocks agree. If only two nodes disagree, the earlier clock is used. A jump of the local
+   * clock has no effect until the next poll compares it with the others.
    */
   get time(): number {
     return this.#looked.most + this.#options.clock() - this.#looked.at;
@@ -119,7 +128,7 @@ export class Registration {
 
   /** Reads what the other nodes publish. */
   async poll(): Promise<void> {
-    const { engine, node, self, now, clock, log } = this.#options;
+    const { engine, node, self, clock } = this.#options;
     const others = new Map<string, Seen>();
     for (const document of await (await engine.view()).list(NODE)) {
       if (document.name === escapedName(NODE, node)) {
@@ -128,26 +137,29 @@ export class Registration {
       }
       const before = this.#others.get(document.name);
       const isNew = before?.position !== document.position;
-      others.set(document.name, isNew ? { ...factsIn(document), position: document.position, at: clock() } : before);
+      const seen = { position: document.position, at: clock(), mayBeOld: !this.#hasPolled };
+      others.set(document.name, isNew ? { ...factsIn(document), ...seen } : before);
     }
     this.#others = others;
+    this.#hasPolled = true;
     const format = Math.min(this.#options.format, ...[...others.values()].map((other) => other.format ?? 1));
     if (format <= this.#commonFormat) this.#limited = clock();
     if (format < this.#commonFormat || clock() - this.#limited > RAISE_MS) this.#commonFormat = format;
-    const [own, at] = [now(), clock()]; // in this order, or a pause in between would make `time` run ahead
-    const theirs = [...others.values()].map((other) => (other.clock ?? Number.NaN) + at - other.at);
-    const clocks = theirs.filter(Number.isFinite);
-    const skew = skewOf(own, clocks);
-    if (skew !== 0 && this.#skew === 0)
-      log(
-        'warn',
-        { ahead_seconds: Math.round(-skew / 1000) },
-        "this node's clock differs from that of most other nodes: using their time",
-      );
-    else if (skew === 0 && this.#skew !== 0) log('info', {}, 'the clock of this machine agrees with the others again');
-    this.#skew = skew;
-    const slowest = Math.min(own, ...clocks);
-    this.#looked = { at, most: clocks.length === 1 ? slowest : own + skew, slowest };
+    this.#compareClocks();
+  }
+
+  /**
+   * Waits until {@link time} is reliable. If the first poll has found clocks that contradict this machine's, they count only once their
+   * nodes have published them again. Otherwise the time would be that at which the cluster has stopped.
+   */
+  async confirmTime(): Promise<void> {
+    for (let polls = 0; this.#isTimeInDoubt && polls < RENEWAL_POLLS; polls++) {
+      await sleep(POLL_INTERVAL_MS);
+      await this.poll();
+    }
+    if (!this.#isTimeInDoubt) return;
+    for (const [name, seen] of this.#others) if (seen.mayBeOld) this.#others.set(name, { ...seen, clock: undefined });
+    this.#compareClocks();
   }
 
   /** Resolves when the first publication has succeeded or failed. @param facts called anew for each publication */
@@ -163,6 +175,27 @@ export class Registration {
     clearInterval(this.#timer);
     const { engine, node } = this.#options;
     if (this.#timer) await engine.change({ remove: [escapedName(NODE, node)] }).catch(() => undefined); // on failure, the document expires
+  }
+
+  #compareClocks(): void {
+    const { now, clock, log } = this.#options;
+    const [own, at] = [now(), clock()]; // in this order, or a pause in between would make `time` run ahead
+    const others = [...this.#others.values()].filter((other) => Number.isFinite(other.clock));
+    const clocks = others.map((other) => Number(other.clock) + at - other.at);
+    const skew = skewOf(own, clocks);
+    const slowest = Math.min(own, ...clocks);
+    const most = clocks.length === 1 && own - slowest > TOLERANCE_MS ? slowest : own + skew;
+    this.#looked = { at, most, slowest };
+    this.#isTimeInDoubt = most !== own && others.some(({ mayBeOld }) => mayBeOld);
+    if (this.#isTimeInDoubt) return;
+    if (skew !== 0 && this.#skew === 0)
+      log(
+        'warn',
+        { ahead_seconds: Math.round(-skew / 1000) },
+        "this node's clock differs from that of most other nodes: using their time",
+      );
+    else if (skew === 0 && this.#skew !== 0) log('info', {}, 'the clock of this machine agrees with the others again');
+    this.#skew = skew;
   }
 
   /** Retries sooner than the regular renewal, because the node is not ready until it is listed. */

@@ -1,5 +1,5 @@
 /** Smaller clock differences are ignored: nodes publish their clocks only every few seconds, so a published time may be that old. */
-const TOLERANCE_MS = 15_000;
+export const TOLERANCE_MS = 15_000;
 
 /**
  * Returns the milliseconds to add to this machine's clock to get the median of all nodes' clocks. Returns 0 if the difference is within the

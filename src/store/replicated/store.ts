@@ -154,6 +154,7 @@ export class LogStore implements ReplicatedStore {
     });
     await applyAll(stored, this.#replica, deliver);
     this.#follower.open(position);
+    await retryAtStart(this.#options, () => this.#registration.confirmTime());
     if (!readsOnly) await retryAtStart(this.#options, () => this.#fence.confirm()); // another process may have taken the fence meanwhile
     this.#state = 'open';
     await (readsOnly ? this.#compactor.close() : retryAtStart(this.#options, () => this.#compactor.open()));

@@ -157,3 +157,18 @@ describe('clock.jump', () => {
     assert.equal(clock.now(), RIGHT + YEAR);
   });
 });
+
+describe('clock.restart', () => {
+  const today = Date.UTC(2026, 6, 1);
+  for (const [what, early] of [
+    ['unset', 1000],
+    ['a day ahead', today + 86_400_000],
+  ] as const)
+    it(`the clock forgets that the wall clock was ${what} while the store was loading`, () => {
+      const { clock, time } = start(early);
+      clock.now();
+      time.wall = today;
+      clock.restart(today - 60_000);
+      assert.deepEqual([clock.now(), clock.jump], [today, undefined]);
+    });
+});
