@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { readdirSync, watch } from 'node:fs';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { freePorts } from '../support/programs/etcd.ts';
 import { Caller } from './caller.ts';
+import { assertEarlyLease } from './early-hook.ts';
 import { History } from './history.ts';
 import { Load } from './load.ts';
 import { Random, SEED } from './random.ts';
@@ -25,7 +27,8 @@ describe('a server that is killed with SIGKILL under load', () => {
       t.diagnostic(`IPPOOL_SEED=${SEED}`);
       const random = new Random(SEED);
       const data = scratch(t);
-      const args = ['--network', '10.9.0.0/24', '--compact-bytes', String(COMPACT_BYTES)];
+      const args = ['--network', '10.9.0.0/24', '--compact-bytes', String(COMPACT_BYTES), '--limits', 'shared'];
+      const [port = 0] = await freePorts(1);
       let time = 0;
       const history = new History(() => ++time);
       let duringRequests = 0;
@@ -38,7 +41,10 @@ describe('a server that is killed with SIGKILL under load', () => {
         round < ROUNDS || (round < MAX_ROUNDS && !(duringCompaction > 0 && compactions > 0));
         round++
       ) {
-        const server = await serve(t, { data, args });
+        const [server] = await Promise.all([
+          serve(t, { data, port, args }),
+          assertEarlyLease(`http://127.0.0.1:${port}`),
+        ]);
         const caller = new Caller(server.url);
         await judge(history, caller, `round ${round}`);
         if (round === 0) {

@@ -29,13 +29,14 @@ export async function serve(
   context: Context,
   {
     data,
+    port = 0,
     args = [],
     env = {},
     under = [],
-  }: { data: string; args?: string[]; env?: Record<string, string>; under?: string[] },
+  }: { data: string; port?: number; args?: string[]; env?: Record<string, string>; under?: string[] },
 ): Promise<Server> {
   const [program, ...rest] = under.length > 0 ? [...under, process.execPath, MAIN] : [process.execPath, MAIN];
-  const server = await startServer({ args: ['--data', data, ...args], env, command: [program, ...rest] });
+  const server = await startServer({ args: ['--data', data, ...args], port, env, command: [program, ...rest] });
   context.after(() => server.kill('SIGKILL'));
   // A kill must be able to hit any instruction, so the server gets no chance to report its state. Its journal is still replayed.
   const kill = (signal: NodeJS.Signals) => {

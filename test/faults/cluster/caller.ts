@@ -6,6 +6,7 @@ import type { Answer, Listing, Recorder, Verb } from './record.ts';
 export const REFUSED: ReadonlySet<string> = new Set([
   'conflict',
   'loading',
+  'rate_limited',
   'storage_full',
   'address_mismatch',
   'network_not_found',

@@ -16,7 +16,9 @@ export type Wrong =
   /** Only a part of an all-or-nothing request took effect. */
   | 'half'
   /** A lease ended before it expired. */
-  | 'early';
+  | 'early'
+  /** A response or the history has a time that differs from the true clock. */
+  | 'wrong time';
 
 export interface Violation {
   readonly wrong: Wrong;

@@ -9,7 +9,8 @@ import { SUITES } from './suites.ts';
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 /** For a short run. Generous, for a busy machine: the longest takes about a minute. */
 const TIMEOUT_MS = 600_000;
-const NO_VIOLATIONS = /^duplicate: 0, lost: 0, two addresses: 0, undead: 0, not exhausted: 0, half: 0, early: 0$/m;
+const NO_VIOLATIONS =
+  /^duplicate: 0, lost: 0, two addresses: 0, undead: 0, not exhausted: 0, half: 0, early: 0, wrong time: 0$/m;
 
 type Database = keyof typeof SUITES;
 

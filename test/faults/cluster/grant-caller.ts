@@ -112,7 +112,12 @@ export class GrantCaller {
     payload: object,
     read: (body: unknown) => readonly (Allocation | Failure)[],
   ): Promise<readonly Told[]> {
-    const requests = parts.map((part): Asked => ({ holder: holderOf(part), network: part.network, verb: 'allocate' }));
+    const requests = parts.map((part): Asked => ({
+      holder: holderOf(part),
+      network: part.network,
+      verb: 'allocate',
+      ttl: part.ttl,
+    }));
     return this.#recorder.note(requests, { isWhole, where: node.name }, () =>
       this.#told(parts.length, node, 'POST', path, payload, read),
     );
@@ -127,7 +132,7 @@ export class GrantCaller {
     payload?: object,
     freed?: Grant,
   ): Promise<Told> {
-    const requests = [{ holder: holderOf(part), network: part.network, verb }];
+    const requests = [{ holder: holderOf(part), network: part.network, verb, ttl: part.ttl }];
     const [reported] = await this.#recorder.note(requests, { isWhole: false, where: node.name }, async () => {
       return this.#told(1, node, method, path, payload, (body) => [body as Allocation], freed);
     });

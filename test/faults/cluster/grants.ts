@@ -17,6 +17,8 @@ export interface Act {
   readonly holder: string;
   readonly network: string;
   readonly verb: 'allocate' | 'renew' | 'release' | 'lookup';
+  /** The duration of the lease that was asked for, in seconds. */
+  readonly ttl?: number | undefined;
   /** The same for all acts of one attempt. */
   readonly request: number;
   /** Whether the attempt is all or nothing. */
@@ -51,7 +53,7 @@ export interface Story {
   readonly tenures: readonly Tenure[];
 }
 
-export type Asked = Pick<Act, 'holder' | 'network' | 'verb'>;
+export type Asked = Pick<Act, 'holder' | 'network' | 'verb' | 'ttl'>;
 export type Told = Pick<Act, 'outcome' | 'grant'>;
 
 /** The requests for leases, ranges, and several addresses at once, and their responses. */

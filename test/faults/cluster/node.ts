@@ -9,6 +9,9 @@ export interface NodeProgram {
   readonly args: readonly string[];
 }
 
+/** Each node has a machine of its own. The port is the same at each start, so clients also reach a node that is still starting. */
+const PORT = 8080;
+
 /** One ippool process on its own machine. */
 export class Node {
   readonly name: string;
@@ -16,7 +19,6 @@ export class Node {
   readonly #program: NodeProgram;
   #server: Server | undefined;
   #started: Server | undefined;
-  #last = '';
 
   constructor(name: string, machine: Machine, program: NodeProgram) {
     this.name = name;
@@ -24,9 +26,8 @@ export class Node {
     this.#program = program;
   }
 
-  /** The current URL, or the last one. */
   get url(): string {
-    return this.#server?.url ?? this.#last;
+    return `http://${this.machine.host}:${PORT}`;
   }
 
   get pid(): number {
@@ -49,10 +50,10 @@ export class Node {
     const command = [...this.machine.under, 'setpriv', '--pdeathsig', 'KILL', ...words] as [string, ...string[]];
     this.#server = await startServer({
       command,
-      args: ['--host', this.machine.host, '--limits', 'off', ...args],
+      port: PORT,
+      args: ['--host', this.machine.host, '--limits', 'shared', ...args],
       env: { IPPOOL_INSECURE_NO_AUTH: 'true', ...REAL_LIMITS_ENV, ...env },
     });
-    this.#last = this.#server.url;
     const server = this.#server;
     this.#started = server;
     void server.exited.then(() => {

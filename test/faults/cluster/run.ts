@@ -15,6 +15,7 @@ import { type Phase, type Row, rowOf } from './rounds.ts';
 import { CAPACITY, type Flaw, programOf } from './service.ts';
 import type { Suite } from './suites.ts';
 import { tick } from './tick.ts';
+import { checkTimes } from './time-checker.ts';
 
 /** After a fault, every node must accept changes again within this time. */
 const RECOVERY_MS = 60_000;
@@ -24,7 +25,16 @@ const CLIENTS = { clients: 16, owners: 6, shared: 6 };
 const GRANT_CLIENTS = 4;
 /** The least number of requests before the first fault. */
 const CALM_REQUESTS = 300;
-const WRONG: readonly Wrong[] = ['duplicate', 'lost', 'two addresses', 'undead', 'not exhausted', 'half', 'early'];
+const WRONG: readonly Wrong[] = [
+  'duplicate',
+  'lost',
+  'two addresses',
+  'undead',
+  'not exhausted',
+  'half',
+  'early',
+  'wrong time',
+];
 
 export interface RunOptions extends Pick<Suite, 'start'> {
   readonly faults: readonly Fault[];
@@ -91,7 +101,11 @@ export async function run({ start, faults, flaw, calm, seed, print }: RunOptions
   }
   const { operations, listings } = recorder;
   const { acts, stories } = grantRecorder;
-  const violations = [...check(operations, listings, CAPACITY), ...checkGrants(acts, stories)];
+  const violations = [
+    ...check(operations, listings, CAPACITY),
+    ...checkGrants(acts, stories),
+    ...checkTimes(acts, stories),
+  ];
   print(`${asTold(grantRecorder)}\n${countsOf(violations)}\n`);
   for (const { wrong, what } of violations.slice(0, 10)) print(`${wrong}: ${what}\n`);
   for (const failure of failures) print(`${failure}\n`);

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { EtcdMember } from '../../../support/programs/etcd-member.ts';
 import { type Fault, fired } from '../faults/fault.ts';
 import { restart } from '../faults/restart.ts';
@@ -5,6 +6,8 @@ import { type EtcdCluster, PREFIX } from './cluster.ts';
 
 /** The clients fill a segment of 8 KiB within seconds. */
 const SEGMENT_MS = 60_000;
+/** Longer than the difference between clocks that the nodes ignore. */
+const POWER_CUT_MS = 20_000;
 
 /** Resolves with its number as soon as a segment of the log begins. The old one is to be archived then. */
 async function nextSegment(cluster: EtcdCluster, member: EtcdMember): Promise<number> {
@@ -66,6 +69,19 @@ export const KILLS: readonly Fault<EtcdCluster>[] = [
         after.every((pid) => !before.includes(pid)),
         `processes ${before.join(' ')} are ${after.join(' ')} now`,
       );
+    },
+  },
+  {
+    name: 'power cut of all nodes and members, 20 s',
+    async strike({ cluster }) {
+      const { nodes, members } = cluster;
+      await Promise.all([...nodes, ...members].map((each) => each.kill('SIGKILL')));
+      await sleep(POWER_CUT_MS);
+      await Promise.all(members.map((member) => member.start()));
+      // No time has passed for etcd's leases, so the nodes find the clocks that they published before.
+      const registered = await cluster.registered();
+      await Promise.all(nodes.map((node) => node.startWithRetry()));
+      return fired(registered.length === nodes.length, `still registered were ${registered.join(', ')}`);
     },
   },
 ];

@@ -19,6 +19,14 @@ export const NODES: readonly Fault[] = [
     },
   },
   {
+    name: 'kill -9 of all nodes, 5 s',
+    short: true,
+    async strike({ cluster: { nodes } }) {
+      const restarts = nodes.map((node) => restart(node, () => node.startWithRetry(), 5_000));
+      return (await Promise.all(restarts)).join(', ');
+    },
+  },
+  {
     name: 'SIGSTOP of a node, 5 s',
     async strike({ cluster: { nodes } }) {
       const state = await pause(nodes[2]!);
