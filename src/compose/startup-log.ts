@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Logger } from 'pino';
+import { shellWord } from '../base/shell-quote.ts';
 import type { Config } from '../config/config.ts';
 import { clusterBackend } from '../config/cluster-backend.ts';
 import { readOwnAddresses } from '../linux/own-addresses.ts';
@@ -94,7 +95,9 @@ export function logReady(
   const shared = clusterBackend(config);
   const data = config.memory || shared ? null : resolve(config.data);
   if (data !== null && (statSync(data).mode & WORLD_WRITABLE) !== 0) {
-    log.warn(`every user on this machine can modify the data in ${data}, including tokens. Run: chmod o-w ${data}`);
+    log.warn(
+      `every user on this machine can modify the data in ${data}, including tokens. Run: chmod o-w ${shellWord(data)}`,
+    );
   }
   const elsewhere = shared ? `stored in ${shared.place} by node ${config.nodeId}` : 'stored in memory only';
   const place = data === null ? elsewhere : `stored in ${data}`;

@@ -1,3 +1,4 @@
+import { shellWord } from '../../base/shell-quote.ts';
 import { lostQuorumIn } from '../../api/wording/lost-quorum.ts';
 import { ApiError, Unreachable } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
@@ -44,7 +45,7 @@ export function refusalOf(error: unknown, { vm, remove }: HypervisorTerms, hint?
   if (vm !== undefined)
     sentences.push(
       `If the VM starts anyway, ${RISKS[code] ?? GENERAL_RISK}`,
-      `To accept that, run: ippool force ${vm}`,
+      `To accept that, run: ippool force ${shellWord(vm)}`,
     );
   return Object.assign(new Error(sentences.join('. '), { cause: error }), { code });
 }

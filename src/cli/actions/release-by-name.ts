@@ -1,4 +1,5 @@
 // Lets `release` and `vm delete` take a name. A name can pass to another VM, so a person must confirm it, and a script must use the ID.
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
@@ -48,7 +49,7 @@ export async function confirmByName(
   const spansNetworks = others.some(({ network_id }) => network_id !== first.network_id);
   // Tenants choose IDs independently, so one ID may stand for several VMs.
   if (vm_id !== undefined && spansNetworks && (await mayBeSeveralVms(service, vm_id, place.vrf))) {
-    error.message += `. VM ${vm_id} may have addresses in several VRFs or tenants: see ippool list --vm ${vm_id}`;
+    error.message += `. VM ${vm_id} may have addresses in several VRFs or tenants: see ippool list --vm ${shellWord(vm_id)}`;
     throw error;
   }
   if (!canAsk(out)) {

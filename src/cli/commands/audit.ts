@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { AuditEntry, AuditFilter, Client } from '../../client/client.ts';
 import { secondOf } from '../views/allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
@@ -83,7 +84,9 @@ export const audit: Command = {
     if (input.on('follow') && filter.until !== undefined) throw flagError('until', 'cannot be combined with --follow');
     const actor = input.text('actor');
     if (actor !== undefined && filter.user === undefined)
-      out.warn(`--actor names the caller and filters nothing: for the changes of that user, add --user ${actor}`);
+      out.warn(
+        `--actor names the caller and filters nothing: for the changes of that user, add --user ${shellWord(actor)}`,
+      );
     const service = await client();
     if (!input.on('follow')) {
       await out.list(service.audit({ ...filter, limit: limit ?? DEFAULT_ENTRIES }), ENTRIES);

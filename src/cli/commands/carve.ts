@@ -1,3 +1,4 @@
+import { shellWord } from '../../base/shell-quote.ts';
 import { CARVE_LIMIT } from '../../api/values/limits.ts';
 import type { ContainerBlock } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
@@ -75,7 +76,7 @@ export const networkCarve: Command = {
       cidr: input.text('cidr'),
     });
     if (Object.keys(size).length === 0)
-      throw missingInputError('a size', `network carve ${operand} --length 24 --gateway first`);
+      throw missingInputError('a size', `network carve ${shellWord(operand)} --length 24 --gateway first`);
     const request = defined({
       ...size,
       count: input.whole('count', 1, CARVE_LIMIT),

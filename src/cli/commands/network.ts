@@ -1,3 +1,4 @@
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Network, NetworkChange } from '../../client/client.ts';
 import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
 import { unprotectedRouter } from '../advice/router-address.ts';
@@ -204,7 +205,7 @@ export const networkUpdate: Command = {
     const { operand: name = '' } = input;
     const change: NetworkChange = { ...defined({ cidr: input.text('cidr') }), ...settingsOf(input) };
     if (Object.keys(change).length === 0)
-      throw missingInputError('what to change', `network update ${name} --description TEXT`);
+      throw missingInputError('what to change', `network update ${shellWord(name)} --description TEXT`);
     const where = { vrf: input.text('vrf'), ifMatch: ifMatchHeader(input) };
     const terms = defined({ keep_allocations: input.switch('keep-allocations') });
     const network = await (await client()).networks.update(name, { ...change, ...terms }, where);

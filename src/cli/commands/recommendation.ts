@@ -1,3 +1,4 @@
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Recommendation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import type { Command } from '../command.ts';
@@ -68,7 +69,8 @@ export const recommendationDismiss: Command = {
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
     const reason = input.text('reason');
-    if (reason === undefined) throw missingInputError('a reason', `recommendation dismiss ${id} --reason TEXT`);
+    if (reason === undefined)
+      throw missingInputError('a reason', `recommendation dismiss ${shellWord(id)} --reason TEXT`);
     await (await client()).recommendations.dismiss(id, reason);
     await out.value({ id, reason }, `Recommendation ${id} dismissed successfully`);
     return 0;

@@ -1,3 +1,4 @@
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Client, RenumberedAddress, Renumbering } from '../../client/client.ts';
 import { ownVmIdOf } from '../find/find-vm.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
@@ -93,7 +94,8 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
     },
     (api, network, vrf, input) => {
       const to = input.text('to');
-      if (to === undefined) throw missingInputError('the new network', `renumber start ${network} --to NETWORK`);
+      if (to === undefined)
+        throw missingInputError('the new network', `renumber start ${shellWord(network)} --to NETWORK`);
       return api.start(network, { to, ...dateOf(input) }, vrf);
     },
   ),
@@ -132,7 +134,7 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
     },
     async (api, network, vrf, input, client) => {
       const vms = input.list('vm-id');
-      if (vms === undefined) throw missingInputError('a VM', `renumber confirm ${network} --vm-id vm-1`);
+      if (vms === undefined) throw missingInputError('a VM', `renumber confirm ${shellWord(network)} --vm-id vm-1`);
       const ids: string[] = [];
       for (const vm of vms) ids.push(await ownVmIdOf(client, vm, vrf));
       return api.confirm(network, ids, vrf);

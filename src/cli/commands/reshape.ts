@@ -92,7 +92,8 @@ export const networkSplit: Command = {
     const { input, client } = context;
     const { operand = '' } = input;
     const prefix_length = input.whole('length', 0, 128);
-    if (prefix_length === undefined) throw missingInputError('a size', `network split ${operand} --length 25`);
+    if (prefix_length === undefined)
+      throw missingInputError('a size', `network split ${shellWord(operand)} --length 25`);
     const request = {
       prefix_length,
       ...defined({
@@ -120,7 +121,8 @@ export const networkMerge: Command = {
     const { input, client } = context;
     const { operand = '' } = input;
     const prefix_length = input.whole('length', 0, 128);
-    if (prefix_length === undefined) throw missingInputError('a size', `network merge ${operand} --length 24`);
+    if (prefix_length === undefined)
+      throw missingInputError('a size', `network merge ${shellWord(operand)} --length 24`);
     return show(
       context,
       await (await client()).networks.merge(operand, { prefix_length, ...commonOf(input) }, whereOf(input)),
@@ -140,7 +142,8 @@ export const networkResize: Command = {
     const { input, client } = context;
     const { operand = '' } = input;
     const size = input.text('cidr');
-    if (size === undefined) throw missingInputError('a size', `network resize ${operand} --cidr 10.0.0.0/23`);
+    if (size === undefined)
+      throw missingInputError('a size', `network resize ${shellWord(operand)} --cidr 10.0.0.0/23`);
     const { networks } = await client();
     const cidr = size.startsWith('/')
       ? withLength((await networks.get(operand, { vrf: input.text('vrf') })).cidr, size)
@@ -168,7 +171,7 @@ export const networkMove: Command = {
     const { input, client } = context;
     const { operand = '' } = input;
     const vrf = input.text('to');
-    if (vrf === undefined) throw missingInputError('the new VRF', `network move ${operand} --to blue`);
+    if (vrf === undefined) throw missingInputError('the new VRF', `network move ${shellWord(operand)} --to blue`);
     return show(context, await (await client()).networks.move(operand, { vrf, ...commonOf(input) }, whereOf(input)));
   },
 };

@@ -1,3 +1,4 @@
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
@@ -30,7 +31,7 @@ export async function findAllocation(client: Client, text: string, place: Search
   for await (const allocation of client.allocations.list({ ...place, ip: text })) return allocation;
   const isKnown = place.network !== undefined || (await hasNetwork(client, text));
   const why = isKnown
-    ? `it is not allocated; see ippool address ${text}`
+    ? `it is not allocated; see ippool address ${shellWord(text)}`
     : 'no network contains it; see ippool network list';
   throw new PoolError('allocation_not_found', `IP ${text} not found: ${why}`, { ip: text });
 }
@@ -109,7 +110,7 @@ async function allocationWithId(client: Client, id: string): Promise<NetworkAllo
     return await client.allocations.get(id);
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== 'allocation_not_found') throw error;
-    const message = `No allocation has the ID ${id}: see ippool list, or ippool list --vm ${id} for a VM`;
+    const message = `No allocation has the ID ${id}: see ippool list, or ippool list --vm ${shellWord(id)} for a VM`;
     throw new PoolError('allocation_not_found', message, { id }, error);
   }
 }

@@ -1,4 +1,5 @@
 // Finds the ID of a VM by its host name or its VMID in Proxmox, because the API accepts only IDs for changes.
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
@@ -141,7 +142,7 @@ export async function withIdHint({ input, client }: Context, error: unknown): Pr
   if (id === undefined || ids.includes(vm_id)) return error;
   const isPart = second === undefined && !(await isOwnName(service, id, vm_id, vrf).catch(() => false));
   error.message += isPart
-    ? `. ${vm_id} names an address, and not all of VM ${id}: see ippool list --vm ${id}`
+    ? `. ${vm_id} names an address, and not all of VM ${id}: see ippool list --vm ${shellWord(id)}`
     : `. ${hintOf(vm_id, ids)}`;
   return error;
 }

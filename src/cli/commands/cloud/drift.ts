@@ -1,3 +1,4 @@
+import { shellWord } from '../../../base/shell-quote.ts';
 import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES, DRIFT_STATUSES, shownTagsOf } from '../../../api/wording/drift-words.ts';
 import type { Drift } from '../../../client/client.ts';
 import { plural } from '../../../base/plural.ts';
@@ -179,7 +180,10 @@ const driftIgnore: Command = {
     const { operand: id = '' } = input;
     const [reason, until] = [input.text('reason'), input.time('until', 'future')];
     if (reason === undefined || until === undefined)
-      throw missingInputError('a reason and an end date', `drift ignore ${id} --reason TEXT --until 2030-01-31`);
+      throw missingInputError(
+        'a reason and an end date',
+        `drift ignore ${shellWord(id)} --reason TEXT --until 2030-01-31`,
+      );
     await out.value(await (await client()).drift.ignore(id, { reason, until }), `${id} is ignored until ${until}`);
     return 0;
   },

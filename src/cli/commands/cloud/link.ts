@@ -1,3 +1,4 @@
+import { shellWord } from '../../../base/shell-quote.ts';
 import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES } from '../../../api/wording/drift-words.ts';
 import type { DriftRule, Link, Mapping } from '../../../client/client.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../../command.ts';
@@ -84,7 +85,7 @@ const linkAdd: Command = {
   run: async ({ input, out, client }) => {
     const { operand: observation = '' } = input;
     const network = input.text('network');
-    if (network === undefined) throw missingInputError('a network', `link add ${observation} -n NETWORK`);
+    if (network === undefined) throw missingInputError('a network', `link add ${shellWord(observation)} -n NETWORK`);
     const link = await (await client()).drift.link({ observation, network, ...defined({ vrf: input.text('vrf') }) });
     await out.value(link, `${link.cidr} is linked to ${link.resource_id} of ${link.provider}`);
     return 0;
@@ -129,7 +130,7 @@ const mappingSet: Command = {
   run: async ({ input, out, client }) => {
     const { operand: observation = '' } = input;
     const vrf = input.text('to-vrf');
-    if (vrf === undefined) throw missingInputError('a VRF', `mapping set ${observation} --to-vrf NAME`);
+    if (vrf === undefined) throw missingInputError('a VRF', `mapping set ${shellWord(observation)} --to-vrf NAME`);
     const mapping = await (await client()).drift.map({ observation, vrf });
     await out.value(mapping, mappedText(mapping));
     return 0;

@@ -1,3 +1,4 @@
+import { shellWord } from '../../../base/shell-quote.ts';
 import { ACTION_KINDS, PROPOSAL_STATUS_WORDS } from '../../../api/wording/proposal-words.ts';
 import type { Proposal, Proposed } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
@@ -119,7 +120,8 @@ const proposalAdd: Command = {
   run: async ({ input, out, client }) => {
     const { operand: observation = '' } = input;
     const kind = input.oneOf('kind', CHANGES);
-    if (kind === undefined) throw missingInputError('a kind', `proposal add ${observation} --kind delete_subnet`);
+    if (kind === undefined)
+      throw missingInputError('a kind', `proposal add ${shellWord(observation)} --kind delete_subnet`);
     const more = defined({ tags: tagsOf(input), untags: input.list('untag'), reason: input.text('reason') });
     const request = { kind, observation, ...more, dry_run: !input.on('apply') };
     await printProposed(out, await (await client()).proposals.propose(request));
@@ -203,7 +205,7 @@ const proposalComment: Command = {
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
     const text = input.text('text');
-    if (text === undefined) throw missingInputError('the comment', `proposal comment ${id} --text TEXT`);
+    if (text === undefined) throw missingInputError('the comment', `proposal comment ${shellWord(id)} --text TEXT`);
     await out.value(await (await client()).proposals.comment(id, text), `Commented on ${id}`);
     return 0;
   },

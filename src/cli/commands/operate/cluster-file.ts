@@ -1,3 +1,4 @@
+import { shellWord } from '../../../base/shell-quote.ts';
 import {
   checkClusterFile,
   type ClusterFile,
@@ -77,7 +78,7 @@ async function write(
   const file = checkClusterFile(values, flagOf);
   const path = writeClusterFile(file);
   await out.value({ ...file, path }, title, factsOf(file, path));
-  if (!out.isJson) await out.write(`\n${next}:\n  ippool serve --cluster --config ${path}\n`);
+  if (!out.isJson) await out.write(`\n${next}:\n  ippool serve --cluster --config ${shellWord(path)}\n`);
   return 0;
 }
 

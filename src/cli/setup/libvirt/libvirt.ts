@@ -6,6 +6,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { shellWord } from '../../../base/shell-quote.ts';
 import type { Network } from '../../../client/client.ts';
 import { formatCidr } from '../../../net/cidr.ts';
 import { plural } from '../../../base/plural.ts';
@@ -65,14 +66,15 @@ export class LibvirtSetup implements Hypervisor {
     const definitions = existing.map(({ stored }) => parseNetworkXml(stored));
     if (bridge !== undefined) {
       const owner = definitions.find((each) => each.bridge === bridge && each.prefixes.length > 0);
-      if (owner) throw flagError('bridge', `${bridge} belongs to a libvirt network: use --adopt ${owner.name}`);
+      if (owner)
+        throw flagError('bridge', `${bridge} belongs to a libvirt network: use --adopt ${shellWord(owner.name)}`);
       await refuseSwitchPort(this.#programs, links, bridge);
       return bridgeSegment(bridge, input, { links, routes, networks });
     }
     const name = input.text('name') ?? DEFAULT_NAME;
     if (existing.some((each) => each.name === name))
       throw setupRefusal(
-        `The libvirt network ${name} exists. Take it over with --adopt ${name}, or choose another --name`,
+        `The libvirt network ${name} exists. Take it over with --adopt ${shellWord(name)}, or choose another --name`,
       );
     const { segments } = readRecord();
     return newNetworkSegment(input, {
@@ -98,7 +100,8 @@ export class LibvirtSetup implements Hypervisor {
     const network = await this.#find(name);
     const [start, autostart] = [this.#startStep(name), this.#autostartStep(name)];
     if (!network) {
-      if (former_dhcp) throw setupRefusal(`The libvirt network ${name} is gone. Forget it with --undo --adopt ${name}`);
+      if (former_dhcp)
+        throw setupRefusal(`The libvirt network ${name} is gone. Forget it with --undo --adopt ${shellWord(name)}`);
       const run = () => this.#libvirtd.define(newXml(segment));
       const define = { text: `Define the libvirt network ${name}, with NAT on the bridge ${bridge}`, run };
       return { steps: [define, start, autostart], used: [], notes: [] };

@@ -1,3 +1,4 @@
+import { shellWord } from '../../../base/shell-quote.ts';
 import type { DeleteSubnet, ProviderAction, TagSubnet } from '../../../drift/action.ts';
 import { findPermit } from '../../../drift/proposals/policy.ts';
 import type { ObservedSubnet } from '../../../drift/resource.ts';
@@ -60,6 +61,6 @@ function requireDeletable({ table }: ProposalOptions, action: DeleteSubnet): Del
   if (mark !== undefined || findPermit(table.policies, action)) return action;
   const text =
     `ippool did not create the subnet ${subnet}, and deletes it only if a policy lists it in may_delete: ` +
-    `ippool policy set NAME --provider ${provider} --may-delete ${subnet}`;
+    `ippool policy set NAME --provider ${provider} --may-delete ${shellWord(subnet)}`;
   throw new PoolError('proposal_conflict', text, { subnet });
 }
