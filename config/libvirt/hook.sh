@@ -28,7 +28,9 @@ IPPOOL_HOOK_STATE=/var/lib/ippool-agent
 settings=${IPPOOL_HOOK_SETTINGS:-/etc/ippool/hook.conf}
 # `force` leaves a permit here, which needs neither the settings nor a writable disk. A hook with other settings has its own permits.
 permits=${IPPOOL_HOOK_SETTINGS:-/run/ippool}.force
-is_start='' forced='' managed='' status='' body=''
+# This file has content from `prepare` until `started`. If it still has at `release`, the guest has never run, and cannot have migrated.
+starting=${IPPOOL_HOOK_SETTINGS:-/run/ippool}.starting-${1:-}
+is_start='' forced='' managed='' failed='' status='' body=''
 newline='
 '
 IFS=$newline
@@ -40,6 +42,8 @@ fail() {
     withdraw_temporary "$input"
     # The agent would apply the marker of an earlier stop to this guest.
     note forced && rm -f "$IPPOOL_HOOK_STATE/stopped/$uuid"
+    # If this start fails, its `release` must stand in for that marker.
+    end_start
     exit 0
   fi
   if [ -n "$is_start" ]; then read_uuid; else uuid=''; fi
@@ -53,6 +57,11 @@ fail() {
 end_permits() {
   find "$permits" -type f \( -mmin +5 -o -name "${1:-}" \) -delete
   rmdir "$permits"
+} 2>/dev/null
+
+# Succeeds if a start was under way. It empties the file first, because a security policy may forbid rm.
+end_start() {
+  [ -s "$starting" ] && true >"$starting" && { rm -f "$starting" || true; }
 } 2>/dev/null
 
 # read_permit OPERATION: sets $forced if the domain has a permit. A start takes several calls, so `prepare` only marks the permit as used.
@@ -152,7 +161,7 @@ post() {
   # --disable and --noproxy: ignore .curlrc and proxies. Without Expect, a large domain needs no second round trip.
   body=$(curl --disable --silent --noproxy '*' --unix-socket "$IPPOOL_HOOK_SOCKET" --max-time "$2" --header Expect: \
     --header 'X-Hook-Version: 2' --header "X-Forced: $forced" --header "X-Managed-Save: $managed" \
-    --data-binary @- --write-out '%{http_code}' "http://agent/libvirt/$1" <<END
+    --header "X-Failed-Start: $failed" --data-binary @- --write-out '%{http_code}' "http://agent/libvirt/$1" <<END
 $input
 END
   ) || return
@@ -250,6 +259,7 @@ case $2 in
   prepare | restore | migrate | release | port-created | updated) ;;
   start) has_filter || exit 0 ;;
   started)
+    end_start
     # libvirt waits until the hook's output is closed, so the background job must not inherit it.
     if [ -f "${settings%/*}/resolved-$1.conf" ]; then (
       exec </dev/null >/dev/null 2>&1
@@ -276,12 +286,16 @@ input=$(read_input)
 case $2 in
   prepare | restore | port-created)
     is_start=yes
+    [ "$2" != prepare ] || echo yes 2>/dev/null >"$starting"
     [ ! -d "$permits" ] || read_permit "$2"
     # The agent may not read this folder, and cannot ask libvirt while a hook is running.
     [ "$2" != restore ] || [ ! -e "/var/lib/libvirt/qemu/save/$1.save" ] || managed=yes
     ;;
   # A start that fails ends here instead of in `started`.
-  release) [ -d "$permits" ] && read_uuid && [ -s "$permits/$uuid" ] && end_permits "$uuid" ;;
+  release)
+    if end_start; then failed=yes; fi
+    [ -d "$permits" ] && read_uuid && [ -s "$permits/$uuid" ] && end_permits "$uuid"
+    ;;
   started)
     read_uuid
     end_permits "$uuid"
@@ -294,7 +308,7 @@ if [ "$2" = release ]; then
   # An agent that has missed the stop must not start the domain from its cache, because the guest may have migrated.
   if ! post release 5 || [ "$status" != 200 ]; then
     read_uuid
-    [ ! -d "$IPPOOL_HOOK_STATE" ] || note stopped
+    [ -n "$failed" ] || [ ! -d "$IPPOOL_HOOK_STATE" ] || note stopped
     if has_filter; then clear_ports; fi
   fi
   exit 0
