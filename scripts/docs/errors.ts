@@ -67,7 +67,8 @@ const API_ERRORS: Readonly<Record<Exclude<ErrorCode, keyof typeof LOCAL_ERRORS>,
   ambiguous_network:
     'The name or CIDR to purge matches several networks, including deleted ones: use an ID from `details.candidates`.',
   reservation_overlap: 'The range overlaps a reservation.',
-  unsafe_reconcile: 'The list of live VMs is empty or lacks more than half of them. Check it before you use `force`.',
+  unsafe_reconcile:
+    'The list of live VMs is empty or lacks more than half of them, or a `complete` list has no known VM. Check the list.',
   import_refused: 'Some rows are invalid, so nothing was imported. The response lists them.',
   node_exists: 'The cluster already has this node.',
   quorum_at_risk: 'A member is down or still catching up, so the change would endanger the quorum.',

@@ -258,7 +258,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const { counters } = allocations;
   const listing = new AllocationListing(core, forwarding);
   const destructions = new DestructionApprovals(core, table);
-  const reclaim = new Reclaim(core, destructions);
+  const reclaim = new Reclaim(core, destructions, hosts);
   const networks = new Networks(core);
   const containers = new Containers(core);
   const deleted = new DeletedNetworks(core);

@@ -153,6 +153,33 @@ describe('ippool reconcile', () => {
     assert.deepEqual([await vmsOf('h1'), await vmsOf('h2')], [null, ['b1']]);
   });
 
+  it('ippool reconcile --complete releases the addresses of two VMs out of three, and refuses a list of names', async () => {
+    await output('network', 'add', '10.58.1.0/24', '--name', 'crashed');
+    for (const vm of ['c1', 'c2', 'c3']) await output('allocate', '-n', 'crashed', '--vm', vm, '--host', 'h8');
+    await fetch(`${server.url}/api/v1/ip/allocate`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: JSON.stringify({ network: 'crashed', vm_id: 'job', host: 'h8', lifetime: 'run' }),
+    });
+    const reconcile = (live: string, flags: string) => {
+      writeFileSync(join(dir, 'crashed.txt'), live);
+      const line = `reconcile --live crashed.txt -n crashed --grace 0 --server ${server.url} ${flags}`;
+      return ippool(line.split(' '), { cwd: dir });
+    };
+    assert.match((await reconcile('c1', '--host h8 --apply')).stderr, /repeat with --host NAME --complete/);
+    const alone = await reconcile('c1', '--complete');
+    assert.deepEqual([alone.code, /--complete needs --host/.test(alone.stderr)], [2, true]);
+    for (const [flag, code] of Object.entries({ '': 0, ' --apply': 1 })) {
+      const names = await reconcile('web', `--host h8 --complete${flag}`);
+      assert.deepEqual([names.code, /No VM in the --live list has an address/.test(names.stderr)], [code, true]);
+    }
+    for (const released of [0, 2]) {
+      const { stdout, stderr } = await reconcile('c1', '--host h8 --complete --apply');
+      assert.match(stdout, new RegExp(`3 checked, 2 missing, ${released} released\n$`));
+      assert.equal(stderr, 'Skipped 1 allocation of an agent, vm-run.sh, CNI, or OVN.\n');
+    }
+  });
+
   it('after ippool reconcile finds that a VM is missing from its host, the commands "show", "status", and "why" report the missing VM', async () => {
     await output('network', 'add', '10.59.0.0/24', '--name', 'marked');
     for (const [vm, host] of Object.entries({ fir: 'h5', oak: 'h5', elm: 'h6' }))
@@ -171,12 +198,13 @@ describe('ippool reconcile', () => {
     assert.match(await output('list', '--host', 'h7'), /\boak\b/);
   });
 
-  it('reconcile and list refuse --host if the service is older than 0.4.0 and would ignore the flag', async (t) => {
+  it('reconcile and list refuse --host and --complete if the service is so old that it would ignore the flag', async (t) => {
     const paths: unknown[] = [];
+    let version = '0.1.0';
     const old = await listen(
       (request, response) => {
         paths.push(request.url);
-        response.setHeader('Content-Type', 'application/json').end('{"service":"ipam","version":"0.1.0"}');
+        response.setHeader('Content-Type', 'application/json').end(JSON.stringify({ service: 'ipam', version }));
       },
       '127.0.0.1',
       0,
@@ -187,7 +215,10 @@ describe('ippool reconcile', () => {
       const { code, stderr } = await ippool([...command, '--host', 'h1', '--server', old.url], { cwd: dir });
       assert.deepEqual([code, /--host needs ippool 0\.4\.0/.test(stderr)], [2, true], stderr);
     }
-    assert.deepEqual(paths, ['/api/v1/health', '/api/v1/health']);
+    version = '0.5.0';
+    const complete = ['reconcile', '--live', 'one.txt', '--host', 'h1', '--complete', '--server', old.url];
+    assert.match((await ippool(complete, { cwd: dir })).stderr, /--complete needs ippool 0\.6\.0/);
+    assert.deepEqual(paths, ['/api/v1/health', '/api/v1/health', '/api/v1/health']);
   });
 });
 

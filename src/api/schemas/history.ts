@@ -81,6 +81,12 @@ export const ReconcileRequest = Type.Object(
     allow_empty: Type.Optional(
       Type.Boolean({ description: "true or false; with host or a host's token, true accepts an empty list" }),
     ),
+    complete: Type.Optional(
+      Type.Boolean({
+        description:
+          "true or false; with host or a host's token, true accepts a list that is empty or lacks most VMs, and skips the VMs of an agent, vm-run.sh, CNI, and OVN",
+      }),
+    ),
     live: Type.Array(Type.String({ minLength: 1, maxLength: 128 }), {
       maxItems: 200_000,
       description: 'a list of the vm_id of every existing VM, at most 200000',
@@ -122,6 +128,12 @@ export const ReconcileResponse = Type.Object({
       description: "with host: the allocations that were skipped because they name no host; absent for a host's token",
     }),
   ),
+  skipped: Type.Optional(
+    Type.Integer({
+      description:
+        'with complete: the allocations that were skipped because an agent, vm-run.sh, CNI, or OVN releases them',
+    }),
+  ),
   unlisted_hosts: Type.Optional(
     Type.Array(Type.String(), {
       description: 'without host: the hosts that have missing VMs, and none that is in live',
@@ -129,7 +141,7 @@ export const ReconcileResponse = Type.Object({
   ),
   unsafe: Type.Optional(
     Type.String({
-      description: 'only in a dry run: why applying this list requires force; in that case, the run recorded nothing',
+      description: 'only in a dry run: why applying this list would be refused; in that case, the run recorded nothing',
     }),
   ),
   warnings: Type.Optional(

@@ -4,7 +4,7 @@ import { plural } from '../../base/plural.ts';
 import { incompleteListMessage } from '../advice/advice.ts';
 import { formatOwner } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { selectedHostOf } from '../flags/host-flag.ts';
+import { requireRelease, selectedHostOf } from '../flags/host-flag.ts';
 import { readLiveVms } from '../input/live-file.ts';
 import { defined, flagError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
@@ -47,6 +47,11 @@ export const reconcile: Command = {
       help: 'File with the ID (not the name) of every existing VM, one per line; - for standard input',
     },
     { name: 'host', kind: 'text', help: 'Only VMs of this host; use it if the list has the VMs of one host' },
+    {
+      name: 'complete',
+      kind: 'switch',
+      help: 'With --host: the list has all of your VMs, however few; skips those of an agent, vm-run.sh, CNI, and OVN',
+    },
     { name: 'empty', kind: 'switch', help: 'With --host: accept an empty list, as after a reboot' },
     NETWORK_FLAG,
     VRF_FLAG,
@@ -61,19 +66,24 @@ export const reconcile: Command = {
   examples: [
     'reconcile --live vms.txt --host hv7',
     'reconcile --live vms.txt --host hv7 --apply',
-    'reconcile --live - --host hv7 --empty --apply',
+    'reconcile --live - --host hv7 --complete --apply',
   ],
   run: async (context) => {
     const { input, out, client } = context;
     const file = input.text('live');
     if (file === undefined) throw new PoolError('usage', NO_LIST);
-    if (input.on('empty') && input.text('host') === undefined) throw flagError('empty', 'needs --host');
+    for (const flag of ['complete', 'empty'])
+      if (input.on(flag) && input.text('host') === undefined) throw flagError(flag, 'needs --host');
+    const isComplete = input.on('complete');
+    // An earlier service would ignore the field, and release the addresses that a complete list skips.
+    if (isComplete) await requireRelease(context, '--complete', 6);
     const scope = defined({ vm_id_prefix: input.text('vm-prefix'), tag: input.text('tag') });
     const request = {
       live: readLiveVms(file),
       dry_run: !input.on('apply'),
       force: input.on('force'),
       ...defined({ host: await selectedHostOf(context), allow_empty: input.on('empty') ? true : undefined }),
+      ...(isComplete && { complete: true }),
       ...defined({ network: input.text('network'), vrf: input.text('vrf'), grace_seconds: input.seconds('grace') }),
       ...(Object.keys(scope).length === 0 ? {} : { scope }),
     };
@@ -84,11 +94,17 @@ export const reconcile: Command = {
       await out.line(`${response.checked} checked, ${response.missing.length} missing, ${response.released} released`);
     }
     if (out.isJson) return 0;
-    const { checked, missing, unsafe, without_host = 0, unlisted_hosts } = response;
+    const { checked, missing, unsafe, without_host = 0, skipped = 0, unlisted_hosts } = response;
     if (without_host > 0) out.note(`Skipped ${plural(without_host, 'allocation')} without a host.`);
+    if (skipped > 0) out.note(`Skipped ${plural(skipped, 'allocation')} of an agent, vm-run.sh, CNI, or OVN.`);
     if (unsafe !== undefined) {
-      const isEmptyHost = input.text('host') !== undefined && request.live.length === 0;
-      const list = { missing: missing.length, checked, isEmptyHost, hasOtherHosts: unlisted_hosts !== undefined };
+      const list = {
+        missing: missing.length,
+        checked,
+        isEmptyHost: input.text('host') !== undefined && request.live.length === 0,
+        isUnknown: isComplete,
+        hasOtherHosts: unlisted_hosts !== undefined,
+      };
       out.note(`Nothing was recorded. ${incompleteListMessage(list)}`);
     }
     return 0;

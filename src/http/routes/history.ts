@@ -74,7 +74,7 @@ export function historyHandlers(
 
     'POST /api/v1/reconcile': async (ctx, { body }) => {
       const { network, vrf, scope, live, grace_seconds = DEFAULT_GRACE_SECONDS, dry_run = true, force = false } = body;
-      const { checked, missing, unsafe, withoutHost, doubts } = await reclaim.run(scopeOf(ctx), {
+      const { checked, missing, unsafe, withoutHost, skipped, doubts } = await reclaim.run(scopeOf(ctx), {
         network: network ?? undefined,
         vrf: vrf ?? undefined,
         vmIdPrefix: scope?.vm_id_prefix,
@@ -82,6 +82,7 @@ export function historyHandlers(
         hosts: body.host === undefined ? undefined : new Set([body.host]),
         live,
         allowsEmpty: body.allow_empty,
+        isComplete: body.complete,
         graceSeconds: grace_seconds,
         dryRun: dry_run,
         force,
@@ -94,6 +95,7 @@ export function historyHandlers(
       const summary = {
         released,
         ...(withoutHost !== undefined && { without_host: withoutHost }),
+        ...(skipped !== undefined && { skipped }),
         ...(unlistedHosts.length > 0 && { unlisted_hosts: [...unlistedHosts] }),
         ...(unsafe === undefined ? {} : { unsafe }),
         ...(warnings.length > 0 && { warnings }),

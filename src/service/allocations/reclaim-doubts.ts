@@ -1,6 +1,10 @@
 import { markOf } from '../../marks.ts';
 import { inflect } from '../../base/plural.ts';
 import type { Attributes } from '../../pool/allocation/attributes.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { isStartedByScript } from '../../pool/allocation/script-hosts.ts';
+import { isUuid } from '../../pool/owner/uuid.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 
 /** The findings that suggest that a list of live VMs was compared with the wrong allocations. */
@@ -20,6 +24,18 @@ const MAX_NAMES = 5;
 /** Whether vm-run.sh, a container runtime, or OVN releases an allocation. A hypervisor's list of VMs usually lacks these guests. */
 export function hasOwnCleanup({ lifetime, meta }: Attributes): boolean {
   return (lifetime ?? markOf(meta, 'attachments') ?? markOf(meta, 'ovnReferences')) !== undefined;
+}
+
+/**
+ * Whether an agent releases an allocation: it has started or linked the VM, or the VM is in a network that it serves and looks like one of
+ * its domains. The second test covers VMs that have yet to start, and those that a hook or an earlier release has registered.
+ */
+export function isReleasedByAgent(hosts: HostTable, located: LocatedAllocation): boolean {
+  const { vm_id, attributes } = located.allocation;
+  const { host, mac, epoch, linked_uuid } = attributes;
+  if ((epoch ?? linked_uuid) !== undefined) return true;
+  if (host === undefined || mac === undefined || !hosts.guards(host, located.network.id)) return false;
+  return isUuid(vm_id) || !isStartedByScript(located);
 }
 
 /** @param host the host whose list was compared */

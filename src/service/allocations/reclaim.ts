@@ -17,7 +17,9 @@ import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { Core } from '../core/core.ts';
-import { hasOwnCleanup, type ReclaimDoubts, unlistedHostsWarning } from './reclaim-doubts.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import { hasOwnCleanup, isReleasedByAgent, type ReclaimDoubts, unlistedHostsWarning } from './reclaim-doubts.ts';
+import { VmAddresses } from './vm-addresses.ts';
 
 export interface ReclaimRequest {
   /** The ID, name, or CIDR of the network to compare, or undefined for all networks. */
@@ -34,6 +36,11 @@ export interface ReclaimRequest {
   readonly live: Iterable<string>;
   /** Together with `hosts`, confirms that an empty list is correct, as it is after a reboot. */
   readonly allowsEmpty?: boolean | undefined;
+  /**
+   * Confirms that the list has all VMs that the caller runs on `hosts`, so it may lack any share of the allocations. The VMs of programs
+   * that release their own addresses are skipped, because the caller cannot speak for those.
+   */
+  readonly isComplete?: boolean | undefined;
   /** The grace period in seconds. An allocation is released only if it has existed, and its VM has been missing, for this long. */
   readonly graceSeconds: number;
   /**
@@ -60,6 +67,8 @@ export interface ReclaimResult {
   readonly missing: readonly MissingAllocation[];
   /** If `hosts` is set, the number of allocations that were skipped because they name no host. It is hidden from a host's token. */
   readonly withoutHost?: number | undefined;
+  /** For a complete list, the number of allocations that were skipped because another program releases them. */
+  readonly skipped?: number | undefined;
   readonly doubts: ReclaimDoubts;
   /** The reason why the list of live VMs looks incomplete, and needs `force`. If this is set, nothing was recorded. */
   readonly unsafe?: string | undefined;
@@ -68,6 +77,8 @@ export interface ReclaimResult {
 interface Comparison extends Omit<ReclaimResult, 'missing' | 'unsafe'> {
   /** The number of VMs in the list. */
   readonly live: number;
+  /** Whether a complete list has VMs, but none of them has an allocation. It probably has their names instead of their IDs. */
+  readonly isUnknown: boolean;
   readonly missing: readonly LocatedAllocation[];
   /**
    * For each missing VM, by its folded ID, the time of its latest mark; Infinity if one of its addresses has none. So a sign of life for
@@ -84,6 +95,8 @@ type Terms = ReclaimRequest & Pick<Comparison, 'markedAt'>;
 export const DEFAULT_GRACE_SECONDS = 600;
 /** The cost of reading or describing an allocation; see {@link TimeSlicer.isDue}. */
 const READ = 8;
+const UNKNOWN_LIST =
+  'No VM in live has an address: list the IDs with which the addresses were allocated, not the names of the VMs';
 
 /**
  * Reclaims the addresses of VMs that no longer exist, because a hook did not run or a host died. An address is released only after two runs
@@ -95,9 +108,14 @@ export class Reclaim {
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #destructions: DestructionApprovals;
+  readonly #hosts: HostTable;
+  readonly #vms: VmAddresses;
   readonly #batch: number;
 
-  constructor({ pool, transactions, visibility, batch }: Core, destructions: DestructionApprovals) {
+  constructor(core: Core, destructions: DestructionApprovals, hosts: HostTable) {
+    const { pool, transactions, visibility, batch } = core;
+    this.#hosts = hosts;
+    this.#vms = new VmAddresses(core);
     this.#destructions = destructions;
     this.#visibility = visibility;
     this.#batch = batch;
@@ -110,13 +128,18 @@ export class Reclaim {
    * Unless this is a dry run, it also releases the allocations whose grace period has ended.
    *
    * Without `force`, a list is considered unsafe if it is empty, or if more than half of the allocations would be missing. An empty list is
-   * accepted if both `hosts` and `allowsEmpty` are set. Nothing is marked for an unsafe list, not even in a dry run, so that a broken
-   * list does not start the grace period.
+   * accepted if both `hosts` and `allowsEmpty` are set. A complete list is unsafe only if none of its VMs is known. Nothing is marked for
+   * an unsafe list, not even in a dry run, so that a broken list does not start the grace period.
    *
-   * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; `forbidden`; as {@link DestructionApprovals.run}
+   * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; `invalid_request` for a complete list without hosts;
+   *   `forbidden`; as {@link DestructionApprovals.run}
    */
   async run(scope: Scope, requested: ReclaimRequest): Promise<ReclaimResult> {
     const request = { ...requested, hosts: hostsOf(scope, requested) };
+    if (request.isComplete && !request.hosts) {
+      const text = 'complete needs host: send the host name with which the listed VMs were allocated';
+      throw new PoolError('invalid_request', text, { field: 'host' });
+    }
     return this.#destructions.run(scope, (permit) => {
       const now = this.#transactions.now();
       // Allocations that become due after they were counted, or while the proposal awaits approval, are left to the next run.
@@ -130,7 +153,7 @@ export class Reclaim {
   async #run(scope: Scope, request: ReclaimRequest, permit: Permit): Promise<ReclaimResult> {
     const { dryRun, force } = request;
     const compared = await this.#compare(scope, request);
-    const { checked, missing, markedAt, back, withoutHost, doubts } = compared;
+    const { checked, missing, markedAt, back, withoutHost, skipped, doubts } = compared;
     const { unlistedHosts } = doubts;
     const terms = { ...request, markedAt };
     // Even an incomplete list proves that the VMs in it exist.
@@ -143,6 +166,7 @@ export class Reclaim {
         missing: missing.length,
         ...(unlistedHosts.length > 0 && { unlisted_hosts: unlistedHosts }),
         ...(request.hosts && compared.live === 0 && { empty: true }),
+        ...(compared.isUnknown && { unknown: true }),
       });
     }
     const slicer = new TimeSlicer();
@@ -166,12 +190,12 @@ export class Reclaim {
       );
       await slicer.pause();
     }
-    const result = { checked, missing: found, withoutHost, doubts };
+    const result = { checked, missing: found, withoutHost, skipped, doubts };
     return unsafe === undefined ? result : { ...result, unsafe };
   }
 
   async #compare(scope: Scope, request: ReclaimRequest): Promise<Comparison> {
-    const { network: text, vrf, hosts, live } = request;
+    const { network: text, vrf, hosts, live, isComplete = false } = request;
     const visibility = this.#visibility;
     const networks =
       text === undefined ? visibility.networks(scope, vrf) : [visibility.resolveNetwork(scope, text, vrf)];
@@ -183,7 +207,7 @@ export class Reclaim {
     const markedAt = new Map<string, number>();
     const [hostsOfLive, hostsOfMissing, withOwnCleanup] = [new Set<string>(), new Set<string>(), new Set<string>()];
     const elsewhere = { vms: new Set<string>(), hosts: new Set<string>() };
-    let [checked, withoutHost] = [0, 0];
+    let [checked, withoutHost, skipped] = [0, 0, 0];
     for (const network of networks) {
       if (slicer.isDue(READ)) await slicer.pause();
       for (const allocation of network.allocations()) {
@@ -202,6 +226,10 @@ export class Reclaim {
           elsewhere.hosts.add(host);
         }
         if (!isOnHosts(allocation, hosts)) continue;
+        if (this.#isSkipped(scope, allocation, request)) {
+          skipped++;
+          continue;
+        }
         checked++;
         if (isLive) continue;
         missing.push({ network, allocation });
@@ -213,13 +241,33 @@ export class Reclaim {
     const unlistedHosts = hosts ? [] : [...hostsOfMissing].filter((host) => !hostsOfLive.has(host)).sort();
     return {
       live: known.size,
+      isUnknown: isComplete && known.size > 0 && !(await this.#knowsAny(scope, known, slicer)),
       checked,
       missing,
       markedAt,
       back,
       withoutHost: hosts && scope.host === undefined ? withoutHost : undefined,
-      doubts: { unlistedHosts, elsewhere, withOwnCleanup, hasNoMatch: checked === 0 && known.size > 0 },
+      skipped: isComplete ? skipped : undefined,
+      doubts: { unlistedHosts, elsewhere, withOwnCleanup, hasNoMatch: checked + skipped === 0 && known.size > 0 },
     };
+  }
+
+  /** A complete list skips the whole VM if another program releases one of its addresses, because the guest may use the others too. */
+  #isSkipped(scope: Scope, { vm_id }: Allocation, { isComplete, hosts }: ReclaimRequest): boolean {
+    if (!isComplete) return false;
+    return this.#vms.of(scope, vm_id).some((located) => {
+      const { attributes } = located.allocation;
+      const isLocal = attributes.host === undefined || hosts?.has(attributes.host) === true;
+      return isLocal && (hasOwnCleanup(attributes) || isReleasedByAgent(this.#hosts, located));
+    });
+  }
+
+  async #knowsAny(scope: Scope, vmIds: Iterable<string>, slicer: TimeSlicer): Promise<boolean> {
+    for (const vmId of vmIds) {
+      if (this.#vms.of(scope, vmId).length > 0) return true;
+      if (slicer.isDue(READ)) await slicer.pause();
+    }
+    return false;
   }
 
   /** A host's token may change only the VMs of that host, and no address that a user has entered for one; see holds/vm-ownership.ts. */
@@ -234,7 +282,8 @@ export class Reclaim {
       const result: MissingAllocation[] = [];
       const events = missing.flatMap(({ network, allocation: seen }) => {
         const allocation = this.#current(network, seen);
-        if (!allocation || !isOnHosts(allocation, request.hosts)) return [];
+        if (!allocation || !isOnHosts(allocation, request.hosts) || this.#isSkipped(scope, allocation, request))
+          return [];
         const judged = judge({ network, allocation }, request, origin.at);
         const released = judged.due && !request.dryRun;
         result.push({ ...judged, released });
@@ -279,13 +328,14 @@ function hostsOf({ host }: Scope, { hosts }: ReclaimRequest): ReclaimRequest['ho
  * Describes a request as a destruction that may need approval. The subject contains the request's selection, so requests with different
  * selections have different subjects.
  */
-function releaseOf({ network, vrf, vmIdPrefix, tag, hosts, graceSeconds }: ReclaimRequest) {
+function releaseOf({ network, vrf, vmIdPrefix, tag, hosts, isComplete, graceSeconds }: ReclaimRequest) {
   const selection = {
     network,
     vrf,
     vm_id_prefix: vmIdPrefix,
     tag,
     hosts: hosts && [...hosts],
+    ...(isComplete && { complete: true }),
     grace_seconds: graceSeconds,
   };
   return { kind: 'release_addresses', subject: `reconcile ${JSON.stringify(selection)}` } as const;
@@ -310,15 +360,16 @@ function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: Re
 }
 
 /** Returns the reason why a list of live VMs looks incomplete, or undefined if it looks complete. */
-function whyUnsafe({ hosts, allowsEmpty }: ReclaimRequest, compared: Comparison): string | undefined {
-  const { live, checked, missing } = compared;
+function whyUnsafe({ hosts, allowsEmpty, isComplete }: ReclaimRequest, compared: Comparison): string | undefined {
+  const { live, isUnknown, checked, missing } = compared;
   const { unlistedHosts } = compared.doubts;
+  if (isComplete) return isUnknown && missing.length > 0 ? UNKNOWN_LIST : undefined;
   if (live > 0 ? missing.length * 2 <= checked : hosts && allowsEmpty) return undefined;
   const why = live === 0 ? 'live is empty' : `${missing.length} of ${checked} allocations are missing from live`;
   if (live === 0 && hosts)
     return `${why}: if the host has no VMs, repeat with allow_empty (--empty, or "allow_empty":true)`;
   if (unlistedHosts.length > 0) return `${why}. ${unlistedHostsWarning(unlistedHosts)}`;
-  return `${why}: check that the list of VMs is complete, then repeat with force (--force, or "force":true)`;
+  return `${why}: check that the list of VMs is complete, then repeat with host and "complete":true, or once with "force":true`;
 }
 
 /** Determines since when an allocation has been missing, and whether it may be released. @param now milliseconds since 1970 */

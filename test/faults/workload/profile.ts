@@ -92,6 +92,13 @@ const THEMES: readonly Theme[] = [
     odds: { ip: 0.3, range: 0.05, token: 0 },
     favorites: /v1\/allocations$|ip\/(?:allocate|release)|reservations|resize|split|merge|PATCH .*\{network\}$/,
   },
+  // Hosts clean up with complete lists, while scripts, agents, and CNI start and move VMs there.
+  {
+    hasAgents: true,
+    vms: VMS,
+    odds: { host: 0.7, lease: 0, ownerless: 0, token: 0 },
+    favorites: /reconcile|ip\/allocate|v1\/allocations$|PUT .*hosts.*vms|ADD/,
+  },
   // Imports meet changes of their networks, and reserved networks expire.
   { favorites: /import|split|merge|move|restore|(?:DELETE|PATCH) .*\{network\}$|v1\/networks$/ },
 ];

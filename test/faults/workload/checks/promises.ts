@@ -25,6 +25,7 @@ export function checkPromises(exchanges: readonly Exchange[], { log, state }: St
   for (const exchange of exchanges) {
     const events = caused.get(exchange.id)!.map((index) => log[index]);
     failures.push(...checkEffects(exchange, events));
+    if (exchange.route === 'POST /api/v1/reconcile') failures.push(...checkCompleteList(exchange, events));
     if (exchange.granted.length > 0)
       failures.push(...checkGrants(exchange, windowOf(exchange, exchanges, caused), ledger));
   }
@@ -87,6 +88,23 @@ export function checkEffects(
   if (change && status >= 400 && status < 500 && !isExcused)
     fail('half applied', change.ip, `the request got ${status}, but stored ${change.type} for ${change.ip}`);
   return failures;
+}
+
+/** A complete list marks and releases only the unlisted VMs of its host, and no address that another program releases. */
+function checkCompleteList({ id, requestBody }: Exchange, events: readonly Json[]): Failure[] {
+  const { complete, host, live } = requestBody as Json;
+  const isProtected = (event: Json) =>
+    event.host !== host ||
+    live.some((vm: string) => isOfVm(event, vm)) ||
+    (event.epoch ?? event.linked_uuid ?? event.lifetime) !== undefined ||
+    Object.keys(event.meta?.labels ?? {}).some((label) => /^ippool\/cni\.|^ovn\/reference/.test(label));
+  return events
+    .filter((event) => complete && (event.reason === 'reconciled' || event.before?.missing_since === null))
+    .filter(isProtected)
+    .map(({ type, ip, vm_id }) => {
+      const problem = `a complete list of ${host} stored ${type} for ${ip} of "${vm_id}", which it should have skipped`;
+      return { kind: 'lost', problem, requests: [id], ip };
+    });
 }
 
 /** What nobody has released is still allocated. */

@@ -114,6 +114,15 @@ export const ALLOCATIONS: readonly Operation[] = [
       ...draw.maybe('host', { host: draw.host(), allow_empty: draw.chance(0.5) }),
     },
   })),
+  // The timer of an orchestrator, whose host may also have the VMs of an agent, of vm-run.sh, and of CNI.
+  api('POST /reconcile', 4, (draw) => {
+    const [host, live] = [draw.host(), draw.chance(0.5) ? [] : draw.some(2, () => draw.vm())];
+    return {
+      body: { host, live, complete: true, grace_seconds: draw.pick([0, 0, 1]), dry_run: false },
+      token: draw.maybe(0.2, host),
+      released: ({ missing }) => missing.filter(({ released }: Json) => released).map(sidecar),
+    };
+  }),
   api('POST /import', 5, (draw) => {
     const added = draw.maybe('detail', { id: '10.3.0.0/29', cidr: '10.3.0.0/29', vrf: 'default' });
     const rows = draw.some(4, () => {

@@ -214,6 +214,18 @@ describe('a mass release', () => {
     assert.notEqual(proposalOf(await reconcile('e')), id);
   });
 
+  it('a complete list of VMs needs approval like any other', async () => {
+    const { patch, give, reconcile, approve, count } = await reconciling({ kind: 'release_addresses' });
+    await patch('/networks/lab', { drain: false });
+    await give({ network: 'lab', vm_id: 'f', host: 'hv1' });
+    const cleanUp = () => reconcile('', { host: 'hv1', complete: true, force: false });
+    await cleanUp();
+    const id = proposalOf(await cleanUp());
+    assert.equal(count(), 6);
+    await approve(id);
+    assert.equal((await cleanUp()).body.released, 1);
+  });
+
   it("a release of vanished VMs' addresses needs a new approval if the addresses differ from the approved ones", async () => {
     const { reconcile, approve, show, count } = await reconciling({ kind: 'release_addresses' });
     await reconcile('e', { dry_run: true });
