@@ -5,11 +5,13 @@ import { isDeletionGuard, isHarmless, isOverride, isSetting, refuseDryRun } from
 import { canonicalValue } from '../metadata/metadata-values.ts';
 import type { AddedMembers, Operation } from '../operations/operation.ts';
 import type { Parameter } from '../operations/parameter.ts';
+import { decidesRelease, refuseMisnamed } from './release-names.ts';
 import { KnownNames } from './suggestion.ts';
 import { checker, type Validated } from '../validation/validate.ts';
 
 // Decides what happens to fields and query parameters that an endpoint does not declare. By default they are errors, because a request that
-// is only partly understood may not do what its sender wants. No endpoint ignores a request for a dry run.
+// is only partly understood may not do what its sender wants. No endpoint ignores a request for a dry run, or a name that
+// would change which addresses it releases (see release-names.ts).
 //
 // Two kinds of calls are lenient. Frozen APIs, whose clients we cannot change, ignore unknown names with a warning, but refuse names that
 // resemble a known one. The lists and deletions of frozen APIs, and the other routes of our first release, ignore only names that would not
@@ -87,7 +89,7 @@ export const MAX_IGNORED_NAMES = 10;
  */
 export function memberRule(id: string, operation: Declared): (value: unknown) => readonly Ignored[] {
   const all = bodyMembersOf(id, operation);
-  const rule = ruleFor(all, operation);
+  const rule = ruleFor(id, all, operation);
   const plain = new Set(all?.plain);
   // An added member is not known in every body.
   for (const name of operation.addedMembers?.flatMap(({ names }) => names) ?? []) plain.delete(name);
@@ -107,14 +109,14 @@ function hasOnly(names: ReadonlySet<string>, value: unknown): boolean {
 
 /** Like {@link memberRule}, for a body that may be large. */
 export function stepwiseMemberRule(id: string, operation: Declared): StepwiseRule {
-  return ruleFor(bodyMembersOf(id, operation), operation);
+  return ruleFor(id, bodyMembersOf(id, operation), operation);
 }
 
 function bodyMembersOf(id: string, operation: Declared): Members | undefined {
   return operation.body && membersOf(operation.body, establishedTest(id, operation));
 }
 
-function ruleFor(all: Members | undefined, operation: Declared): StepwiseRule {
+function ruleFor(id: string, all: Members | undefined, operation: Declared): StepwiseRule {
   const { body, parameters = [], responses, isFrozen = false, isTolerant = false } = operation;
   const { addedMembers = [], refusedMembers = [] } = operation;
   const membersFor = all && memberChooser(all, addedMembers);
@@ -142,10 +144,13 @@ function ruleFor(all: Members | undefined, operation: Declared): StepwiseRule {
         yield DESCRIPTION;
         object[name] = unquoted(member);
         if (object[name] !== member && problemOf(object[name]) === undefined) continue;
+        // The schema refuses the value that stays in the body.
+        if (decidesRelease(id, path, member)) continue;
         ignored.push({ path, problem });
       } else if (name !== 'warnings') {
         // Any response may have `warnings`, so that name is dropped silently.
         refuseDryRun(name, member, declared, path);
+        refuseMisnamed(id, { name, path, value: member, place: 'body' }, value);
         const isDefault = isEmpty(member) || (name === 'status' && member === 'active');
         const isReturned = returned.has(name) && (isSentBack || isDefault || !refusedMembers.includes(name));
         if (!isReturned) refuseUnless(isLenient, path, name, names, object);
@@ -223,6 +228,7 @@ export function parameterRule(
     if (members?.has(name) && isEstablished(name) && !toleratesMisplaced(operation, name))
       throw misplacedError(name, `write ${name} in the body, not in the URL`);
     refuseDryRun(name, text, operation);
+    refuseMisnamed(id, { name, value: text, place: 'URL' }, body ? {} : values);
     const isIgnorable = isHarmless(name, text, purpose) && !(method === 'delete' && isDeletionGuard(name));
     refuseUnless(isLenient || ((isFrozen || isTolerant) && isIgnorable), name, name, names, values);
   };
@@ -238,15 +244,17 @@ export function parameterRule(
 export function strayMemberRule(
   id: string,
   operation: Omit<Declared, 'responses'>,
-): (object: object) => readonly Ignored[] {
+): (object: object, query: object) => readonly Ignored[] {
   const { parameters = [] } = operation;
   const known = queryNames(parameters).filter(establishedTest(id, operation));
-  return (object) => {
+  return (object, query) => {
     const names = Object.keys(object);
     for (const name of names) {
       if (known.includes(name) && !toleratesMisplaced(operation, name))
         throw misplacedError(name, `write ${name} in the URL, not in the body`);
-      refuseDryRun(name, Reflect.get(object, name), { parameters });
+      const value: unknown = Reflect.get(object, name);
+      refuseDryRun(name, value, { parameters });
+      refuseMisnamed(id, { name, value, place: 'body' }, query);
     }
     return names.map((path) => ({ path }));
   };
