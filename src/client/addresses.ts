@@ -1,4 +1,5 @@
 import type { AllocateRequest, Allocation, Released, Stats } from '../api/schema.ts';
+import { type IfExists, unlessGone } from './if-exists.ts';
 import type { Transport } from './transport.ts';
 
 /** Selects a network by id, name, or CIDR. The default is the network `default`, or for `releaseByIp`, the address's network. */
@@ -26,18 +27,27 @@ export class Addresses {
 
   /** Returns the existing allocation if the VM has one. */
   allocate(request: AllocateRequest, { network }: InNetwork = {}): Promise<Allocation> {
-    return this.#transport.json('POST /api/v1/ip/allocate', { body: request, query: { network } });
+    return this.#transport.json('POST /api/v1/ip/allocate', { body: request, query: { network }, isRepeatable: true });
   }
 
   get(vmId: string, { network }: InNetwork = {}): Promise<Allocation> {
     return this.#transport.json('GET /api/v1/ip/{vm_id}', { params: { vm_id: vmId }, query: { network } });
   }
 
-  release(vmId: string, { network, ip, host, if_lifetime }: InNetwork & ReleaseConditions = {}): Promise<Released> {
-    return this.#transport.json('DELETE /api/v1/ip/release/{vm_id}', {
+  /** Releases the VM's address. With `ifExists`, the result is undefined if the VM has no address left. */
+  release(vmId: string, options: InNetwork & ReleaseConditions & IfExists): Promise<Released | undefined>;
+  release(vmId: string, options?: InNetwork & ReleaseConditions): Promise<Released>;
+  release(
+    vmId: string,
+    options: InNetwork & ReleaseConditions & Partial<IfExists> = {},
+  ): Promise<Released | undefined> {
+    const { network, ip, host, if_lifetime, ifExists } = options;
+    const released = this.#transport.json('DELETE /api/v1/ip/release/{vm_id}', {
       params: { vm_id: vmId },
       query: { network, ip, host, if_lifetime },
+      isRepeatable: true,
     });
+    return ifExists ? unlessGone(released) : released;
   }
 
   releaseByIp(ip: string, { network }: InNetwork = {}): Promise<Released> {

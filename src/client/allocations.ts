@@ -78,7 +78,11 @@ export class AllocationsClient {
     request: AllocationRequest,
     { idempotencyKey }: Repeatable = {},
   ): Promise<NetworkAllocation | NetworkAllocation[]> {
-    return this.#transport.json('POST /api/v1/allocations', { body: request, headers: repeatable(idempotencyKey) });
+    return this.#transport.json('POST /api/v1/allocations', {
+      body: request,
+      headers: repeatable(idempotencyKey),
+      isRepeatable: Boolean(request.vm_id),
+    });
   }
 
   /**

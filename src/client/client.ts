@@ -118,8 +118,8 @@ const AUDIT_PAGE = 1000;
  *     const ippool = new Client({ server: 'http://127.0.0.1:8080' });
  *     const { ip } = await ippool.ip.allocate({ vm_id: 'vm-4711' });
  *
- * Every call throws {@link ApiError} if the service refuses it, and {@link Unreachable} if there is no response. The client
- * does not retry a failed change. It is safe to repeat an allocation that has a vm_id or an idempotency key.
+ * Every call throws {@link ApiError} if the service refuses it, and {@link Unreachable} if there is no response. Without the
+ * option `retryFor`, the client does not retry a failed change. It is safe to repeat an allocation that has a vm_id or an idempotency key.
  */
 export class Client {
   /** The sidecar API: one address per VM. */

@@ -1,6 +1,7 @@
 import type { LineOf, OperationId, PathParameterOf, ResultOf } from '../api/endpoints.ts';
 import { ApiError, Unreachable } from './errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from './fetch.ts';
+import { type Retrier, retrierFor } from './retry.ts';
 import { apiErrorOf, nextOf, parsed, warningsOf } from './response.ts';
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -11,6 +12,8 @@ interface Call {
   readonly query?: Query | undefined;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
+  /** Marks a change that has the same result when it is sent twice, so that {@link ClientOptions.retryFor} applies to it. */
+  readonly isRepeatable?: boolean;
 }
 
 export interface ClientOptions {
@@ -27,6 +30,11 @@ export interface ClientOptions {
   readonly fetch?: Fetch | undefined;
   /** Milliseconds to wait for a response, or for the next part of a stream. */
   readonly timeout?: number;
+  /**
+   * Milliseconds for which a call is repeated while the server is unreachable, starting, or busy. No attempt begins after that. It applies
+   * only to reads, and to allocations and releases by VM ID. By default, nothing is repeated.
+   */
+  readonly retryFor?: number | undefined;
   /** Makes every invalid value an error. By default, some calls ignore an invalid value in a newer field, with a warning. */
   readonly strict?: boolean;
   /** Receives the text of each warning in a response. The service warns when it has done something that the caller may not expect. */
@@ -71,6 +79,12 @@ interface Route {
   readonly path: string;
 }
 
+interface Received {
+  readonly value: unknown;
+  readonly link: string;
+  readonly etag: string;
+}
+
 type ReadId = Extract<OperationId, `GET ${string}`>;
 
 /** An entry of the list that an operation returns. */
@@ -82,7 +96,7 @@ const JSON_TYPE = 'application/json';
 export const LINES_TYPE = 'application/x-ndjson';
 
 /**
- * Sends requests and parses the responses. It never repeats a change: the caller knows whether it may be made twice.
+ * Sends requests and parses the responses. It repeats a change only if the call is marked as repeatable.
  *
  * A request names its operation by its ID in the table of operations, such as `GET /api/v1/networks/{network}`, and the compiler
  * takes the type of the result from that table. At run time, the client trusts that a response matches its schema.
@@ -95,19 +109,13 @@ export class Transport {
   readonly #headers: Readonly<Record<string, string>>;
   readonly #fetch: Fetch;
   readonly #timeout: number;
+  readonly #retrier: Retrier;
   readonly #onWarning: ((text: string) => void) | undefined;
 
-  constructor({
-    server,
-    serverInUse,
-    token,
-    actor,
-    traceparent,
-    fetch: send,
-    timeout = TIMEOUT_MS,
-    strict,
-    onWarning,
-  }: ClientOptions) {
+  constructor(options: ClientOptions) {
+    // Not in the parameter list, because the published declaration would repeat it, and name an option that it omits.
+    const { server, serverInUse, token, actor, traceparent, fetch: send, strict, onWarning } = options;
+    const { timeout = TIMEOUT_MS, retryFor = 0 } = options;
     this.#onWarning = onWarning;
     const socketPath = /^unix:(?:\/\/)?(\/.+)$/.exec(server)?.[1];
     const url = server.replace(/\/+$/, '');
@@ -121,6 +129,7 @@ export class Transport {
     };
     this.#fetch = send ?? (socketPath === undefined ? fetch : overSocket(socketPath));
     this.#timeout = timeout;
+    this.#retrier = retrierFor(retryFor);
   }
 
   get server(): string {
@@ -183,7 +192,21 @@ export class Transport {
     return this.#stream(routeOf(id, call), call);
   }
 
+  /** A stream is repeated only until its first piece has arrived, so the caller never gets a piece twice. */
   async *#stream(route: Route, call: StreamCall = {}): AsyncGenerator<string, void> {
+    const { pieces, first } = await this.#repeated(route, call, async () => {
+      const pieces = this.#streamOnce(route, call);
+      return { pieces, first: await pieces.next() };
+    });
+    try {
+      if (!first.done) yield first.value;
+      yield* pieces;
+    } finally {
+      await pieces.return();
+    }
+  }
+
+  async *#streamOnce(route: Route, call: StreamCall): AsyncGenerator<string, void> {
     const { mediaType = JSON_TYPE, signal, timeout: ms = this.#timeout } = call;
     const abort = new AbortController();
     const cancel = () => abort.abort(signal?.reason);
@@ -220,7 +243,15 @@ export class Transport {
     }
   }
 
-  async #request(route: Route, call?: Call): Promise<{ value: unknown; link: string; etag: string }> {
+  #repeated<T>({ method }: Route, { isRepeatable, signal }: StreamCall, attempt: () => Promise<T>): Promise<T> {
+    return method === 'GET' || isRepeatable ? this.#retrier(attempt, signal) : attempt();
+  }
+
+  #request(route: Route, call: Call = {}): Promise<Received> {
+    return this.#repeated(route, call, () => this.#requestOnce(route, call));
+  }
+
+  async #requestOnce(route: Route, call: Call): Promise<Received> {
     const response = await this.#send(route, call, JSON_TYPE, AbortSignal.timeout(this.#timeout));
     let text: string;
     try {
@@ -235,7 +266,7 @@ export class Transport {
     return { value, link: headers.get('link') ?? '', etag: headers.get('etag') ?? '' };
   }
 
-  async #send({ method, path }: Route, call: Call = {}, accept: string, signal: AbortSignal): Promise<FetchResponse> {
+  async #send({ method, path }: Route, call: Call, accept: string, signal: AbortSignal): Promise<FetchResponse> {
     refuseDotSegment(path);
     const { query = {}, body, headers } = call;
     const init: FetchInit = {

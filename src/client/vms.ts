@@ -13,6 +13,7 @@ import type {
 } from '../api/schemas/vms.ts';
 import type { Chain } from '../api/schemas/why.ts';
 import { ApiError } from './errors.ts';
+import { type IfExists, unlessGone } from './if-exists.ts';
 import type { Page, Transport } from './transport.ts';
 
 interface VmFilter {
@@ -122,6 +123,7 @@ export class VmsClient {
       params: { vm_id: vmId },
       query: { ...options },
       body: request,
+      isRepeatable: true,
     });
   }
 
@@ -172,8 +174,12 @@ export class VmsClient {
     return this.#transport.json('POST /api/v1/vms/{vm_id}/restore', { params: { vm_id: vmId }, query: { ...options } });
   }
 
-  /** Releases all addresses of a VM, and returns the VM as it was. */
-  delete(vmId: string, options: DeleteOptions = {}): Promise<DeletedVm> {
-    return this.#transport.json('DELETE /api/v1/vms/{vm_id}', { params: { vm_id: vmId }, query: { ...options } });
+  /** Releases all addresses of a VM, and returns the VM as it was. With `ifExists`, the result is undefined if it has no address. */
+  delete(vmId: string, options: DeleteOptions & IfExists): Promise<DeletedVm | undefined>;
+  delete(vmId: string, options?: DeleteOptions): Promise<DeletedVm>;
+  delete(vmId: string, { ifExists, ...query }: DeleteOptions & Partial<IfExists> = {}): Promise<DeletedVm | undefined> {
+    const call = { params: { vm_id: vmId }, query, isRepeatable: true };
+    const deleted = this.#transport.json('DELETE /api/v1/vms/{vm_id}', call);
+    return ifExists ? unlessGone(deleted) : deleted;
   }
 }

@@ -57,7 +57,7 @@ describe('the tarball of `npm pack`, installed globally', () => {
       export const misspelled = () => open({ netwrok: ip });`;
     writeFileSync(join(project, 'program.mjs'), program);
     assert.equal(await checkout.succeed(process.execPath, ['program.mjs'], project), '10.5.0.2\n');
-    const flags = ['--noEmit', '--strict', '--checkJs', '--skipLibCheck', '--module', 'nodenext'];
+    const flags = ['--noEmit', '--strict', '--checkJs', '--module', 'nodenext'];
     const tsc = join(SOURCE, 'node_modules/typescript/bin/tsc');
     const files = await checkout.succeed(tsc, [...flags, '--listFiles', 'program.mjs'], project);
     assert.match(files, /dist\/client\/transport\.d\.ts/);
