@@ -33,7 +33,6 @@ describe(PAGE, { skip }, () => {
       .flatMap(scriptOf)
       .map((step) => ('name' in step ? { ...step, content: step.content.replace('quiet', KERNEL_FLAGS) } : step));
     await followOn(host.machine, script);
-    await host.run('ippool release --vm db1');
     const running = async () => (await host.run('ippool list --json | jq -r ".[].vm_id" | sort')).split('\n', 2);
 
     // The outside has no route back to the VMs, so it can answer only masqueraded packets.

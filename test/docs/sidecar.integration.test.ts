@@ -19,6 +19,13 @@ const PUBLISHED_PORT = `
     else stream.pipeline(socket, net.connect(8081, '127.0.0.1'), socket, () => {});
   }).listen(8080, '127.0.0.1');`;
 
+function stepsFrom(first: string, count: number) {
+  const steps = scriptOf(PAGE);
+  return steps
+    .slice(steps.findIndex((step) => ('name' in step ? step.name : step.text).startsWith(first)))
+    .slice(0, count);
+}
+
 describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' }) }, () => {
   it('the sidecar guide boots a QEMU guest with its address, releases it, and cleans up after a crash', async (t) => {
     const host = await Host.make(['iptables']);
@@ -33,34 +40,43 @@ describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq:
     );
     await followOn(host.machine, script);
 
+    // Two of the script's three VMs have leaked. `other` has the host name that vm-run.sh and the hooks send.
+    await host.run(`for vm in db1 db2 db3; do ippool allocate --vm $vm --host script-$(uname -n); done
+      ippool allocate --vm other --host $(uname -n)
+      mkdir vms/db1`);
+    assert.match(await host.run('sh clean-up.sh && sh clean-up.sh'), /^(?:\{.*?"checked":3,.*?"released":0,.*?\}){2}$/);
     await host.crash();
     await host.serve(serve);
-    const allocations = JSON.parse(await host.run('ippool list --json')) as { vm_id: string }[];
-    assert.deepEqual(
-      allocations.map(({ vm_id }) => vm_id),
-      ['db1'],
-    );
+    await host.run("sed -i 's/complete: true/&, grace_seconds: 0/' clean-up.sh");
+    assert.match(await host.run('sh clean-up.sh'), /"released":2,/);
 
-    // After a reboot, three VMs have leaked. `other` has the host name that vm-run.sh and the hooks send.
-    await host.run(`for vm in db3 db4; do ippool allocate --vm $vm --host script-$(uname -n); done
-      ippool allocate --vm other --host $(uname -n)
-      rm -r vms/* && sh clean-up.sh && sh clean-up.sh --grace 0
-      mkdir vms/db5 && ippool allocate --vm db5 --host script-$(uname -n)`);
-    assert.match(await host.run('sh clean-up.sh'), /1 checked, 0 missing/);
     assert.equal((await host.machine.run('rm -r vms; sh clean-up.sh')).code, 2);
-    assert.equal(await host.run("ippool list --json | jq -r '.[] | .vm_id + .missing_since' | sort"), 'db5\nother\n');
+    const marked = "ippool list --json | jq -r '.[] | .vm_id + .missing_since' | sort";
+    assert.equal(await host.run(marked), 'db1\nother\n');
+    await host.run('mkdir vms; sh clean-up.sh; sh clean-up.sh');
+    assert.equal(await host.run(marked), 'other\n');
+  });
+
+  it("on a full pool, the sidecar guide's script fails after one request, and names a remedy that works", async (t) => {
+    const host = await Host.make(['iptables']);
+    t.after(() => host.machine.stop());
+    await installQemu(host, '-S');
+    await followOn(host.machine, stepsFrom('ip link add', 4));
+    await host.serve('ippool serve --network 172.16.0.0/30 --gateway 172.16.0.1');
+    await host.run('ippool allocate --vm first');
+
+    const { code, stderr } = await host.machine.run('sh -x start-vm.sh web1');
+    assert.deepEqual([code, stderr.match(/^\++ curl /gm)?.length], [1, 1], stderr);
+    assert.equal((await host.machine.run('test -e vms/web1')).code, 1);
+    const [, remedy] = /^The pool is full\..*: (ippool .*)$/m.exec(stderr) ?? assert.fail(stderr);
+    await host.run(`${remedy.replace('CIDR', '172.16.0.0/24')}; sh start-vm.sh web1; kill -9 $(cat vms/web1/pid)`);
   });
 
   it("the sidecar guide's scripts work despite connection resets, an http_proxy variable, and a killed VM", async (t) => {
     const host = await Host.make(['iptables']);
     t.after(() => host.machine.stop());
     await installQemu(host, '-S');
-    const steps = scriptOf(PAGE);
-    const from = (first: string, count: number) =>
-      steps
-        .slice(steps.findIndex((step) => ('name' in step ? step.name : step.text).startsWith(first)))
-        .slice(0, count);
-    await followOn(host.machine, from('ip link add', 4));
+    await followOn(host.machine, stepsFrom('ip link add', 4));
 
     await host.machine.start(`ippool serve --port 8081`, 'ippool.log');
     await host.machine.until('curl -sf localhost:8081/readyz');
@@ -75,7 +91,7 @@ describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq:
     assert.equal(refused.code, 1);
 
     await host.run('kill -9 $(cat vms/web1/pid)');
-    await followOn(host.machine, from('pid=', 3));
+    await followOn(host.machine, stepsFrom('pid=', 3));
   });
 });
 
