@@ -334,6 +334,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
       statuses: serving.hosts,
       switches: options.checks?.switches,
       sightings,
+      observed,
       localDhcp,
       siteDns,
     }),
