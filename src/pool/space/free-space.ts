@@ -23,6 +23,7 @@ export class FreeSpace {
   #free: Offsets | undefined;
   /** The offsets of pending decisions. */
   #earmarks: EarmarkTable | undefined;
+  #revision = 0;
   readonly #allocations: AllocationTable;
   readonly #released: () => Cooldown | undefined;
 
@@ -40,6 +41,11 @@ export class FreeSpace {
 
   get assignable(): Assignable {
     return this.#assignable;
+  }
+
+  /** Changes whenever an offset is taken or freed, or the assignable offsets change, so that results can be cached. */
+  get revision(): number {
+    return this.#revision;
   }
 
   /** The lowest free offset. */
@@ -74,12 +80,14 @@ export class FreeSpace {
 
   /** Removes offsets from the free set, because they are now allocated, cooling, or earmarked. */
   take(claim: Claim): void {
+    this.#revision++;
     this.free.delete(claim.offset, claim.last);
     this.#released()?.sticky.take(claim);
   }
 
   /** Frees offsets, except those that are still allocated, cooling, or earmarked. */
   release({ offset, last }: Claim): void {
+    this.#revision++;
     for (const span of clipSpans(this.#assignable.spans, offset, last)) this.free.add(span.first, span.last);
     for (const claim of this.#claimsWithin(offset, last)) this.take(claim);
     for (const claim of this.#earmarksFrom(offset)) {
@@ -138,6 +146,7 @@ export class FreeSpace {
     const before = this.#assignable;
     const isResized = first !== before.space.first || last !== before.space.last;
     this.#assignable = assignable;
+    this.#revision++;
     if (assignable.subnets?.length !== before.subnets?.length) {
       // The subnet length has changed, so rebuild the free set. The network has no allocations or cool-downs now, but a decision that lost
       // a race with this change may still have an earmark.

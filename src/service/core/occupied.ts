@@ -5,6 +5,8 @@ export type FindOccupied = (vrf: string, container: Cidr) => Cidr[];
 
 /** Tells the search for a free block which blocks are already in use at the providers. */
 export interface Occupancy {
+  /** Changes whenever providers or agents report something new, so that results can be cached. */
+  readonly version: number;
   /** Loads the results of the last sync with the providers, and returns a synchronous lookup that a decision can call. */
   load(): Promise<FindOccupied>;
 }

@@ -2,6 +2,7 @@ import type { Steps } from '../../collections/steps.ts';
 import { type AddressShortage, type FillContext, fullPoolsOf, shortageOf } from '../../health-checks/fill.ts';
 import type { CheckFinding } from '../../health-checks/finding.ts';
 import { undersized } from '../../health-checks/shortage-words.ts';
+import { hasFixedMacs } from '../../pool/decide/fixed-macs.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { type PlanSurroundings, RoomFinder } from '../../pool/tree/surroundings.ts';
 import { TimeSlicer } from '../../timing/time-slicer.ts';
@@ -16,18 +17,30 @@ export { networkTitleOf } from '../../health-checks/shortage-words.ts';
 
 export interface ShortagesOptions {
   readonly occupancy: Occupancy;
-  readonly hosts: { isServed(network: string): boolean };
+  readonly hosts: { readonly revision: number; isServed(network: string): boolean };
   /** The realized networks, by ID. They must keep the CIDR of their subnet. */
   readonly realized: ReadonlyMap<string, unknown>;
 }
 
+/** The shortages of a network and its pools, with the state of the network in which they were found. */
+interface Verdict {
+  readonly revision: number;
+  readonly settings: Network['settings'];
+  readonly tenantAtQuota: string | undefined;
+  readonly shortages: readonly AddressShortage[];
+}
+
+/** How long verdicts are kept while there are sightings, in milliseconds. A sighting lapses without an event. */
+const KEPT_MS = 30_000;
 /** The cost of examining a network or a pool that has room, in steps of the time slicer. */
 const EXAMINE = 16;
 
-/** Finds and describes the networks and pools that run out of addresses. */
+/** Finds and describes the networks and pools that run out of addresses. It examines a network again only after a change. */
 export class Shortages {
   readonly #core: Core;
   readonly #options: ShortagesOptions;
+  /** The verdicts for each percentage, which are valid until something outside the networks changes. */
+  readonly #known = new Map<number, { readonly state: string; readonly verdicts: WeakMap<Network, Verdict> }>();
 
   constructor(core: Core, options: ShortagesOptions) {
     this.#core = core;
@@ -65,14 +78,32 @@ export class Shortages {
         [id, settings.name].includes(DEFAULT_NETWORK_ID) || this.#options.hosts.isServed(id),
       tenantAtQuota: quotas.tenantsAtQuota(),
     };
+    const verdicts = this.#verdictsFor(percent);
     const found: AddressShortage[] = [];
-    for (const network of networks) {
-      const shortage = yield* shortageOf(network, context, percent);
-      if (shortage) found.push(shortage);
-      if (network.pools && !shortage?.exhaustion) found.push(...(yield* fullPoolsOf(network, context)));
-      yield EXAMINE * (1 + (network.pools?.all.length ?? 0));
+    for (const [index, network] of networks.entries()) {
+      const { settings, freeSpace, pools } = network;
+      const [revision, tenantAtQuota] = [freeSpace.revision, context.tenantAtQuota(network)];
+      let verdict = verdicts.get(network);
+      if (verdict?.revision !== revision || verdict.settings !== settings || verdict.tenantAtQuota !== tenantAtQuota) {
+        const whole = yield* shortageOf(network, context, percent);
+        const ofPools = pools && !whole?.exhaustion ? yield* fullPoolsOf(network, context) : [];
+        verdict = { revision, settings, tenantAtQuota, shortages: whole ? [whole, ...ofPools] : ofPools };
+        // Whether a fixed MAC is in use also depends on other networks.
+        if (!hasFixedMacs(network)) verdicts.set(network, verdict);
+        yield EXAMINE * (1 + (pools?.all.length ?? 0));
+      } else if (index % 100 === 0) yield 100;
+      for (const shortage of verdict.shortages) found.push(shortage);
     }
     return found;
+  }
+
+  #verdictsFor(percent: number): WeakMap<Network, Verdict> {
+    const { strangers, now } = this.#core;
+    const { hosts, occupancy } = this.#options;
+    const state = [hosts.revision, occupancy.version, strangers.isEmpty || Math.floor(now() / KEPT_MS)].join();
+    let known = this.#known.get(percent);
+    if (known?.state !== state) this.#known.set(percent, (known = { state, verdicts: new WeakMap() }));
+    return known.verdicts;
   }
 
   /** Prepares the state for a search for free space next to a network. Returns undefined if the caller cannot see the whole VRF. */

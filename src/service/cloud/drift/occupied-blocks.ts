@@ -41,6 +41,10 @@ export class OccupiedBlocks implements Occupancy {
     this.#input = input;
   }
 
+  get version(): number {
+    return this.#input.observed.version;
+  }
+
   async load(): Promise<FindOccupied> {
     await this.#mutex.runExclusive(() => this.#refresh());
     return (vrf, container) => {
