@@ -3,7 +3,7 @@
  * no longer knows those addresses, so only the agent can tell the operator. No decision depends on this list.
  */
 import { Mutex } from 'async-mutex';
-import { furtherLossesText, lossText } from '../guest/lost-address-words.ts';
+import { furtherLossesText, isAboutLoss, lossText, STILL_IN_USE, vmNamedIn } from '../guest/lost-address-words.ts';
 import type { DhcpEntry } from '../api/schemas/hosts.ts';
 import type { TextLog } from '../base/text-log.ts';
 import { DAY_MS } from '../base/time-units.ts';
@@ -36,14 +36,24 @@ export class LostAddresses {
     this.#all = options.folder.readLost() ?? [];
   }
 
-  /** Returns the problems for a report, the addresses that are still in use first. @param room the maximum number of problems */
-  problems(room: number): string[] {
+  /**
+   * Returns the problems of VMs for a report, each once: the lost addresses that are still in use, the other problems, and recent losses.
+   *
+   * @param room the maximum number of problems
+   * @param others the other problems of VMs
+   */
+  problems(room: number, others: readonly string[] = []): string[] {
     const { host, now } = this.#options;
+    const inUse = this.#all.filter(({ isInUse }) => isInUse);
     const recent = this.#all.filter(({ isInUse, at }) => !isInUse && now() - at < REPORTED_MS);
-    const all = [...this.#all.filter(({ isInUse }) => isInUse), ...recent].map(describe);
-    if (all.length <= Math.max(0, room)) return all;
+    const isRepeated = (problem: string) =>
+      inUse.some(({ id, ip }) => vmNamedIn(problem) === id && problem.split(/[ ,]/).includes(ip));
+    const rest = others.filter((problem) => !isRepeated(problem));
+    const all = [...inUse.map(describe), ...rest, ...recent.map(describe)];
+    if (all.length <= room || all.length === rest.length) return all;
     const shown = all.slice(0, Math.max(0, room - 1));
-    return [...shown, furtherLossesText(all.length - shown.length, host)];
+    const omitted = all.slice(shown.length).filter(isAboutLoss);
+    return omitted.length === 0 ? all : [...shown, furtherLossesText(omitted.length, host)];
   }
 
   /** Notes that a VM has given up an entry. @param record the VM's record without that entry */
@@ -69,7 +79,7 @@ export class LostAddresses {
     for (const loss of this.#all.filter(({ id }) => id === record.id)) {
       const { isInUse, replacement = loss.replacement } = outcomeOf(loss, record);
       if (record.state === 'deleted' || includes(record.view.dhcp, loss)) this.#replace(loss, undefined);
-      else if (isOpen(loss) && (isInUse !== loss.isInUse || replacement !== loss.replacement))
+      else if ((isOpen(loss) || isInUse) && (isInUse !== loss.isInUse || replacement !== loss.replacement))
         this.#replace(loss, { ...loss, isInUse, replacement, at: this.#options.now() });
     }
   }
@@ -118,7 +128,7 @@ function describe(loss: LostAddress): string {
   const { ip, isInUse, replacement } = loss;
   const start = `${lossText(loss, ip)}, which may belong to another VM now`;
   if (isInUse)
-    return `${start}, but its guest may still use it. Stop and start the VM, so that it gets ${replacement ?? 'a new address'}`;
+    return `${start}${STILL_IN_USE}. Stop and start the VM, so that it gets ${replacement ?? 'a new address'}`;
   if (replacement === undefined) return `${start}. It gets a new address at its next start`;
   return `${start}, and has ${replacement} instead. Update everything that refers to the old address`;
 }

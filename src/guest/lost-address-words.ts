@@ -1,7 +1,10 @@
-// An agent reports the addresses that its VMs have lost among its host's problems, which every release of the service stores and shows.
+// An agent reports the problems of its VMs, such as a lost address, among those of its host. Every release of the service stores these texts.
 
 const SUBJECT = /^VM (\S+)(?: \((\S+)\))? has lost the address /;
 const OF_OTHERS = 'Further VMs have lost addresses: ';
+
+/** The part of a problem that says that the loss still matters. */
+export const STILL_IN_USE = ', but its guest may still use it';
 
 export interface VmWithLoss {
   readonly id: string;
@@ -24,6 +27,19 @@ export function vmWithLossIn(problem: string): VmWithLoss | undefined {
   return id === undefined ? undefined : { id, hostname };
 }
 
+/** Returns the ID of the VM that any problem of an agent is about. */
+export function vmNamedIn(problem: string): string | undefined {
+  return /^VM (\S+?):? /.exec(problem)?.[1];
+}
+
+export function isAboutSecondGuest(problem: string): boolean {
+  return /^VM \S+ probably runs on both /.test(problem);
+}
+
+export function isAboutFurtherLosses(problem: string): boolean {
+  return problem.startsWith(OF_OTHERS);
+}
+
 export function isAboutLoss(problem: string): boolean {
-  return SUBJECT.test(problem) || problem.startsWith(OF_OTHERS);
+  return SUBJECT.test(problem) || isAboutFurtherLosses(problem);
 }
