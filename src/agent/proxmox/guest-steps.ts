@@ -4,7 +4,6 @@ import { hasNic } from '../hooks/nics.ts';
 import { hasNeverStarted } from '../record.ts';
 import type { Process, ProxmoxCluster } from './cluster.ts';
 import { isBlank, usesHookscript, type VmConfig } from './config.ts';
-import { copyError } from './copies.ts';
 import type { ProxmoxGuest } from './guests.ts';
 import type { ProxmoxHookCalls } from './hook-calls.ts';
 import { refuseForeignAddress } from './static-addresses.ts';
@@ -155,12 +154,7 @@ export class GuestSteps {
    * @throws Error if it may share an address
    */
   #checkRunning(guest: ProxmoxGuest, processes: readonly Process[]): void {
-    const isRunning = ({ vmid, options }: VmConfig) =>
-      options.lock !== 'backup' && processes.some((each) => each.vmid === vmid);
-    if (!isRunning(guest.config)) return;
-    const twin = guest.twins.find(isRunning);
-    if (twin) throw copyError(guest.config, twin);
-    refuseForeignAddress(this.#hooks.guests, guest);
+    if (hasGuest(guest.config, processes)) refuseForeignAddress(this.#hooks.guests, guest);
   }
 }
 
@@ -169,6 +163,11 @@ function hasStaticAddress({ options }: VmConfig): boolean {
   return Object.entries(options).some(
     ([key, value]) => key.startsWith('ipconfig') && /(?:^|,)ip6?=[^,]*[.:]/.test(value ?? ''),
   );
+}
+
+/** Whether a guest runs. The backup of a stopped VM starts a process too, which does not count. */
+export function hasGuest({ vmid, options }: VmConfig, processes: readonly Process[]): boolean {
+  return options.lock !== 'backup' && processes.some((each) => each.vmid === vmid);
 }
 
 export function activeOf(configs: readonly VmConfig[], processes: readonly Process[]): VmConfig | undefined {

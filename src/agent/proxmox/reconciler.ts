@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { ofStoppedCopy } from '../../guest/copy-words.ts';
 import { Mutex } from 'async-mutex';
 import type { MissingVm } from '../../api/schemas/hosts.ts';
 import { SetMap } from '../../collections/set-map.ts';
@@ -12,7 +13,7 @@ import { NO_QUORUM, type Process, type ProxmoxCluster, type ProxmoxFiles } from 
 import { guestLabelOf, HOOKSCRIPT, isIgnored, isTemplate, uuidOf, type VmConfig } from './config.ts';
 import { copyError, findCopies } from './copies.ts';
 import { DestroyedGuests } from './destructions.ts';
-import { activeOf, type GuestObservation, GuestSteps, type LazySteps } from './guest-steps.ts';
+import { activeOf, hasGuest, type GuestObservation, GuestSteps, type LazySteps } from './guest-steps.ts';
 import type { ProxmoxGuest } from './guests.ts';
 import type { ProxmoxHookCalls } from './hook-calls.ts';
 import { proxmoxPortsOf } from './ports.ts';
@@ -151,7 +152,11 @@ export class ProxmoxReconciler {
         .filter(({ isMissing }) => isMissing)
         .map(missingVmOf),
     );
-    inventory.setProblems(new Map([...byVmid, ...this.#copyProblems(cluster)]));
+    for (const { config, problem, isRunning } of this.#copyProblems(cluster, all)) {
+      if (isRunning && !byVmid.has(config.vmid)) problems.push(`${guestLabelOf(config)}: ${problem}`);
+      byVmid.set(config.vmid, isRunning ? problem : ofStoppedCopy(problem));
+    }
+    inventory.setProblems(byVmid);
     this.#schedule.passed(cluster.vms.length, new Set(candidates.map(({ guest }) => guest.config.vmid)));
     if (touched.size > 0 || [...all.keys()].some((id) => this.#hooks.isStarting(id))) this.wake();
     return [...problems, ...inventory.problems];
@@ -323,17 +328,24 @@ export class ProxmoxReconciler {
     if (!isRunning) yield () => vms.stopped(guest.id);
   }
 
-  /** Lists the problems of copies, but only with `all_guests`. Otherwise a copy is harmless until it starts, and the hook checks that. */
-  #copyProblems(cluster: ProxmoxCluster): [vmid: string, problem: string][] {
-    if (!this.#agent.settings.all_guests) return [];
+  /**
+   * Lists the problems of copies, but not of their originals. Without `all_guests`, a copy is harmless until it starts, and the hook checks
+   * that, so it is listed only if it runs beside its original all the same.
+   */
+  #copyProblems(cluster: ProxmoxCluster, all: ReadonlyMap<string, GuestObservation>) {
+    const { all_guests } = this.#agent.settings;
+    if (!all_guests && ![...all.values()].some(({ configs }) => configs.length > 1)) return [];
     const copies = findCopies(cluster, this.#hooks.guests);
+    const processesOf = ({ id = '' }: VmConfig) => all.get(id)?.processes ?? [];
     const isOnRecord = (config: VmConfig) =>
       config.id !== undefined && this.#hooks.guests.ownerOf(config.id, cluster) === config;
     return cluster.vms.flatMap((config) => {
-      const others = copies.get(config.vmid) ?? [];
+      const runsBeside = (other: VmConfig) =>
+        other.id === config.id && [config, other].every((each) => hasGuest(each, processesOf(config)));
+      const others = (copies.get(config.vmid) ?? []).filter((other) => all_guests || runsBeside(other));
       const other = others.find(isOnRecord) ?? others[0];
       if (!other || config.node !== cluster.node || (isOnRecord(config) && !isOnRecord(other))) return [];
-      return [[config.vmid, copyError(config, other).message]];
+      return { config, problem: copyError(config, other).message, isRunning: hasGuest(config, processesOf(config)) };
     });
   }
 

@@ -414,6 +414,36 @@ describe('a guest without the hookscript', () => {
       assert.deepEqual([(await get(105)).hostname, await count()], ['web', 1]);
     });
   }
+
+  for (const all_guests of [true, false])
+    it(`${all_guests ? 'with' : 'without'} --all-guests, a copy that runs beside its original is an error that names only the copy, until it stops`, async (t) => {
+      const { admin, pve1, problems } = await start(t, { all_guests });
+      pve1.root.define(105, vm(1, `${HOOK}name: web\n`));
+      await pve1.preStart(105);
+      await pve1.hooks.settle({ id: uuidOf(1), config: { vmid: '105' } });
+      pve1.root.run(105, `uuid=${uuidOf(1)}`);
+      await pve1.pass();
+      pve1.root.define(230, vm(1, 'name: copy\n'));
+      pve1.root.run(230, `uuid=${uuidOf(1)}`);
+      await pve1.pass();
+      assert.deepEqual((await problems()).match(/Cannot serve VM \d+/g), ['Cannot serve VM 230']);
+      const listed = async () => (await admin.summary()).vm_problems.filter(({ code }) => code === 'guest_problem');
+      const [{ severity, remedy }] = await listed();
+      assert.equal(severity, 'error');
+      assert.match(remedy, /give the copy new MACs/);
+
+      const filter = [{ vm_id: '230', kind: 'address', vrf: 'default', mac: macOf(1), ip: '10.9.0.2', blocked: false }];
+      await admin.hosts.report('pve1', { bindings: [{ networks: ['lan'] }], filter });
+      const { links } = await admin.vms.why(uuidOf(1));
+      assert.match(links.find(({ code }) => code === 'port_filter').remedy, /^Stop the copy with qm stop 230\./);
+
+      pve1.root.stop(230);
+      await pve1.pass();
+      assert.deepEqual(
+        (await listed()).map((each) => each.severity),
+        all_guests ? ['note'] : [],
+      );
+    });
 });
 
 describe('a guest that needs no address', () => {

@@ -355,7 +355,7 @@ describe('a Proxmox VM that was resumed during its backup, without a hook', () =
     for (const vmid of [100, 110]) pve1.root.run(vmid, `uuid=${uuidOf(1)}`);
     assert.deepEqual(await pve1.pass(), []);
     pve1.root.define(110, configOf());
-    assert.match((await pve1.pass()).join(), /VM 110 on pve1 has the same UUID as VM 100/);
+    assert.match((await pve1.pass()).join(), /VM 100 on pve1 has the same UUID as VM 110/);
   });
 
   it("the agent reports a Proxmox VM that was started without the hookscript and is configured with another VM's address", async (t) => {
