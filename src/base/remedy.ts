@@ -10,7 +10,9 @@ export interface WithRemedy {
 
 /** Joins the words and the command, for a view that has one field for both. */
 export function remedyText({ remedy, command }: WithRemedy): string | undefined {
-  return remedy === undefined || command === undefined ? (remedy ?? command) : `${remedy}: ${command}`;
+  if (remedy === undefined || command === undefined) return remedy ?? command;
+  // These commands only explain, so they must not look like the way to do what the words say.
+  return /^ippool (?:why|drift show) /.test(command) ? `${remedy}. See: ${command}` : `${remedy}: ${command}`;
 }
 
 /**
@@ -28,6 +30,11 @@ export function reportedProblem(text: string): { readonly cause: string } & With
  */
 export function scriptHostRemedy(meant = 'HOST'): string {
   return `If that host is ${meant}, set IPPOOL_HOST=${shellWord(meant)} for the script that starts its VMs. vm-run.sh then needs --take-over once for each VM with --keep`;
+}
+
+/** As {@link scriptHostRemedy}, if the VMs may as well have been entered by hand. The command that moves them follows. */
+export function misspelledHostRemedy(meant = 'HOST'): string {
+  return `If a script starts the VMs, set IPPOOL_HOST=${shellWord(meant)} for it. Otherwise, if that host is ${meant}, move them`;
 }
 
 /** Returns the words that name a network in an advised command. */

@@ -1,19 +1,26 @@
 // Finds the problems of a site. `ippool status` and the console's overview both list them.
-import { NEARLY_FULL } from '../api/wording/percent.ts';
+import {
+  type ProblemSeverity,
+  PROBLEM_SEVERITIES,
+  VM_PROBLEM_SEVERITIES,
+  type RatedCode,
+} from '../api/values/vm-problems.ts';
+import { isStarting } from '../api/wording/starting-host.ts';
+import { isAboutFurtherLosses, vmNamedIn } from '../guest/lost-address-words.ts';
 import { survivalOf } from '../api/wording/survival.ts';
 import { hostMeantBy } from '../net/host-name.ts';
-import type { WithRemedy } from '../base/remedy.ts';
+import { misspelledHostRemedy, scriptHostRemedy, type WithRemedy } from '../base/remedy.ts';
 import { shellWord } from '../base/shell-quote.ts';
 import { DAY_SECONDS } from '../base/time-units.ts';
+import type { VmProblems } from '../api/schemas/why.ts';
 import type { HealthReport, Host, Summary } from './client.ts';
+import { networkAttention } from './network-attention.ts';
 
-/** An error puts VMs at risk now, and a warning will do so. A note is not worth telling anyone. */
-export type AttentionSeverity = 'error' | 'warning' | 'note';
-
-/** The stable codes of the problems, for scripts. docs/reference/health-checks.md explains each. */
+/** The stable codes of the problems, for scripts, each with its highest severity. docs/reference/health-checks.md explains each. */
 export const ATTENTION_SEVERITIES = {
   replaced_service: 'error',
-  address_conflict: 'error',
+  ...VM_PROBLEM_SEVERITIES,
+  conflict_accepted: 'note',
   disputed_address: 'error',
   duplicate_mac: 'error',
   cluster_unknown: 'warning',
@@ -25,34 +32,35 @@ export const ATTENTION_SEVERITIES = {
   hosts_awaited: 'error',
   hosts_offline: 'error',
   hosts_not_in_step: 'error',
-  wrong_lease: 'error',
-  port_filter: 'error',
-  guest_problem: 'error',
   vms_on_dead_host: 'error',
   vms_on_unknown_host: 'error',
   networks_full: 'error',
+  pools_full: 'warning',
   networks_nearly_full: 'warning',
   vms_missing: 'warning',
   critical_drift: 'error',
   proposals_pending: 'note',
-} as const satisfies Record<string, AttentionSeverity>;
+} as const satisfies Record<RatedCode, ProblemSeverity> & Record<string, ProblemSeverity>;
 export type AttentionKind = keyof typeof ATTENTION_SEVERITIES;
 
 /** Something that an operator should look at. */
 export interface Attention extends WithRemedy {
   readonly kind: AttentionKind;
-  readonly severity: AttentionSeverity;
+  readonly severity: ProblemSeverity;
   readonly problem: string;
   readonly command: string;
   /** How many things have the problem, if that is known. */
   readonly count?: number | undefined;
-  /** The names of the affected hosts, or the ID of the affected VM. */
+  /** The names of the affected hosts, or the IDs of the affected VMs. */
   readonly subjects?: readonly string[];
   /** The host with an agent that a misspelled host probably stands for. */
   readonly meant?: string | undefined;
 }
 
-type Unrated = Omit<Attention, 'severity'>;
+/** Without a severity, it has that of its code. */
+type Unrated = Omit<Attention, 'severity'> & { readonly severity?: ProblemSeverity };
+
+type DriftConflict = NonNullable<Summary['address_conflicts']>[number];
 
 /** A host whose VMs can start nowhere, because it is dead, or has no agent although agents serve the networks of its VMs. */
 export interface StrandedHost {
@@ -60,6 +68,8 @@ export interface StrandedHost {
   readonly isDead: boolean;
   /** The number of its VMs, if that is known. */
   readonly vms?: number;
+  /** Whether one of its VMs has a lifetime, which only a script sends. */
+  readonly hasScripts?: boolean | undefined;
 }
 
 export interface SiteState {
@@ -69,41 +79,48 @@ export interface SiteState {
   readonly stranded: readonly StrandedHost[];
 }
 
-const FULLEST = 'ippool stats --sort utilization_percent --reverse';
-
 /** Lists everything that needs attention. */
 export function attentionOf({ health, summary, hosts, stranded }: SiteState): Attention[] {
   // A timer normally releases a leak, or a VM's next start clears its mark.
   const hasOldMark = (summary.missing_seconds ?? 0) > DAY_SECONDS;
   const severityOf = (kind: AttentionKind) =>
     kind === 'vms_missing' && !hasOldMark ? 'note' : ATTENTION_SEVERITIES[kind];
-  return [
+  const all: Unrated[] = [
     ...replacedAttention(health),
-    ...conflictAttention(summary),
+    ...vmAttention(summary),
     ...errorAttention(summary),
     ...clusterAttention(summary),
     ...refusedHostAttention(summary, hosts),
     // Without a quorum, the service refuses all reports, so every host would seem offline.
     ...(summary.lost_quorum ? [] : hostAttention(hosts)),
-    ...hosts.flatMap(leaseAttention),
-    ...hosts.flatMap(filterAttention),
-    ...guestAttention(hosts),
+    ...(summary.vm_problems ? hosts.flatMap(furtherLossAttention) : olderVmAttention(hosts)),
     ...stranded.map((host) => strandedAttention(host, hosts)),
     ...networkAttention(summary),
-  ].map((item) => ({ ...item, severity: severityOf(item.kind) }));
+  ];
+  return all.map((item) => ({ ...item, severity: item.severity ?? severityOf(item.kind) }));
+}
+
+/** Lists the problems of a host's VMs, if the host was read with its own token. */
+export function vmAttentionOf({ vm_problems = [] }: Host): Attention[] {
+  return vm_problems.map(attentionFor);
 }
 
 /** Lists the problems for people: the most severe first, and without those that only follow from another. An ignored one hides nothing. */
 export function causesOf(site: SiteState, ignored: readonly string[] = []): Attention[] {
   const { summary, hosts } = site;
-  const critical_drift = summary.critical_drift - (summary.address_conflicts?.length ?? 0);
+  const critical_drift = summary.critical_drift - listedConflictsOf(summary);
   const all = attentionOf({ ...site, summary: { ...summary, critical_drift } }).filter(
     ({ kind }) => !ignored.includes(kind),
   );
   const subjectsOf = (...kinds: AttentionKind[]) =>
     all.flatMap(({ kind, subjects = [] }) => (kinds.includes(kind) ? subjects : []));
+  const isListed = (id: string | undefined) =>
+    id !== undefined &&
+    summary.vm_problems?.some(({ vm_ids, problem }) => vm_ids.includes(id) || vmNamedIn(problem) === id);
   const withOnlyGuestProblems = hosts.filter(
-    ({ problems, guest_problems = [] }) => problems.length > 0 && problems.length === guest_problems.length,
+    ({ problems, guest_problems = [] }) =>
+      problems.length > 0 &&
+      problems.every((problem) => guest_problems.includes(problem) || isListed(vmNamedIn(problem))),
   );
   const explained: Partial<Record<AttentionKind, string[]>> = {
     member_unhealthy: subjectsOf('hosts_offline', 'vms_on_dead_host'),
@@ -111,7 +128,8 @@ export function causesOf(site: SiteState, ignored: readonly string[] = []): Atte
     hosts_not_in_step: [...subjectsOf('hosts_awaited'), ...withOnlyGuestProblems.map(({ name }) => name)],
   };
   const causes = all.flatMap((item): Attention[] => {
-    const { kind, subjects = [] } = item;
+    const { kind, subjects = [], count } = item;
+    if (count === undefined && kind !== 'member_unhealthy') return [item];
     const rest = subjects.filter((name) => !explained[kind]?.includes(name));
     if (kind !== 'hosts_offline' && kind !== 'hosts_not_in_step') return rest.length === subjects.length ? [item] : [];
     // The list of hosts does not say why one is out of step.
@@ -124,10 +142,10 @@ export function causesOf(site: SiteState, ignored: readonly string[] = []): Atte
         : undefined;
     return hostGroupOf(kind, rest).map((group) => ({ ...item, ...group, remedy, command }));
   });
-  return ['error', 'warning', 'note'].flatMap((level) => causes.filter(({ severity }) => severity === level));
+  return PROBLEM_SEVERITIES.flatMap((level) => causes.filter(({ severity }) => severity === level));
 }
 
-function strandedAttention({ name, isDead, vms }: StrandedHost, hosts: readonly Host[]): Unrated {
+function strandedAttention({ name, isDead, vms, hasScripts }: StrandedHost, hosts: readonly Host[]): Unrated {
   const moveTo = (host: string) => `ippool vm move --from ${shellWord(name)} --to ${shellWord(host)}`;
   const about = { count: vms, subjects: [name] };
   if (isDead) {
@@ -136,9 +154,14 @@ function strandedAttention({ name, isDead, vms }: StrandedHost, hosts: readonly 
   }
   const living = hosts.filter(({ status }) => status !== 'dead').map((host) => host.name);
   const meant = hostMeantBy(name, living);
-  const command = meant === undefined ? `ippool vm list --host ${shellWord(name)}` : `${moveTo(meant)} --force`;
+  const list = `ippool vm list --host ${shellWord(name)}`;
   const problem = `VMs are assigned to the host ${name}, but no agent has registered under that name`;
-  return { kind: 'vms_on_unknown_host', problem, command, meant, ...about };
+  const move =
+    meant === undefined
+      ? { command: list }
+      : { remedy: misspelledHostRemedy(meant), command: `${moveTo(meant)} --force`, meant };
+  const advice = hasScripts ? { remedy: scriptHostRemedy(meant), command: list } : move;
+  return { kind: 'vms_on_unknown_host', problem, ...advice, ...about };
 }
 
 function replacedAttention({ replaced_services = [] }: SiteState['health']): Unrated[] {
@@ -149,31 +172,52 @@ function replacedAttention({ replaced_services = [] }: SiteState['health']): Unr
   }));
 }
 
-function conflictAttention({ address_conflicts = [] }: Summary): Unrated[] {
-  return address_conflicts.map(({ drift, problem }) => ({
-    kind: 'address_conflict',
-    problem: `Address conflict: ${problem}`,
+/** A later release may send codes that this one does not know. They are listed all the same. */
+function attentionFor({ code, severity, problem, remedy, command, vm_ids }: VmProblems[number]): Attention {
+  return { kind: code as AttentionKind, severity, problem, remedy, command, subjects: vm_ids };
+}
+
+/** The conflicts that `why` has found at the address of a drift. */
+function findingsFor({ ip, vm_id }: DriftConflict, { vm_problems = [] }: Summary): VmProblems {
+  return vm_problems.filter(
+    (each) => ip !== undefined && each.ip === ip && (vm_id === undefined || each.vm_ids.includes(vm_id)),
+  );
+}
+
+/** Lists the problems of VMs, and the conflicts that drift has found. If both know a conflict, `why` decides whether it still lasts. */
+function vmAttention(summary: Summary): Unrated[] {
+  const { vm_problems = [], address_conflicts = [], accepted_conflicts = [] } = summary;
+  const ofDrift = (kind: AttentionKind, title: string, { drift, problem }: DriftConflict) => ({
+    kind,
+    problem: `${title}: ${problem}`,
     command: `ippool drift show ${drift}`,
-  }));
+  });
+  const conflicts = address_conflicts.map((conflict): Unrated => {
+    const [own, [finding]] = [
+      ofDrift('address_conflict', 'Address conflict', conflict),
+      findingsFor(conflict, summary),
+    ];
+    if (!finding) return own;
+    return { ...attentionFor(finding), ...(finding.severity === 'error' ? own : { command: own.command }) };
+  });
+  const merged = new Set(address_conflicts.flatMap((conflict) => findingsFor(conflict, summary)));
+  return [
+    ...conflicts,
+    ...vm_problems.filter((each) => !merged.has(each)).map(attentionFor),
+    ...accepted_conflicts.map((conflict) => ofDrift('conflict_accepted', 'Accepted conflict', conflict)),
+  ];
+}
+
+/** Returns how many of the critical drifts are listed as conflicts. */
+function listedConflictsOf(summary: Summary): number {
+  const { vm_problems = [], address_conflicts = [], conflict_count = address_conflicts.length } = summary;
+  const ofDriftAlone = address_conflicts.filter((conflict) => findingsFor(conflict, summary).length === 0);
+  return Math.min(conflict_count, ofDriftAlone.length + vm_problems.filter(({ ip }) => ip !== undefined).length);
 }
 
 function errorAttention({ errors = [] }: Summary): Unrated[] {
   return errors.flatMap(({ rule: kind, problem, remedy, command }) =>
     kind === 'disputed_address' || kind === 'duplicate_mac' ? { kind, problem, remedy, command } : [],
-  );
-}
-
-function networkAttention({ levels, missing, critical_drift, pending_proposals }: Summary): Unrated[] {
-  const atLeast = (level: number) => levels.find(({ percent }) => percent === level)?.networks ?? 0;
-  const counts = [
-    ['networks_full', 'Full networks', atLeast(100), FULLEST],
-    ['networks_nearly_full', `Networks at least ${NEARLY_FULL}% full`, atLeast(NEARLY_FULL) - atLeast(100), FULLEST],
-    ['vms_missing', 'Addresses of VMs that no longer seem to exist', missing, 'ippool list --missing'],
-    ['critical_drift', 'Critical drift', critical_drift, 'ippool drift list --severity critical'],
-    ['proposals_pending', 'Proposals awaiting approval', pending_proposals, 'ippool proposal list --status pending'],
-  ] as const;
-  return counts.flatMap(([kind, what, count, command]) =>
-    count > 0 ? [{ kind, problem: `${what}: ${count}`, command, count }] : [],
   );
 }
 
@@ -195,11 +239,14 @@ function hostAttention(hosts: readonly Host[]): Unrated[] {
   const namesOf = (matches: (host: Host) => boolean) => living.filter(matches).map(({ name }) => name);
   const awaited = namesOf((host) => host.restored_at !== null);
   const offline = namesOf((host) => host.status === 'offline');
-  const outOfStep = namesOf((host) => host.status === 'online' && !host.in_step);
+  const isOutOfStep = (host: Host) => host.status === 'online' && !host.in_step;
+  const outOfStep = namesOf((host) => isOutOfStep(host) && !isStarting(host.problems));
+  const booting = namesOf((host) => isOutOfStep(host) && isStarting(host.problems));
   return [
     ...hostGroupOf('hosts_awaited', awaited),
     ...hostGroupOf('hosts_offline', offline),
     ...hostGroupOf('hosts_not_in_step', outOfStep),
+    ...hostGroupOf('hosts_not_in_step', booting).map((group) => ({ ...group, severity: 'note' as const })),
   ];
 }
 
@@ -216,41 +263,38 @@ function hostGroupOf(kind: keyof typeof HOST_GROUPS, subjects: readonly string[]
     : [];
 }
 
-/** Lists each problem once: if two guests have the same address, both of their nodes report it. */
-function guestAttention(hosts: readonly Host[]): Unrated[] {
-  const all = hosts.flatMap(({ name, guest_problems = [] }) => guest_problems.map((text) => [text, name] as const));
-  return [...new Map(all)].map(([problem, name]) => ({
-    kind: 'guest_problem',
-    problem,
-    command: `ippool host show ${shellWord(name)}`,
-  }));
+/** A report lists the losses that matter first, so those that do not fit only add to a problem that is listed. */
+function furtherLossAttention({ name, guest_problems = [] }: Host): Unrated[] {
+  const command = `ippool host show ${shellWord(name)}`;
+  return guest_problems
+    .filter(isAboutFurtherLosses)
+    .map((problem) => ({ kind: 'guest_problem', severity: 'note', problem, command }));
 }
 
-function leaseAttention({ wrong_leases = [] }: Host): Unrated[] {
-  return wrong_leases.map(({ vm_id, text, command }) => ({
-    kind: 'wrong_lease',
-    // The text ends with the command, which is shown on its own line.
-    problem: command === undefined ? text : text.replace(`: ${command}`, ''),
-    command: command ?? `ippool why ${shellWord(vm_id)}`,
-    subjects: [vm_id],
-  }));
-}
-
-/**
- * Returns one item for each guest that the port filter has reported. A finding is skipped if a DHCP server gave the guest that address,
- * because the guest is then not at fault.
- */
-function filterAttention({ filter_findings: all = [], wrong_leases = [] }: Host): Unrated[] {
-  const filter_findings = all.filter(
-    (finding) => !wrong_leases.some(({ ip, mac }) => ip === finding.ip && mac === finding.mac),
-  );
-  const byVm = new Map(filter_findings.map(({ vm_id, text }) => [vm_id, text]));
-  return Array.from(byVm, ([id, problem]) => ({
-    kind: 'port_filter',
-    problem,
-    command: `ippool why ${shellWord(id)}`,
-    subjects: [id],
-  }));
+/** A service before 0.6.0 does not rate the problems of VMs, but lists some of them with their hosts. */
+function olderVmAttention(hosts: readonly Host[]): Unrated[] {
+  const all = hosts.flatMap(({ name, wrong_leases = [], filter_findings = [], guest_problems = [] }): Unrated[] => {
+    const ofVm = (kind: AttentionKind, { vm_id, text }: { vm_id: string; text: string }, command?: string) => ({
+      kind,
+      problem: command === undefined ? text : text.replace(`: ${command}`, ''),
+      command: command ?? `ippool why ${shellWord(vm_id)}`,
+      subjects: [vm_id],
+    });
+    const unleased = filter_findings.filter(
+      (each) => !wrong_leases.some(({ ip, mac }) => ip === each.ip && mac === each.mac),
+    );
+    return [
+      ...wrong_leases.map((lease) => ofVm('wrong_lease', lease, lease.command)),
+      ...new Map(unleased.map((finding) => [finding.vm_id, ofVm('port_filter', finding)])).values(),
+      ...guest_problems.map((problem): Unrated => ({
+        kind: 'guest_problem',
+        problem,
+        command: `ippool host show ${shellWord(name)}`,
+      })),
+    ];
+  });
+  // If two guests have the same address, both of their nodes report it.
+  return [...new Map(all.map((item) => [item.problem, item])).values()];
 }
 
 function clusterAttention({ cluster_mode, cluster, lost_quorum }: Summary): Unrated[] {

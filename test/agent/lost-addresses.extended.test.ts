@@ -10,12 +10,12 @@ import { StateFolder } from '../../src/agent/state-folder.ts';
 import { DAY_MS } from '../../src/base/time-units.ts';
 import { ippool } from '../cli/in-process.ts';
 import { startLan } from './service.ts';
-import { Hypervisor, withoutProcess } from './site.ts';
+import { Hypervisor, macOf, withoutProcess } from './site.ts';
 
 const RENUMBERED = /VM vm1 \(web1\) has lost the address 10\.9\.0\.2, .*and has 10\.9\.0\.3 instead/;
 
-async function start(t: TestContext) {
-  const { url, admin, tokenOf, clientWith } = await startLan(t);
+async function start(t: TestContext, cidr = '10.9.0.0/29') {
+  const { url, admin, tokenOf, clientWith } = await startLan(t, { cidr });
   const warnings: string[] = [];
   const clock = { aheadMs: 0 };
   const log = { info: () => undefined, warn: (text: string) => void warnings.push(text) };
@@ -47,7 +47,7 @@ async function start(t: TestContext) {
     await hv1.agent.reporter.report();
     return [await output('status'), await output('why', 'web1'), warnings.join('\n')];
   };
-  return { admin, clientWith, hv1, hv2, clock, die, loseAddress, messages };
+  return { admin, clientWith, hv1, hv2, clock, die, loseAddress, messages, output };
 }
 
 describe('a VM whose host returns after it was declared dead', () => {
@@ -123,6 +123,46 @@ describe('a VM whose host returns after it was declared dead', () => {
     for (let number = 10; number < 35; number++) records.lost.add(newRecord(`vm${number}`), entry);
     const { guest_problems } = await hv1.agent.reporter.report();
     assert.match(guest_problems[19], /^Further VMs have lost addresses: 6\./);
+  });
+
+  it('if many running VMs have lost their addresses, status lists each once, and why explains each by its name', async (t) => {
+    const { admin, hv1, hv2, die, output } = await start(t, '10.9.0.0/26');
+    const numbers = Array.from({ length: 18 }, (_, index) => index + 1);
+    for (const number of numbers) await hv1.boot(number);
+    await die();
+    for (const number of numbers) await admin.vms.delete(`vm${number}`);
+    for (const number of numbers) await hv2.boot(number + 20);
+    await hv1.start();
+    await Promise.all(numbers.map((number) => hv1.agent.reconciler.reconcile(`vm${number}`)));
+    const { problems } = await hv1.agent.reporter.report();
+    assert.deepEqual(
+      problems.map((text) => /^VM vm(\d+) .* has lost/.exec(text)?.[1]).sort(),
+      numbers.map(String).sort(),
+    );
+    const { attention } = JSON.parse(await output('status', '--json'));
+    assert.deepEqual(
+      attention.map(({ kind, severity }) => `${severity} ${kind}`),
+      numbers.map(() => 'error guest_problem'),
+    );
+    for (const name of ['web1', 'web18']) assert.match(await output('why', name), /broken +Allocation .* has lost/);
+  });
+
+  it('why fails for a running guest that has lost its address even if the VM has a new one, and status passes after a restart', async (t) => {
+    const { admin, hv1, loseAddress, messages, output } = await start(t);
+    await loseAddress();
+    await admin.vms.set('vm1', {
+      host: 'hv1',
+      force: true,
+      nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(1) }],
+    });
+    await hv1.start();
+    await messages();
+    assert.match(await output('status', '--check'), /^error guest_problem: VM vm1 .* has lost/m);
+    assert.equal((await admin.vms.why('vm1')).broken, 'allocation');
+    await hv1.agent.vms.stopped('vm1');
+    await hv1.boot(1);
+    await messages();
+    assert.equal(await output('status', '--check'), '');
   });
 
   for (const fate of ['is still free', 'has moved with it'])

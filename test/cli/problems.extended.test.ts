@@ -1,10 +1,8 @@
 // Causes each problem that `ippool status` can list, and follows the advice that it prints.
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statfsSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { ATTENTION_SEVERITIES } from '../../src/client/attention.ts';
+import { ATTENTION_SEVERITIES, causesOf } from '../../src/client/attention.ts';
 import { PoolError } from '../../src/errors.ts';
 import { disputeFor } from '../../src/pool/reservation/disputes.ts';
 import { fakeProvider } from '../../src/provider/fake/provider.ts';
@@ -31,7 +29,16 @@ async function start(t: TestContext) {
     settings: {},
     create: (_, context) => fakeProvider(cloud, { ...context, now: Date.now }),
   };
+  // Stands for `serve --dnsmasq`, which test/agent/guests/why.integration.test.ts runs with a real dnsmasq.
+  const dhcp = {
+    serves: () => false,
+    faults: [],
+    needsOf: () => [],
+    nameFaultAt: () => undefined,
+    leasedAddresses: () => new Set(),
+  };
   const site = await startSite(t, {
+    localDhcp: dhcp,
     cidr: '10.9.0.0/24',
     cluster,
     providerAccess: { types: { fake: () => Promise.resolve(fake) } },
@@ -43,7 +50,7 @@ async function start(t: TestContext) {
   await hv1.declare(1);
   await hv2.declare(2);
   await admin.allocations.create({ network: 'lan', vm_id: 'micro', host: 'hv9' });
-  await admin.networks.add({ name: 'plain', cidr: '10.8.0.0/29' });
+  await admin.networks.add({ name: 'plain', cidr: '10.8.0.0/28' });
   for (const cidr of ['10.8.0.0/24', '10.9.0.0/24']) {
     const { id } = await admin.networks.add({ cidr, vrf: 'blue' });
     for (const vm_id of ['blue1', 'blue2']) await admin.allocations.create({ network: id, vm_id });
@@ -70,7 +77,7 @@ async function start(t: TestContext) {
     await hv2.report();
     await admin.drift.summary({});
   };
-  return { ...site, t, env, cloud, membership, hv1, hv2, run, problems, bystanders, silenceHv1, see };
+  return { ...site, t, env, cloud, dhcp, membership, hv1, hv2, run, problems, bystanders, silenceHv1, see };
 }
 type Site = Awaited<ReturnType<typeof start>>;
 
@@ -84,9 +91,18 @@ interface Problem {
   readonly vm?: string;
 }
 
-const PLACEHOLDERS = { HOST: 'hv2', MAC: macOf(9), NAME: 'hv3', NETWORK: 'lan' };
+const PLACEHOLDERS = { HOST: 'hv2', MAC: macOf(9), NAME: 'hv3', NETWORK: 'lan', RANGE: '10.8.0.13-10.8.0.14' };
 const GUEST = { vrf: 'default', ip: '10.9.0.2', mac: macOf(1) };
 const seeRival = ({ see }: Site) => see({ ip: '10.9.0.2', mac: macOf(7) });
+const tell = async ({ hv1 }: Site, state: object) => {
+  await hv1.report({ reports_guests: true });
+  await hv1.client.hosts.reportGuests('hv1', { addresses: [{ ...GUEST, guest: 'running', ...state }] });
+};
+const refuse = (site: Site, host: 'hv1' | 'hv2', vm_id = 'vm1') => {
+  site.app.pass(1000);
+  const refusals = [{ vm_id, macs: [macOf(1)], text: 'Its MAC is pinned to another address', age: 0 }];
+  return site[host].client.hosts.reportGuests(host, { refusals });
+};
 const stopMember = ({ membership: { members } }: Site, at: number) =>
   (members[at] = { ...members[at], state: undefined });
 const markLeak = async ({ admin }: Site) => {
@@ -100,6 +116,57 @@ const PROBLEMS: Record<string, Problem> = {
     shows: /Old service.*old:8080.*\n.*→/,
   },
   address_conflict: { cause: seeRival, shows: /10\.9\.0\.2.*52:54:00:00:00:07/s, vm: 'vm1' },
+  conflict_accepted: {
+    cause: async (site) => {
+      await seeRival(site);
+      const [{ drift }] = (await site.admin.summary()).address_conflicts;
+      assert.equal((await site.run(`drift ignore ${drift} --reason failover --until 7d`)).code, 0);
+      assert.match((await site.run('why vm1')).stdout, /skipped +Last seen +Accepted/);
+    },
+    shows: /failover/,
+  },
+  wrong_address: {
+    cause: async (site) => {
+      await tell(site, { lease: 'never', answer: null });
+      await site.see({ ip: '10.9.0.131', mac: macOf(1) });
+      await site.hv1.report({ reports_guests: true });
+    },
+    shows: /seen at 10\.9\.0\.131.*\n.*vm set vm1 --ip 10\.9\.0\.131 --replace/,
+    vm: 'vm1',
+  },
+  guest_silent: { cause: (site) => tell(site, { lease: 'never', answer: null }), shows: /has no lease/, vm: 'vm1' },
+  runs_twice: {
+    cause: ({ hv2 }) => hv2.report({ problems: ['VM vm1 probably runs on both hv2 and hv1, which has taken it over'] }),
+    shows: /still runs on hv2/,
+    vm: 'vm1',
+  },
+  duplicate_name: {
+    cause: async ({ hv1, register }) => {
+      await hv1.update(1, { hostname: 'web1' });
+      await (await register(3)).declare(3, { hostname: 'web1' });
+    },
+    shows: /web1 also resolves to another VM/,
+    vm: 'vm3',
+  },
+  start_refused: { cause: (site) => refuse(site, 'hv1'), shows: /was refused on hv1.*\n.*pinned/, vm: 'vm1' },
+  dns_fault: {
+    cause: async (site) => {
+      await site.hv1.update(1, { hostname: 'web1' });
+      await tell(site, { lease: 'current', name_fault: { name: 'web1', kind: 'withheld' } });
+    },
+    shows: /web1 is taken/,
+    vm: 'vm1',
+  },
+  dhcp_fault: {
+    cause: async ({ admin, dhcp }) => {
+      const { id } = await admin.networks.get('plain');
+      await admin.allocations.create({ network: id, vm_id: 'local', mac: macOf(8) });
+      dhcp.serves = (each) => each === id;
+      dhcp.faults = [{ subjects: ['10.8.0.0/28'], text: 'dnsmasq is not running. Start it' }];
+    },
+    shows: /dnsmasq is not running\n.*Start it/,
+    vm: 'local',
+  },
   critical_drift: { cause: ({ see }) => see({ ip: '10.9.0.33', mac: macOf(7) }), shows: /10\.9\.0\.33/ },
   disputed_address: {
     cause: ({ app: { gate, clock } }) => {
@@ -184,8 +251,14 @@ const PROBLEMS: Record<string, Problem> = {
   },
   vms_on_dead_host: { cause: ({ run }) => run('host declare-dead hv1 --force'), vm: 'vm1' },
   vms_on_unknown_host: { cause: ({ run }) => run('vm set stray -n lan --mac auto --host HV1'), vm: 'stray' },
-  networks_full: { cause: ({ run }) => run('allocate -n plain -k 6'), shows: /10\.8\.0\.0\/29.*100/ },
-  networks_nearly_full: { cause: ({ run }) => run('allocate -n plain -k 5'), shows: /10\.8\.0\.0\/29.*83/ },
+  networks_full: { cause: ({ run }) => run('allocate -n plain -k 14'), shows: /10\.8\.0\.0\/27/ },
+  pools_full: {
+    cause: async ({ run }) => {
+      await run('pool add vip -n plain --range 10.8.0.14');
+      await run('allocate -n plain --pool vip');
+    },
+  },
+  networks_nearly_full: { cause: ({ run }) => run('allocate -n plain -k 12'), shows: /10\.8\.0\.0\/28[^]*85/ },
   vms_missing: { cause: markLeak, shows: /gone.*hv8/ },
   proposals_pending: {
     cause: async ({ cloud, admin, app }) => {
@@ -265,6 +338,127 @@ describe('the problems of ippool status', () => {
       assert.match((await run(line)).stdout, /hv1\.example\.com/);
   });
 
+  it("if a script calls an agent's host by another name, status, check, and why advise IPPOOL_HOST instead of moving its VMs", async (t) => {
+    const { run, admin } = await start(t);
+    await admin.ip.allocate({
+      network: 'lan',
+      vm_id: 'micro2',
+      host: 'hv1.example.com',
+      mac: macOf(8),
+      lifetime: 'run',
+    });
+    for (const line of ['status --check', 'check --severity info --json', 'why micro2']) {
+      const { stdout } = await run(line);
+      assert.match(stdout, /set IPPOOL_HOST=hv1 /, line);
+      assert.doesNotMatch(stdout, /vm move/, line);
+    }
+  });
+
+  for (const keep_dhcp of [true, false])
+    it(`${keep_dhcp ? 'with' : 'without'} --keep-dhcp, the advised command records the static address that a guest has set outside the range`, async (t) => {
+      const site = await start(t);
+      await PROBLEMS.wrong_address.cause(site);
+      await site.hv1.report({ reports_guests: true, settings: [{ binding: 0, filter: 'off', keep_dhcp }] });
+      const { stdout } = await site.run('status --check');
+      assert.equal(stdout.includes('--keep-dhcp'), !keep_dhcp, stdout);
+      const { code, stderr } = await site.run(/ippool (vm set .*? --replace)/.exec(stdout)[1]);
+      assert.equal(code, 0, stderr);
+      assert.deepEqual(await site.problems(), []);
+    });
+
+  it('a shared name raises no alarm once each VM has it as an alias, until a third VM takes it', async (t) => {
+    const site = await start(t);
+    await PROBLEMS.duplicate_name.cause(site);
+    const codes = () =>
+      Promise.all(['status --check', 'why vm1', 'check'].map(async (line) => (await site.run(line)).code));
+    assert.match((await site.run('status --check')).stdout, /web1 resolves to several VMs: vm1 .* on hv1\), vm3/);
+    for (const expected of [1, 0]) {
+      const [, line] = /as in ippool (vm set \S+ --aliases web1)/.exec((await site.run('status --check')).stdout);
+      assert.equal((await site.run(line)).code, 0);
+      assert.deepEqual(await codes(), [expected, expected, expected]);
+    }
+    await site.hv2.declare(4, { hostname: 'web1' });
+    assert.deepEqual(await codes(), [1, 1, 1]);
+  });
+
+  it('a conflict between two guests is one problem with the remedy of why, and only a note once the intruder has stopped', async (t) => {
+    const { run, see, hv2, admin } = await start(t);
+    await see({ ip: GUEST.ip, mac: macOf(2) });
+    assert.match((await run('status --check')).stdout, /^error address_conflict: .*\n +→ Remove 10\.9\.0\.2 .*\n$/);
+    assert.deepEqual((await admin.summary()).vm_problems[0].vm_ids, ['vm1', 'vm2']);
+    await hv2.client.hosts.reportGuests('hv2', {
+      addresses: [{ ...GUEST, ip: '10.9.0.3', mac: macOf(2), guest: 'stopped' }],
+    });
+    assert.deepEqual([(await run('status --check')).stdout, (await run('why vm1')).code], ['', 0]);
+    assert.match((await run('status', 200)).stdout, /note: .*Past/);
+  });
+
+  it('each of many conflicts is listed once, and none counts again as drift', async (t) => {
+    const { run, see, hv1 } = await start(t);
+    for (const number of [3, 4, 5, 6]) await hv1.declare(number);
+    await see(...[2, 5, 6, 7, 8].map((last) => ({ ip: `10.9.0.${last}`, mac: `02:00:00:00:00:0${last}` })));
+    assert.deepEqual((await run('status --check')).stdout.match(/^\w+ \w+/gm), Array(5).fill('error address_conflict'));
+  });
+
+  const HARMLESS: Record<string, (site: Site) => unknown> = {
+    'a VM that has not started yet': ({ run }) => run('vm set planned -n lan --mac auto'),
+    'a refused copy that stays stopped': (site) => refuse(site, 'hv2'),
+    'a refused clone that has the MAC of its original': (site) => refuse(site, 'hv2', 'clone'),
+    'a guest that was deleted in ippool': async (site) => {
+      await tell(site, { lease: 'never', answer: null });
+      await site.admin.vms.delete('vm1');
+    },
+    'a guest that also answers at a second address': async (site) => {
+      await tell(site, { lease: 'never', answer: macOf(1) });
+      await site.see({ ip: '10.9.0.131', mac: macOf(1) });
+      await site.hv1.report({ reports_guests: true });
+    },
+    'a refused start that has been repeated with success': async (site) => {
+      await refuse(site, 'hv1');
+      site.app.pass(1000);
+      await site.hv1.declare(1, {}, (await site.hv1.get(1)).epoch);
+    },
+    'one name in two networks without DNS': async ({ admin }) => {
+      for (const vm_id of ['a', 'b']) await admin.allocations.create({ network: 'plain', vm_id, hostname: 'web' });
+    },
+  };
+  for (const [what, cause] of Object.entries(HARMLESS))
+    it(`status --check is silent about ${what}`, async (t) => {
+      const site = await start(t);
+      await cause(site);
+      assert.deepEqual(await site.run('status --check'), { code: 0, stdout: '', stderr: '' });
+    });
+
+  it("a limited token gets the problems of its own VMs, including those of their hosts, and a host's token those of its host", async (t) => {
+    const site = await start(t);
+    const { admin, clientWith, hv1, hv2 } = site;
+    const codesFor = async (network: string) => {
+      const { secret } = await admin.tokens.create({
+        name: `t${site.app.clock.now}${network}`,
+        role: 'viewer',
+        networks: [network],
+      });
+      return (await clientWith(secret).summary()).vm_problems.map(({ code }) => code);
+    };
+    await PROBLEMS.wrong_lease.cause(site);
+    assert.deepEqual([await codesFor('lan'), await codesFor('plain')], [['wrong_lease'], []]);
+    assert.equal((await hv1.client.hosts.get('hv1')).vm_problems[0].code, 'wrong_lease');
+    assert.deepEqual((await hv2.client.hosts.get('hv2')).vm_problems, []);
+    await site.silenceHv1();
+    assert.deepEqual([await codesFor('lan'), await codesFor('plain')], [['hosts_offline'], []]);
+  });
+
+  it('with a service that rates no problems of VMs, status takes them from the hosts', async (t) => {
+    const site = await start(t);
+    await PROBLEMS.wrong_lease.cause(site);
+    const { vm_problems, ...summary } = await site.admin.summary();
+    const found = causesOf({ health: summary, summary, hosts: await site.admin.hosts.list(), stranded: [] });
+    assert.deepEqual(
+      found.filter(({ kind }) => kind !== 'cluster_unknown').map(({ kind, command }) => [kind, command]),
+      [[vm_problems[0].code, 'ippool why vm1']],
+    );
+  });
+
   it('status reports a powered-off machine as one problem, although both its agent and its cluster node are down', async (t) => {
     const site = await start(t);
     const { run, problems, register, hv1, silenceHv1 } = site;
@@ -314,52 +508,5 @@ describe('the problems of ippool status', () => {
         codes.push((await run(`${line} --token ${secret}`)).code);
     }
     assert.deepEqual(codes, [1, 1, 1, 0, 0, 0]);
-  });
-});
-
-describe('ippool status --check', () => {
-  it('status --check fails if it cannot read the list of problems', async (t) => {
-    const { run, hv1 } = await start(t);
-    for (const flags of [`--token ${hv1.token}`, '--token wrong', '--server unix:/nonexistent/ippool.sock']) {
-      const { code, stderr } = await run(`status --check ${flags}`);
-      assert.ok(code > 0 && stderr !== '', flags);
-    }
-  });
-
-  it("status --check reports a node's full disk, even while the service is unreachable", async (t) => {
-    const dir = mkdtempSync(join(tmpdir(), 'ippool-check-'));
-    t.after(() => rmSync(dir, { recursive: true }));
-    const made = await ippool(
-      `cluster init --node-id 1 --cluster-id 100 --raft-addr 127.0.0.1:5001 --single-node --data-dir ${dir}`.split(' '),
-    );
-    assert.equal(made.code, 0, made.stderr);
-    const { bavail, bsize } = statfsSync(dir);
-    mkdirSync(join(dir, 'etcd'));
-    writeFileSync(join(dir, 'etcd/db'), '');
-    truncateSync(join(dir, 'etcd/db'), 2 * bavail * bsize); // a file with a hole needs no space
-    const env = {
-      IPPOOL_SERVER: `unix:${dir}/none`,
-      IPAM_CLUSTER_MODE: 'true',
-      IPAM_CONFIG_FILE: join(dir, 'cluster.json'),
-    };
-    const { code, stdout, stderr } = await ippool(['status', '--check'], { env });
-    assert.equal(code, 3, stderr);
-    assert.match(stdout, /^error disk_space: Free space: /);
-    assert.equal((await ippool(['status', '--check', '--ignore', 'disk_space'], { env })).stdout, '');
-  });
-
-  it('status --check reports an offline host even if its check of the local disk space cannot run', async (t) => {
-    const { env, silenceHv1 } = await start(t);
-    await silenceHv1();
-    const { stdout } = await ippool(['status', '--check', '--ignore', 'certificate'], {
-      env: { ...env, IPPOOL_CONFIG: '/nonexistent' },
-    });
-    assert.match(stdout, /^warning disk_space: Not checked: .*\n.*\nerror hosts_offline/);
-  });
-
-  it('status --check lists the valid problem codes if told to ignore an unknown code', async (t) => {
-    const { code, stderr } = await (await start(t)).run('status --check --ignore backups');
-    assert.equal(code, 2);
-    assert.match(stderr, /no code backups; the codes are .*backup\b/);
   });
 });

@@ -65,6 +65,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly keepDeletedMs?: number;
   readonly checks?: UseCasesOptions['checks'];
   readonly system?: SystemState;
+  readonly localDhcp?: UseCasesOptions['localDhcp'];
   readonly schedules?: UseCasesOptions['schedules'];
   readonly providerAccess?: UseCasesOptions['providerAccess'];
   /** The cluster that this node belongs to; absent: a single node. */
@@ -143,6 +144,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     keepDeletedMs,
     checks,
     schedules,
+    localDhcp,
     system = new SystemState(),
     providerAccess,
     webhookAllow = [],
@@ -203,6 +205,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     keepDeletedMs,
     checks,
     schedules,
+    localDhcp,
     providerAccess,
   });
   const health = new Health(store, now);

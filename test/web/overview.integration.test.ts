@@ -15,14 +15,14 @@ describe('the overview', () => {
   it("the console's overview lists what needs attention, and can be filtered with one click", async () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.60.0.0/16', kind: 'container', name: 'overview' });
-    await client.networks.add({ cidr: '10.60.0.0/29', name: 'tiny', account: 'onprem:first' });
+    await client.networks.add({ cidr: '10.60.0.0/28', name: 'tiny', account: 'onprem:first' });
     await client.networks.add({ cidr: '10.60.1.0/24', name: 'roomy', account: 'onprem:second' });
-    const requests = Array.from({ length: 6 }, (_, index) => ({ network: 'tiny', vm_id: `tiny-${index}` }));
+    const requests = Array.from({ length: 14 }, (_, index) => ({ network: 'tiny', vm_id: `tiny-${index}` }));
     await client.allocations.bulk({ requests });
     const { page, problems } = await open('');
     const { problem, shows, fullest, choose } = overviewPage(page);
     await shows('Needs attention');
-    await problem('1 network is full').getByText('grow the network').waitFor();
+    await problem('is full: it has 14 of 14').getByText('Let it grow').waitFor();
     await assertAccessible(page);
     await choose('Account', 'onprem:second');
     await shows('All is well');
@@ -53,18 +53,16 @@ describe('the overview', () => {
     assert.notEqual(await tile.getByText('1 not in step').evaluate(colorOf), await tile.evaluate(colorOf));
   });
 
-  it("the console's overview shows the first five problems with a CLI command to investigate them, and collapses the rest", async (t) => {
+  it("the console's overview shows the first five problems with their remedies, and collapses the rest", async (t) => {
     const { client, page, problems } = await openNewSite(t, '#/api');
-    const guest_problems = Array.from({ length: 7 }, (_, index) => `Guest ${index} has ${MARKUP}`);
-    await client.hosts.report('hv-1', { bindings: [] });
-    const json = (await client.hosts.list()).map((host) => ({ ...host, guest_problems }));
-    await page.route(/\/api\/v1\/hosts(?:\?|$)/, (route) => route.fulfill({ json }));
+    const reported = Array.from({ length: 7 }, (_, index) => `VM guest${index} has ${MARKUP}. Restart it`);
+    await client.hosts.report('hv-1', { bindings: [], problems: reported });
     const { problem, visit, countImages } = overviewPage(page);
     await visit('#/');
-    await problem(`Guest 4 has ${MARKUP}`).getByText('ippool host show hv-1').waitFor();
-    assert.equal(await problem('Guest 5').isVisible(), false);
+    await problem(`guest4 has ${MARKUP}`).getByText('Restart it.').waitFor();
+    assert.equal(await problem('guest5').isVisible(), false);
     await page.getByText('2 more problems').click();
-    await problem('Guest 6').waitFor();
+    await problem('guest6').waitFor();
     assert.deepEqual([await countImages(), problems], [0, []]);
   });
 

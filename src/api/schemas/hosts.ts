@@ -1,5 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { VmProblems } from './why.ts';
 import { Hostname } from '../schema.ts';
 import { ExplainedFindings, FilterReport, VmFilter } from './filter.ts';
 import { WrongLeases } from './guests.ts';
@@ -121,6 +122,8 @@ export const Host = Type.Object({
   ),
   filter_findings: Type.Optional(ExplainedFindings),
   wrong_leases: Type.Optional(WrongLeases),
+  // Only when a host's token reads its own host. Other callers find them in the summary.
+  vm_problems: Type.Optional(VmProblems),
   missing_vms: Type.Optional(
     Type.Array(MissingVm, { description: 'VMs that keep their addresses although the hypervisor lacks them' }),
   ),

@@ -35,7 +35,6 @@ export const NETWORK_PROBLEM_CODES = [
   'duplicate_mac',
   'conflict_accepted',
   'networks_nearly_full',
-  'vms_missing',
 ] as const;
 
 export type RatedCode = VmProblemCode | (typeof HOST_PROBLEM_CODES | typeof NETWORK_PROBLEM_CODES)[number];

@@ -1,4 +1,5 @@
 // For `ippool why`: fetches a VM's chain of checks (its "links"), and adds the results of checks made on the VM's host.
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Chain } from '../../api/schemas/why.ts';
 import { ApiError, type Client, type Vm } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
@@ -33,7 +34,7 @@ export async function findChain(client: Client, text: string, vrf: string | unde
   // If no allocation has the MAC, ask by the MAC itself: the service may know it from a refused start.
   const [id = mac] = owners;
   if (id !== undefined) return client.vms.why(id, { vrf });
-  throw new PoolError('allocation_not_found', `No VM has ${text}: see ippool address ${text}`, filter);
+  throw new PoolError('allocation_not_found', `No VM has ${text}: see ippool address ${shellWord(text)}`, filter);
 }
 
 async function chainNamed(client: Client, text: string, vrf: string | undefined): Promise<Chain> {

@@ -5,6 +5,8 @@ import type { ConfiguredGuest } from '../../api/schemas/inventory.ts';
 import { formatAddress } from '../../net/address.ts';
 import type { Health } from '../../service/core/health.ts';
 import type { HostUseCases } from '../../service/hosts/use-cases.ts';
+import type { Chains } from '../../service/why/chains.ts';
+import { viewVmProblems } from './why.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
@@ -26,7 +28,8 @@ export function hostHandlers(
     guestReports,
     forcedStarts,
     sightingReports,
-  }: HostUseCases & Pick<SightingUseCases, 'sightingReports'>,
+    chains,
+  }: HostUseCases & Pick<SightingUseCases, 'sightingReports'> & { readonly chains: Chains },
   health: Pick<Health, 'phase'>,
 ): Handlers<typeof HOST_OPERATIONS> {
   const view = new HostVmViews();
@@ -40,7 +43,10 @@ export function hostHandlers(
     'GET /api/v1/hosts/{host}': async (ctx, { params }) => {
       const host = viewHost(await hosts.get(scopeOf(ctx), params.host));
       const fenced_vms = fencedGroups.vmsOf(scopeOf(ctx), params.host);
-      respondJson(ctx, 200, { ...host, ...(fenced_vms.length > 0 && { fenced_vms }) });
+      const problems = scopeOf(ctx).host !== undefined && {
+        vm_problems: viewVmProblems(await chains.problems(scopeOf(ctx))),
+      };
+      respondJson(ctx, 200, { ...host, ...(fenced_vms.length > 0 && { fenced_vms }), ...problems });
     },
 
     'PUT /api/v1/hosts/{host}': async (ctx, { params, body }) => {

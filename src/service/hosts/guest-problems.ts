@@ -12,15 +12,25 @@ const MAX_PROBLEMS = 20;
 type FindConflict = (network: Network, offset: bigint) => string | undefined;
 
 export function guestProblemsOf(hosts: HostTable, name: string, networks: readonly Network[]): string[] {
-  const findConflict = conflictFinder(hosts);
   const problems = new Set<string>();
+  for (const { problem } of troubledGuestsOf(hosts, name, networks))
+    if (problems.add(problem).size === MAX_PROBLEMS) break;
+  return [...problems];
+}
+
+/** Yields the guests of a host that have a problem. */
+export function* troubledGuestsOf(
+  hosts: HostTable,
+  name: string,
+  networks: readonly Network[],
+): Generator<{ readonly guest: InventoryGuest; readonly problem: string }, void, void> {
+  const findConflict = conflictFinder(hosts);
   for (const guest of hosts.inventories.get(name)?.guests ?? []) {
     // Also include the guests of Proxmox nodes without an agent, because those nodes cannot report their own guests.
     const isOwn = guest.host === name || !hosts.inventories.has(guest.host);
     const problem = isOwn ? guestProblemOf(hosts, guest, networks, findConflict) : undefined;
-    if (problem !== undefined && problems.add(problem).size === MAX_PROBLEMS) break;
+    if (problem !== undefined) yield { guest, problem };
   }
-  return [...problems];
 }
 
 /** Returns a guest's problem. An address conflict takes precedence, because it is also the reason why the agent could not allocate. */

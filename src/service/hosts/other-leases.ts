@@ -39,7 +39,7 @@ export function describeWrongLease(subject: string, own: string, { server, ip }:
 /** @param networks the host's networks */
 export function wrongLeasesOn(hosts: HostTable, host: string, networks: readonly Network[]): WrongLease[] {
   const found: WrongLease[] = [];
-  for (const address of hosts.guests.get(host)?.addresses ?? []) {
+  for (const address of hosts.guests.get(host)?.inDoubt.contradicted.values() ?? []) {
     const lease = wrongLeaseOf(address);
     const located = lease && networks.flatMap((network) => locate(network, address, host) ?? [])[0];
     if (!located) continue;
@@ -84,17 +84,12 @@ export function findWrongLease(
   return undefined;
 }
 
-export function wrongLeaseRemedy(
-  hosts: HostTable,
-  host: string,
-  located: LocatedAllocation,
-  lease: OtherLease,
-): string {
+function wrongLeaseRemedy(hosts: HostTable, host: string, located: LocatedAllocation, lease: OtherLease): string {
   const advice = wrongLeaseAdvice(hosts, host, located, lease);
   return remedyText(advice) ?? advice.remedy;
 }
 
-function wrongLeaseAdvice(
+export function wrongLeaseAdvice(
   hosts: HostTable,
   host: string,
   located: LocatedAllocation,
@@ -105,10 +100,8 @@ function wrongLeaseAdvice(
   const own = network.ipAt(offset);
   if (!network.assignable.isInRanges({ first: offset, last: offset })) {
     const reserve = `Reserve ${own} for ${attributes.mac ?? 'the guest'} in that server, and restart the guest`;
-    const nic = network.ofVm(vm_id).length > 1 ? ['--nic', attributes.mac ?? allocation.nic] : [];
-    const replace = command('vm set', vm_id, '--ip', lease.ip, '--replace', ...nic, ...vrfFlagOf(network.vrf));
     return isUnused(network, lease.ip)
-      ? { remedy: `${reserve}. Or record the new address`, command: replace }
+      ? { remedy: `${reserve}. Or record the new address`, command: replaceCommand(located, lease.ip) }
       : { remedy: reserve };
   }
   if (exemptIdsOf(hosts, vm_id, [located]).length > 0)
@@ -121,6 +114,15 @@ function wrongLeaseAdvice(
       remedy: `${host} has --keep-dhcp, which leaves a running guest alone: stop and start the VM. If it happens again, run ippool doctor on ${host}`,
     };
   return { remedy: `${keepDhcpAdvice(hosts, host)}. Then stop and start the VM` };
+}
+
+/** Returns the command that gives a NIC another address instead of this one. */
+export function replaceCommand(
+  { network, allocation: { vm_id, nic, attributes } }: LocatedAllocation,
+  ip: string,
+): string {
+  const flags = network.ofVm(vm_id).length > 1 ? ['--nic', attributes.mac ?? nic] : [];
+  return command('vm set', vm_id, '--ip', ip, '--replace', ...flags, ...vrfFlagOf(network.vrf));
 }
 
 export function keepDhcpAdvice(hosts: HostTable, host: string): string {

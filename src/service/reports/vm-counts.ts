@@ -13,6 +13,8 @@ export interface VmCount {
   readonly networksByHost: ReadonlyMap<string, ReadonlySet<string>>;
   /** The hosts on which a script has started a VM. */
   readonly withScripts: ReadonlySet<string>;
+  /** Those of them for which that is certain, because a VM has a lifetime. */
+  readonly withLifetimes: ReadonlySet<string>;
   /** When the count began; milliseconds since 1970. */
   readonly at: number;
 }
@@ -82,6 +84,7 @@ export class VmCounts {
       byHost: new Map<string, number>(),
       networksByHost,
       withScripts: new Set<string>(),
+      withLifetimes: new Set<string>(),
       at: now(),
     };
     const isCounted = ({ network, allocation }: LocatedAllocation) =>
@@ -98,10 +101,11 @@ export class VmCounts {
       for (const host of new Set(own.map(({ allocation }) => allocation.attributes.host)))
         if (host !== undefined) count.byHost.set(host, (count.byHost.get(host) ?? 0) + 1);
       for (const located of own) {
-        const { host } = located.allocation.attributes;
+        const { host, lifetime } = located.allocation.attributes;
         if (host === undefined) continue;
         networksByHost.set(host, (networksByHost.get(host) ?? new Set()).add(located.network.id));
         if (!count.withScripts.has(host) && isStartedByScript(located)) count.withScripts.add(host);
+        if (lifetime !== undefined) count.withLifetimes.add(host);
       }
     };
     for (const network of networks)

@@ -1,13 +1,13 @@
 import { WARNING_LIMITS } from '../../api/values/warning-limits.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
-import { DAY_MS } from '../../base/time-units.ts';
+import type { AgentSighting } from '../../drift/observed/observed.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';
 import type { VmDirectory } from '../vms/directory.ts';
 import { findLastDeletion } from '../vms/last-deletion.ts';
 import { highestEpochOf, type Vm, type VmFinder, type VmReference } from '../vms/vm.ts';
 import { configurationLink, staticLinks } from './configuration.ts';
-import { secondGuestLink, type SeenDevices, seenLink } from './conflicts.ts';
+import { secondGuestLink, type SeenDevices, seenLink, withAcceptance } from './conflicts.ts';
 import { dhcpServerOf, followDelivery } from './delivery.ts';
 import { errorLinks } from './errors.ts';
 import { filterLinks } from './filter.ts';
@@ -22,12 +22,21 @@ import {
   unknownLink,
 } from './finding.ts';
 import { leakLinks } from './leak.ts';
-import { lostAddressLinks } from './lost-addresses.ts';
 import { nameLink } from './name.ts';
 import { withNamesake } from './namesakes.ts';
 import { withOtherAddress } from './other-address.ts';
 import { hostLink, macLink } from './placement.ts';
-import { type HostRefusal, latestRefusal, refusalNamed, refusedLink } from './refusals.ts';
+import { type VmProblem, VmProblems } from './problems.ts';
+import {
+  type HostRefusal,
+  latestRefusal,
+  REFUSAL_MS,
+  refusalNamed,
+  refusedFirstStart,
+  refusedStart,
+} from './refusals.ts';
+import { SharedNames } from './shared-names.ts';
+import { reportedLinks } from './reported.ts';
 import { type Sources, subjectsOf, type WhySubject } from './subject.ts';
 
 /*
@@ -37,39 +46,55 @@ import { type Sources, subjectsOf, type WhySubject } from './subject.ts';
  * `Chains.follow` builds a `WhySubject` for each of the VM's addresses. delivery.ts checks the links from the MAC to the lease, name.ts
  * checks DNS, and conflicts.ts and filter.ts check which devices were seen at the address. The other files check single links or
  * explain special causes, such as a refused start.
+ *
+ * `ippool status` lists the same findings: problems.ts follows the chains of the VMs that suspects.ts singles out, and ratings.ts says which
+ * findings are problems.
  */
 
 /** The maximum number of addresses that are checked, which is as many as a declaration can have. */
 const MAX_ADDRESSES = 64;
-/** After this time, a refused start no longer explains a missing address: the VM may have run and been deleted since. */
-const REFUSAL_MS = DAY_MS;
 
 interface Chain {
-  readonly vmId: string;
+  readonly vm: Vm;
   readonly links: readonly (LinkFinding & { readonly link: LinkName })[];
   readonly refusal: HostRefusal | undefined;
   /** Whether the VM has started or moved since that refusal. */
   readonly isRefusalPast?: boolean;
 }
 
-interface ChainsOptions extends Sources {
+export interface ChainsOptions extends Sources {
   readonly vmDirectory: VmDirectory;
   readonly finder: VmFinder;
   readonly sightings: SeenDevices;
+  readonly observed: { readonly unexpected: ReadonlySet<AgentSighting> };
 }
 
 /** Explains why a VM has, or lacks, a working address. It asks no agent, so any node of a cluster can answer. */
 export class Chains {
   readonly #options: ChainsOptions;
+  readonly #names: SharedNames;
+  readonly #problems: VmProblems;
 
   constructor(options: ChainsOptions) {
     this.#options = options;
+    this.#names = new SharedNames(options);
+    this.#problems = new VmProblems(options, this, this.#names);
   }
 
   /** Checks the links of the chain for a VM. A VM that the scope may not see is reported as if it did not exist. */
   async follow(scope: Scope, reference: VmReference): Promise<Chain> {
+    await this.#options.transactions.latest(scope);
+    return this.examine(scope, reference);
+  }
+
+  /** See {@link VmProblems.of}. */
+  problems(scope: Scope): Promise<readonly VmProblem[]> {
+    return this.#problems.of(scope);
+  }
+
+  /** As {@link follow}, from what this node knows now. */
+  async examine(scope: Scope, reference: VmReference): Promise<Chain> {
     const { finder, hosts, transactions } = this.#options;
-    await transactions.latest(scope);
     const now = transactions.now();
     const allocations = finder
       .visible(scope, reference)
@@ -78,17 +103,17 @@ export class Chains {
     const refusal = latestRefusal(hosts, scope, vm);
     const configuration = configurationLink(this.#options, scope, vm);
     const filtered = (await filterLinks(this.#options, scope, vm)).map((seen): LinkFindings => ({ seen }));
-    const lost = lostAddressLinks(hosts, scope, vm).map((allocation): LinkFindings => ({ allocation }));
+    const reported = reportedLinks(hosts, scope, vm).map((allocation): LinkFindings => ({ allocation }));
     if (allocations.length === 0) {
       const latest = refusal ?? refusalNamed(hosts, scope, vm.id);
       const allocation =
         configuration ??
-        lost[0]?.allocation ??
+        reported[0]?.allocation ??
         (await withoutAddress(this.#options, scope, { ...reference, vmId: vm.id }, latest));
-      return { vmId: vm.id, links: linksOf([{ allocation }, ...lost, ...filtered]), refusal: latest };
+      return { vm, links: linksOf([{ allocation }, ...reported, ...filtered]), refusal: latest };
     }
     const subjects = subjectsOf(scope, vm, now);
-    const all = [...(await this.#followAll(subjects)), ...lost, ...filtered];
+    const all = [...(await this.#followAll(subjects)), ...reported, ...filtered];
     if (subjects[0] && all[0]) all[0] = await withNamesake(this.#options.vmDirectory, subjects[0], all[0]);
     if (configuration) all.push({ allocation: configuration });
     const isRunning = all.some(({ start }) => start?.status === 'ok');
@@ -97,8 +122,8 @@ export class Chains {
     // cache has no epoch yet, so a guest that runs on the refusing host counts too.
     const isRefusalPast =
       !!refusal && (refusal.at < highestEpochOf(allocations) || (isRunning && refusal.host === vm.host));
-    const start = refusal && !isRefusalPast && !isRunning ? { start: refusedLink('The last start', refusal, now) } : {};
-    return { vmId: vm.id, links: linksOf(all.map((findings) => ({ ...findings, ...start }))), refusal, isRefusalPast };
+    const start = refusal && !isRefusalPast && !isRunning ? { start: refusedStart(refusal, now) } : {};
+    return { vm, links: linksOf(all.map((findings) => ({ ...findings, ...start }))), refusal, isRefusalPast };
   }
 
   /**
@@ -122,15 +147,16 @@ export class Chains {
   async #followAll(subjects: readonly WhySubject[]): Promise<LinkFindings[]> {
     const options = this.#options;
     const leased = options.localDhcp?.leasedAddresses();
-    const follow = (subject: WhySubject): Promise<LinkFindings> => {
+    const follow = async (subject: WhySubject): Promise<LinkFindings> => {
       const { ip, network } = subject;
       const delivery = followDelivery(options, subject, leased);
-      const dns = nameLink(options, subject, delivery);
+      const dns = nameLink(options, subject, delivery, await this.#names.holdersOf(subject.scope, subject));
       const seen = seenLink(options, subject);
       const second = secondGuestLink(options, subject);
       return withOtherAddress(options, subject, {
         allocation: okLink(`${ip} in ${network.cidrText}`),
         ...delivery,
+        ...(delivery.lease && { lease: withAcceptance(options, subject, delivery.lease) }),
         ...errorLinks(options, subject),
         ...(delivery.mac?.status === 'broken' && { mac: delivery.mac }),
         ...(second && { host: second }),
@@ -162,19 +188,24 @@ async function withoutAddress(
   const { vmId: id, vrf } = reference;
   const now = options.transactions.now();
   const text = `${id} has no address`;
-  if (refusal && now - refusal.at < REFUSAL_MS)
-    return refusedLink(`${text}: the start of VM ${refusal.vm_id}`, refusal, now);
+  if (refusal && now - refusal.at < REFUSAL_MS) return refusedFirstStart(text, refusal, now);
   const [release] = await findLastDeletion(options, scope, reference);
   if (!release && scope.host !== undefined)
     return brokenLink(
+      'no_address',
       `There is no such VM on ${scope.host}: ${id}`,
       'This token sees only the VMs of its host. Run the command on the host of the VM, or after ippool login',
     );
   if (!release)
     return brokenLink(
+      'no_address',
       `There is no such VM${vrf === undefined ? '' : ` in the VRF ${vrf}`}: ${id}`,
       'See ippool vm list. If the VM has started without asking ippool, check that ippool serves its network, and run ippool doctor on its host',
     );
   const restore = command('vm restore', id, ...vrfFlagOf(vrf));
-  return brokenLink(`${text}: ${release.ip} was released ${ago(release.at, now)}`, `To undo that, run ${restore}`);
+  return brokenLink(
+    'no_address',
+    `${text}: ${release.ip} was released ${ago(release.at, now)}`,
+    `To undo that, run ${restore}`,
+  );
 }

@@ -1,4 +1,5 @@
 // Findings that follow from the configuration of a Proxmox guest.
+import { isOfStoppedCopy } from '../../guest/copy-words.ts';
 import { isSameHost, isSameVm } from '../../pool/owner/normalize.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { describeGuest, isConfiguredFor } from '../holds/static-addresses.ts';
@@ -31,11 +32,14 @@ export function configurationLink({ hosts, visibility }: Sources, scope: Scope, 
     hosts,
     ({ vm_id, vmid, name }) => isSameVm(vm_id, id) || (isEmpty && (vmid === id || isSameHost(name, id))),
   );
-  for (const guest of guests) {
+  const findings = guests.flatMap((guest) => {
     const networks = (guest.addresses ?? []).flatMap(({ ip, vrf }) => visibility.containing(scope, ip, vrf));
     const problem = guestProblemOf(hosts, guest, networks);
-    if (problem !== undefined) return brokenBy(scope, problem, 'The guest cannot be served');
-  }
+    if (problem === undefined) return [];
+    const kind = isOfStoppedCopy(problem) ? 'stopped_copy' : 'unserved_guest';
+    return brokenBy(kind, scope, problem, 'The guest cannot be served');
+  });
+  if (findings.length > 0) return findings.find(({ kind }) => kind !== 'stopped_copy') ?? findings[0];
   if (!isEmpty) return undefined;
   // Prefer guests that are not templates, because a clone can have the name of its template.
   const others = guests.filter((guest) => guest.skipped !== 'template');
@@ -43,7 +47,7 @@ export function configurationLink({ hosts, visibility }: Sources, scope: Scope, 
     const reason = guest.skipped ?? guest.left_out;
     if (reason === undefined) continue;
     const [cause, remedy] = LEFT_OUT[reason];
-    return brokenLink(`Nothing is allocated, because ${describeGuest(guest)} ${cause}`, remedy);
+    return brokenLink('left_out', `Nothing is allocated, because ${describeGuest(guest)} ${cause}`, remedy);
   }
   return undefined;
 }
@@ -56,7 +60,9 @@ export function staticLinks({ hosts }: Sources, subject: WhySubject, { lease }: 
   // If a probe was answered, keep that finding, because the answer may have come from another device.
   const isAnswered = typeof hosts.guests.get(host)?.at({ vrf: network.vrf, ip })?.answer === 'string';
   return {
-    ...(conflict !== undefined && { allocation: brokenBy(scope, conflict, `Another guest claims ${ip}`) }),
+    ...(conflict !== undefined && {
+      allocation: brokenBy('unserved_guest', scope, conflict, `Another guest claims ${ip}`),
+    }),
     ...(isStatic && lease && !isAnswered && { lease: skippedLink(`${ip} is static, so it needs no lease`) }),
   };
 }

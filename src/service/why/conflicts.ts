@@ -1,6 +1,8 @@
 // The findings about two guests at one address.
+import { conflictRemedyOf } from '../../drift/diff/problem.ts';
 import { conflictRenewalMs } from '../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../drift/observed/observed.ts';
+import { isAboutSecondGuest, vmNamedIn } from '../../guest/lost-address-words.ts';
 import { guestIdOf } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
@@ -35,6 +37,10 @@ export interface SeenDevices {
   rivalAt(network: Network, offset: bigint): AgentSighting | undefined;
   /** The sightings of a MAC at addresses that are not its own, the latest first. */
   straysOf(network: Network, mac: string): AgentSighting[];
+  /** Defined if an operator has accepted conflicts at an address. */
+  acceptanceAt(network: Network, offset: bigint): object | undefined;
+  /** Whether a sighting is implausible, as those of a router with proxy ARP are. */
+  isDoubted(network: Network, sighting: AgentSighting): boolean;
 }
 
 /** Names the device with a MAC, as the subject of a sentence. For a limited token, it reveals neither the VM nor the MAC. */
@@ -46,8 +52,8 @@ type SeenSources = Pick<Sources, 'hosts' | 'statuses'> & { readonly sightings: S
 
 export function seenLink(sources: SeenSources, subject: WhySubject): LinkFinding {
   const { network, allocation, ip, now } = subject;
-  const conflicts = [rivalLink(sources, subject), trespassLink(sources, subject)].flatMap((each) => each ?? []);
-  const conflict = conflicts.find(({ status }) => status === 'broken') ?? conflicts[0];
+  const conflicts = [rivalLink(sources, subject), ...trespassLinks(sources, subject)].flatMap((each) => each ?? []);
+  const conflict = conflicts.find(({ kind }) => kind === 'conflict') ?? conflicts[0];
   if (conflict) return conflict;
   const last = sources.sightings.last(network, allocation.offset);
   if (!last) return unknownLink(`No agent has reported a device at ${ip}`);
@@ -69,17 +75,17 @@ function rivalLink(sources: SeenSources, subject: WhySubject): LinkFinding | und
     );
   const isGuest = !isLimited(scope) && vmWithMac(network, mac) !== undefined;
   const remedy = isGuest
-    ? (findWrongLease(hosts, network, mac, ip)?.remedy ??
-      `Remove ${ip} from the network configuration inside that guest`)
-    : 'Give that device or the VM another address, or correct the MAC of the VM: see ippool drift list';
-  return conflictLink(sources, subject, sighting, text, remedy);
+    ? (findWrongLease(hosts, network, mac, ip)?.remedy ?? conflictRemedyOf(ip, 'guest'))
+    : conflictRemedyOf(ip, 'device');
+  return { ...conflictLink(sources, subject, sighting, text, remedy), ip };
 }
 
 /** Finds sightings of the guest at an address that belongs to another owner. */
-function trespassLink(sources: SeenSources, subject: WhySubject): LinkFinding | undefined {
+function trespassLinks(sources: SeenSources, subject: WhySubject): LinkFinding[] {
   const { hosts, sightings } = sources;
   const { scope, network, allocation, ip } = subject;
   const { mac } = allocation.attributes;
+  const found: LinkFinding[] = [];
   for (const sighting of mac === undefined ? [] : sightings.straysOf(network, mac)) {
     const { resource } = sighting;
     const offset = network.offsetOf(resource.ip);
@@ -91,9 +97,10 @@ function trespassLink(sources: SeenSources, subject: WhySubject): LinkFinding | 
     const remedy =
       findWrongLease(hosts, network, resource.mac, resource.ip)?.remedy ??
       `Configure the guest to use DHCP, or its own address ${ip}`;
-    return conflictLink(sources, subject, sighting, `The guest was seen at ${address}`, remedy);
+    const finding = conflictLink(sources, subject, sighting, `The guest was seen at ${address}`, remedy);
+    found.push({ ...finding, isEffect: true, ...(!isLimited(scope) && { ip: resource.ip }) });
   }
-  return undefined;
+  return found;
 }
 
 /**
@@ -101,13 +108,16 @@ function trespassLink(sources: SeenSources, subject: WhySubject): LinkFinding | 
  * because the other device may merely be quiet. For the same reason, its sighting is kept long after a repair.
  */
 function conflictLink(
-  { hosts, statuses }: SeenSources,
+  { hosts, statuses, sightings }: SeenSources,
   { scope, network, now }: WhySubject,
   sighting: AgentSighting,
   text: string,
   remedy: string,
 ): LinkFinding {
   const { seen_at, resource } = sighting;
+  const cause = conflictCauseOf(network, resource.ip);
+  const offset = network.offsetOf(resource.ip);
+  if (offset !== undefined && sightings.acceptanceAt(network, offset)) return acceptedLink(text);
   const isStopped = network
     .byMac(resource.mac)
     .some(
@@ -122,12 +132,32 @@ function conflictLink(
   // Only a later report of the same host can show that the conflict has ended.
   const { status, lastSeen } = witness ? statuses.statusOf(scope, witness) : { status: 'dead', lastSeen: now };
   if (!isStopped && (isCaught || lastSeen - seen_at < conflictRenewalMs(sighting) + REPORT_MS))
-    return brokenLink(
-      status === 'online' ? text : `${text} (${ago(seen_at, now)}, by a host that is ${status} now)`,
-      remedy,
-    );
+    return {
+      ...brokenLink(
+        sightings.isDoubted(network, sighting) ? 'doubted_conflict' : 'conflict',
+        status === 'online' ? text : `${text} (${ago(seen_at, now)}, by a host that is ${status} now)`,
+        remedy,
+      ),
+      cause,
+    };
   const since = isStopped ? 'That guest has stopped since' : 'It has not been seen there since';
-  return unknownLink(`Past (${ago(seen_at, now)}): ${text}. ${since}`, ifUnrepaired(remedy));
+  const past = unknownLink(`Past (${ago(seen_at, now)}): ${text}. ${since}`, ifUnrepaired(remedy));
+  return { ...past, kind: 'past_conflict', cause };
+}
+
+/** All findings about two devices at one address have this cause. */
+export function conflictCauseOf({ vrf }: Network, ip: string): string {
+  return `${vrf} ${ip}`;
+}
+
+function acceptedLink(text: string): LinkFinding {
+  return { ...skippedLink(`Accepted with ippool drift ignore: ${text}`), kind: 'accepted_conflict' };
+}
+
+/** Marks a conflict at the VM's own address as accepted, if an operator has done that. */
+export function withAcceptance({ sightings }: SeenSources, subject: WhySubject, finding: LinkFinding): LinkFinding {
+  const isAccepted = finding.kind === 'conflict' && sightings.acceptanceAt(subject.network, subject.allocation.offset);
+  return isAccepted ? acceptedLink(finding.text) : finding;
 }
 
 /** Finds a second guest of the VM that still runs on a former host, as can happen after a forced start. */
@@ -142,12 +172,12 @@ export function secondGuestLink({ hosts, statuses }: Sources, subject: WhySubjec
     // A host that was declared dead has lost its holds. Its agent reports a problem instead; see agent/reconciler.ts.
     const isRunning =
       kept.some((each) => each.id === hold?.id && each.by === 'running') ||
-      problems.some((text) => text.startsWith(`VM ${id} probably runs on both `));
+      problems.some((text) => vmNamedIn(text) === id && isAboutSecondGuest(text));
     if (!isRunning || statuses.statusOf(scope, other).status !== 'online') continue;
     const move = command('vm move', vm.id, '--to', name, '--force', '--from', host);
-    if (isLimited(scope)) return brokenLink('The VM also runs on another host', ASK_OPERATOR);
+    if (isLimited(scope)) return brokenLink('second_guest', 'The VM also runs on another host', ASK_OPERATOR);
     const remedy = `If it runs on both hosts, stop one guest. To keep the one on ${name}, also run ${move}`;
-    return brokenLink(`The VM belongs to ${host}, but still runs on ${name}`, remedy);
+    return brokenLink('second_guest', `The VM belongs to ${host}, but still runs on ${name}`, remedy);
   }
   return undefined;
 }

@@ -7,9 +7,10 @@ import { guestIdOf } from '../../pool/owner/link.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import { command } from '../core/remedy.ts';
+import { describeVm } from '../core/vm-words.ts';
 import type { LocalDhcp } from '../holds/dhcp-servers.ts';
 import { isLimited } from '../core/scope.ts';
-import { describeWrongLease, wrongLeaseOf, wrongLeaseRemedy } from '../hosts/other-leases.ts';
+import { describeWrongLease, wrongLeaseAdvice, wrongLeaseOf } from '../hosts/other-leases.ts';
 import type { HostStatus } from '../hosts/status.ts';
 import { guestNetworkOf } from '../vms/guest-settings.ts';
 import {
@@ -25,6 +26,7 @@ import {
 } from './finding.ts';
 import { leaseLink, startLink } from './lease.ts';
 import { hostLink, macLink } from './placement.ts';
+import { type FindingKind, ratingOf } from './ratings.ts';
 import type { Sources, WhySubject } from './subject.ts';
 
 /** Returns who is supposed to serve an address by DHCP, or undefined if nobody is, so that the guest needs a static configuration. */
@@ -59,9 +61,13 @@ export function followDelivery(
   const registered = hosts.all.get(subject.host ?? '');
   if (!server) return { dnsmasq: withoutDhcp(sources, subject, registered) };
   const mac = macLink(sources, subject);
-  if (mac.status !== 'ok') return { mac };
+  if (mac.status !== 'ok') {
+    // `ippool status` lists a dead or unknown host even if its VMs have no MAC.
+    const host = server === 'agent' && mac.status === 'broken' ? hostLink(sources, subject) : undefined;
+    return { mac, ...(host && ratingOf(host) && { host }) };
+  }
   if (server === 'self') {
-    const fault = faultOf(subject, localDhcp?.faults);
+    const fault = faultOf('dnsmasq_of_service', subject, localDhcp?.faults);
     if (fault) return { mac, dnsmasq: fault };
     const lease = leaseLink(subject, { guest: 'unknown', lease: leased?.has(ip) ? 'current' : 'none' });
     return { mac, dnsmasq: okLink(`The dnsmasq of the service offers ${ip}`), lease };
@@ -94,7 +100,7 @@ function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Ho
   const lacking = missing?.find(({ vm_id }) => foldVm(vm_id) === foldVm(guestIdOf(allocation)));
   if (lacking) {
     const remedy = isLimited(scope) ? ASK_OPERATOR : lacking.remedy;
-    return { host: brokenLink(`The hypervisor on ${name} no longer has this VM`, remedy) };
+    return { host: brokenLink('missing_from_hypervisor', `The hypervisor on ${name} no longer has this VM`, remedy) };
   }
   const agent = agentLink(statuses.statusOf(scope, host), now);
   if (agent.status !== 'ok') return { agent };
@@ -106,7 +112,7 @@ function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Ho
   }
   const guests = hosts.guests.get(name);
   const faults = guests?.faults.filter(({ vrf }) => vrf === network.vrf);
-  const fault = faultOf(subject, faults);
+  const fault = faultOf('dnsmasq_of_host', subject, faults);
   if (fault) return { agent, dnsmasq: fault };
   const address = guests?.at({ vrf: network.vrf, ip });
   if (!address || address.mac !== allocation.attributes.mac) {
@@ -118,8 +124,15 @@ function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Ho
     address.external ? `Leaves ${ip} to the other DHCP server, because of --keep-dhcp` : `Offers ${ip}`,
   );
   const wrong = wrongLeaseOf(address);
-  const lease = wrong
-    ? brokenLink(describeWrongLease('The guest', ip, wrong), wrongLeaseRemedy(hosts, name, subject, wrong))
+  const lease: LinkFinding = wrong
+    ? {
+        status: 'broken',
+        kind: 'other_lease',
+        text: describeWrongLease('The guest', ip, wrong),
+        headline: describeWrongLease(describeVm(allocation), ip, wrong),
+        cause: `${address.mac} ${wrong.ip}`,
+        ...wrongLeaseAdvice(hosts, name, subject, wrong),
+      }
     : leaseLink(subject, address);
   return { agent, dnsmasq, start: startLink(address), lease };
 }
@@ -127,22 +140,31 @@ function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Ho
 function agentLink({ name, status, lastSeen, restoredAt, settings }: HostStatus, now: number): LinkFinding {
   if (restoredAt !== undefined)
     return brokenLink(
+      'awaited_host',
       `A backup was restored, and the agent on ${name} has not registered its VMs again`,
       lastSeen > restoredAt && status === 'online'
         ? `See ${command('host show', name)}`
         : awaitedRemedy(name, [...settings.values()]),
     );
   if (status !== 'online')
-    return brokenLink(
-      `The agent on ${name} is offline: it last reported ${ago(lastSeen, now)}`,
-      `Run ippool doctor on ${name}. If the host is gone, run ${command('host declare-dead', name)}`,
-    );
+    return {
+      ...brokenLink(
+        'offline_host',
+        `The agent on ${name} is offline: it last reported ${ago(lastSeen, now)}`,
+        `Run ippool doctor on ${name}. If the host is gone, run ${command('host declare-dead', name)}`,
+      ),
+      cause: name,
+    };
   return okLink(`Reported ${ago(lastSeen, now)}`);
 }
 
-function faultOf({ scope, network, ip }: WhySubject, faults: LocalDhcp['faults'] = []): LinkFinding | undefined {
+function faultOf(
+  kind: FindingKind,
+  { scope, network, ip }: WhySubject,
+  faults: LocalDhcp['faults'] = [],
+): LinkFinding | undefined {
   const fault = faults.find(({ subjects }) => subjects.includes(network.cidrText) || subjects.includes(ip));
-  return fault && brokenBy(scope, fault.text, `dnsmasq cannot serve ${ip}`);
+  return fault && brokenBy(kind, scope, fault.text, `dnsmasq cannot serve ${ip}`);
 }
 
 /** Derives a finding from the host's problems, for an older agent that does not report which addresses a problem affects. */
@@ -150,6 +172,6 @@ function fromProblems({ scope }: WhySubject, { report: { problems, networks } }:
   const first = problems.find((problem) => !isAboutLoss(problem));
   if (first === undefined) return okLink('The agent reports no problem');
   if (networks.length === 1 && first.startsWith('dnsmasq is not running'))
-    return brokenBy(scope, first, 'dnsmasq is not running');
+    return brokenBy('dnsmasq_of_host', scope, first, 'dnsmasq is not running');
   return unknownLink('The agent reports a problem, which may affect this VM', isLimited(scope) ? ASK_OPERATOR : first);
 }

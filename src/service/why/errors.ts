@@ -16,8 +16,8 @@ export function errorLinks(
     if (!isOfMac && objects[0]?.at !== ip) continue;
     links[isOfMac ? 'mac' : 'allocation'] =
       scope.host === undefined
-        ? { ...brokenLink(problem, remedy), command }
-        : brokenLink(`Another VM also claims ${isOfMac ? `the MAC ${mac ?? ''}` : ip}`, ASK_OPERATOR);
+        ? { ...brokenLink(rule, problem, remedy), command }
+        : brokenLink(rule, `Another VM also claims ${isOfMac ? `the MAC ${mac ?? ''}` : ip}`, ASK_OPERATOR);
   }
   return links;
 }

@@ -1,5 +1,6 @@
 import type { Network } from '../../pool/network/network.ts';
-import { isSameHost } from '../../pool/owner/normalize.ts';
+import { runningCopyRemedy } from '../../guest/copy-words.ts';
+import { isSameHost, isSameVm } from '../../pool/owner/normalize.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { StoredFilterFinding } from '../../system/hosts/filter.ts';
@@ -56,12 +57,24 @@ export async function filterLinks(sources: Sources & DeletionSource, scope: Scop
         ? `${hasSent ? 'The' : 'Another'} guest ${deedOf(finding)}. ${filterOutcomeOf(finding)}`
         : explain(finding, host.report, networks).text;
       const text = lease ? `${deed}. The DHCP server ${lease.server} gave it ${ip}` : deed;
-      const sender = senderOf(finding, host.report)?.vmid ?? finding.vm_id;
-      const fault = (remedy: string) =>
-        past ? unknownLink(`Past: ${text}`, ifUnrepaired(remedy)) : brokenLink(text, remedy);
+      const guest = senderOf(finding, host.report);
+      const fault = (remedy: string): LinkFinding => ({
+        ...(past
+          ? { ...unknownLink(`Past: ${text}`, ifUnrepaired(remedy)), kind: 'filtered_before' }
+          : brokenLink(lease ? 'other_lease' : 'filtered', text, remedy)),
+        ...(!isLimited(scope) && { headline: text }),
+        cause: lease ? `${mac} ${ip}` : finding.vm_id,
+        isEffect: !hasSent || lease !== undefined,
+      });
       if (hasSent) links.push(fault(lease?.remedy ?? (await remedyOf(sources, scope, vm, finding, network))));
+      // A copy has the ID of its original, so its VMID leads to this same chain.
+      else if (!isLimited(scope) && guest && isSameVm(guest.vm_id, vm.linkedUuid ?? vm.id))
+        links.push({ ...fault(runningCopyRemedy(guest)), isEffect: false });
       else if (blocked) links.push(okLink(text));
-      else links.push(fault(isLimited(scope) ? ASK_OPERATOR : `Run ippool why ${shellWord(sender)}`));
+      else
+        links.push(
+          fault(isLimited(scope) ? ASK_OPERATOR : `Run ippool why ${shellWord(guest?.vmid ?? finding.vm_id)}`),
+        );
     }
   }
   return links;

@@ -1,6 +1,7 @@
 import { reportedProblem, type WithRemedy } from '../../base/remedy.ts';
 import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
+import type { FindingKind } from './ratings.ts';
 
 /** The links of the chain, in their order. */
 export const LINKS = ['allocation', 'mac', 'host', 'agent', 'dnsmasq', 'start', 'lease', 'dns', 'seen'] as const;
@@ -11,6 +12,16 @@ export interface LinkFinding extends WithRemedy {
   /** `skipped` means that the VM does not need this link now. */
   readonly status: 'ok' | 'broken' | 'unknown' | 'skipped';
   readonly text: string;
+  /** Decides how `ippool status` lists the finding. Every broken link has one. */
+  readonly kind?: FindingKind;
+  /** The text for a list of problems, if it differs from the VM's name followed by `text`. */
+  readonly headline?: string;
+  /** Findings with the same cause are one problem, even for different VMs. Defaults to the headline. */
+  readonly cause?: string;
+  /** Set if another finding with this cause describes it better. */
+  readonly isEffect?: boolean;
+  /** The address that two devices use. */
+  readonly ip?: string;
 }
 
 export type LinkFindings = Partial<Record<LinkName, LinkFinding>>;
@@ -18,7 +29,10 @@ export type LinkFindings = Partial<Record<LinkName, LinkFinding>>;
 export const okLink = (text: string): LinkFinding => ({ status: 'ok', text });
 export const skippedLink = (text: string): LinkFinding => ({ status: 'skipped', text });
 export const unknownLink = (text: string, remedy?: string): LinkFinding => ({ status: 'unknown', text, remedy });
-export const brokenLink = (text: string, remedy: string): LinkFinding => ({ status: 'broken', text, remedy });
+
+export function brokenLink(kind: FindingKind, text: string, remedy: string): LinkFinding {
+  return { status: 'broken', kind, text, remedy };
+}
 
 export const ASK_OPERATOR = 'Ask the operator of ippool: a token without limits shows the cause';
 
@@ -26,10 +40,11 @@ export const ASK_OPERATOR = 'Ask the operator of ippool: a token without limits 
  * Turns a reported problem into the finding for a broken link. The message may name paths and other VMs, so a limited
  * token gets only the summary.
  */
-export function brokenBy(scope: Scope, message: string, summary: string): LinkFinding {
-  if (isLimited(scope)) return brokenLink(summary, ASK_OPERATOR);
+export function brokenBy(kind: FindingKind, scope: Scope, message: string, summary: string): LinkFinding {
+  if (isLimited(scope)) return brokenLink(kind, summary, ASK_OPERATOR);
   const { cause, remedy } = reportedProblem(message);
-  return remedy === undefined ? brokenLink(summary, message) : brokenLink(cause, remedy);
+  const finding = remedy === undefined ? brokenLink(kind, summary, message) : brokenLink(kind, cause, remedy);
+  return { ...finding, headline: finding.text, cause: message };
 }
 
 /** Words the remedy for a fault that was last seen a while ago, and may already be repaired. */

@@ -1,6 +1,6 @@
 // Interprets what an agent knows about a guest.
 import type { GuestAddressState } from '../../system/hosts/guests.ts';
-import { describeDevice } from './conflicts.ts';
+import { conflictCauseOf, describeDevice } from './conflicts.ts';
 import { brokenLink, type LinkFinding, okLink, skippedLink, unknownLink } from './finding.ts';
 import type { WhySubject } from './subject.ts';
 
@@ -25,13 +25,19 @@ export function leaseLink(subject: WhySubject, state: Omit<GuestAddressState, 'v
   // An answer from another NIC of the same VM is no conflict, because Linux answers for all of its addresses on each of its NICs.
   if (typeof answer === 'string' && answer !== mac && !vm.nics.some((nic) => nic.mac === answer)) {
     const device = describeDevice(subject, answer);
-    if (external)
-      return brokenLink(
-        `${device} answers at ${ip}`,
-        `Reserve ${ip} for ${mac} in the other DHCP server, or give the VM another address`,
-      );
     const effect = lease === 'current' ? '' : ', and the guest has no lease: it has probably declined the address';
-    return brokenLink(`${device} answers at ${ip}${effect}`, `Give that device or the VM another address. ${DECLINE}`);
+    const finding = external
+      ? brokenLink(
+          'conflict',
+          `${device} answers at ${ip}`,
+          `Reserve ${ip} for ${mac} in the other DHCP server, or give the VM another address`,
+        )
+      : brokenLink(
+          'conflict',
+          `${device} answers at ${ip}${effect}`,
+          `Give that device or the VM another address. ${DECLINE}`,
+        );
+    return { ...finding, cause: conflictCauseOf(subject.network, ip), isEffect: true, ip };
   }
   if (other_lease?.ip === ip) return okLink(`The DHCP server ${other_lease.server} has leased ${ip} to the guest`);
   if (external) return externalLink(ip, answer);
@@ -44,14 +50,15 @@ export function leaseLink(subject: WhySubject, state: Omit<GuestAddressState, 'v
   if (lease === 'current' || lease === 'earlier') {
     const remedy = isIpv6 ? DUID : `Check ${check}`;
     return answer === null
-      ? brokenLink(`${ip} is still leased, but the guest does not answer there`, remedy)
+      ? brokenLink('silent_guest', `${ip} is still leased, but the guest does not answer there`, remedy)
       : unknownLink(`The guest has not renewed the lease of ${ip} since it started`, remedy);
   }
   const remedy = `Check ${check}. ${DECLINE}`;
-  if (answer === null) return brokenLink(`The guest has no lease of ${ip}, and does not answer there`, remedy);
+  if (answer === null)
+    return brokenLink('silent_guest', `The guest has no lease of ${ip}, and does not answer there`, remedy);
   const unprobed = `${remedy}. With "observe" on its binding, the agent also recognizes a static configuration`;
   return lease === 'never'
-    ? brokenLink(`The guest has not leased ${ip} since it started`, unprobed)
+    ? brokenLink('silent_guest', `The guest has not leased ${ip} since it started`, unprobed)
     : unknownLink(`${ip} is not leased, but the guest may still use it, as after a migration or a rename`, unprobed);
 }
 

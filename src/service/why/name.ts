@@ -1,4 +1,9 @@
 // Checks the `dns` link: whether a VM's host name and aliases resolve.
+import { abbreviateNames } from '../../health-checks/allocations.ts';
+import { isMeantToBeShared } from '../../health-checks/intended-names.ts';
+import { dnsNameOf } from '../../health-checks/name-hashes.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
 import { parseAddress } from '../../net/address.ts';
 import { DnsDomains, isInDomain } from '../../net/host-name.ts';
 import type { GuestAddressState } from '../../system/hosts/guests.ts';
@@ -23,8 +28,48 @@ const MAX_LAG = 5;
  * Returns undefined for a range, or if neither dnsmasq nor the site's DNS server is responsible for the address's names.
  *
  * @param delivery the findings for the earlier links
+ * @param holders see `SharedNames.holdersOf`
  */
-export function nameLink(sources: Sources, subject: WhySubject, delivery: LinkFindings): LinkFinding | undefined {
+export function nameLink(
+  sources: Sources,
+  subject: WhySubject,
+  delivery: LinkFindings,
+  holders: readonly LocatedAllocation[] = [],
+): LinkFinding | undefined {
+  const finding = servedNameLink(sources, subject, delivery);
+  const isReported = finding?.kind === 'duplicate_name';
+  if (!isReported && (finding?.status === 'broken' || !hasOtherVm(subject, holders))) return finding;
+  const isOn = sources.switches?.isOn('duplicate_name', sources.tenants.nameOf(subject.network)) ?? true;
+  if (isOn && ![subject, ...holders].every(isMeantToBeShared)) return sharedNameLink(subject, holders);
+  return isReported ? okLink(`${finding.text}, shared with other VMs on purpose`) : finding;
+}
+
+function hasOtherVm({ vm }: WhySubject, holders: readonly LocatedAllocation[]): boolean {
+  return holders.some(
+    ({ allocation: { vm_id } }) => !isSameVm(vm_id, vm.id) && !isSameVm(vm_id, vm.linkedUuid ?? vm.id),
+  );
+}
+
+function sharedNameLink(subject: WhySubject, holders: readonly LocatedAllocation[]): LinkFinding {
+  const { network, allocation } = subject;
+  const name = dnsNameOf(network, allocation) ?? '';
+  const { vm_id, attributes } = ([subject, ...holders].find((each) => !isMeantToBeShared(each)) ?? subject).allocation;
+  const aliases = [...(attributes.meta?.aliases ?? []), attributes.hostname ?? name].join();
+  const intend = command('vm set', vm_id, '--aliases', aliases, ...vrfFlagOf(network.vrf));
+  const remedy = `Rename one of them in its hypervisor, or with ${renaming(subject, false)}. If they share the name on purpose, make it an alias of each, as in ${intend}`;
+  const vms = [...new Map(holders.map((each) => [each.allocation.vm_id, describeHolder(each)])).values()];
+  return {
+    ...brokenLink('duplicate_name', `${name} also resolves to another VM with the same host name`, remedy),
+    ...(vms.length > 1 && { headline: `${name} resolves to several VMs: ${abbreviateNames(vms)}` }),
+    cause: `${network.vrf} ${name}`,
+  };
+}
+
+function describeHolder({ network, allocation: { vm_id, offset, attributes } }: LocatedAllocation): string {
+  return `${vm_id} (${network.ipAt(offset)}${attributes.host === undefined ? '' : ` on ${attributes.host}`})`;
+}
+
+function servedNameLink(sources: Sources, subject: WhySubject, delivery: LinkFindings): LinkFinding | undefined {
   const { network, allocation, ip } = subject;
   const { hostname, meta } = allocation.attributes;
   const space = { domain: network.settings.meta?.domain };
@@ -34,6 +79,7 @@ export function nameLink(sources: Sources, subject: WhySubject, delivery: LinkFi
   const { name, aliases } = new DnsDomains([space]).qualifyAll({ name: hostname, aliases: meta?.aliases }, space);
   if (hostname !== undefined && name === undefined)
     return brokenLink(
+      'invalid_name',
       `DNS cannot serve the host name "${hostname}" of ${ip}`,
       `Use letters, digits, and hyphens, and dots only in a network with a DNS domain: ${renaming(subject, false)}`,
     );
@@ -61,11 +107,13 @@ function inDnsmasq(sources: Sources, subject: WhySubject, name: string, isAlias:
     return unknownLink(`The agent does not report whether it serves ${name}`);
   const fault = isLocal ? localFaultOf(sources, subject) : reportedFaultOf(sources, subject);
   if (fault?.name !== name) return okLink(name);
-  const cause =
-    fault.kind === 'shared'
-      ? 'also resolves to another VM with the same host name'
-      : 'is taken, and does not resolve to this VM';
-  return brokenLink(`${name} ${cause}`, `Choose another name: ${renaming(subject, isAlias)}`);
+  // nameLink decides whether that is a fault, and words it.
+  if (fault.kind === 'shared') return { status: 'broken', kind: 'duplicate_name', text: name };
+  return brokenLink(
+    'taken_name',
+    `${name} is taken, and does not resolve to this VM`,
+    `Choose another name: ${renaming(subject, isAlias)}`,
+  );
 }
 
 function localFaultOf({ localDhcp }: Sources, { scope, vm, ip, now }: WhySubject): GuestAddressState['name_fault'] {
@@ -83,17 +131,25 @@ function renaming({ network, ip }: WhySubject, isAlias: boolean): string {
   return command('allocation edit', ip, ...vrfFlagOf(network.vrf), isAlias ? '--aliases' : '--hostname', 'NAME');
 }
 
+/** Splits a problem of a zone, to find the names and addresses in it. */
+export function wordsOf(text = ''): string[] {
+  return text.split(/[.,:]?(?: |$)/);
+}
+
 /** Checks a name in the site's DNS server. Returns undefined if the name is in none of the zones. */
 function inSiteDns({ scope, ip }: WhySubject, name: string, { active, zones }: SiteDnsStatus): LinkFinding | undefined {
   if (!active) return unknownLink(`Only the node that updates the DNS server knows whether it has ${name}`);
   const [zone] = zones.filter((each) => isInDomain(name, each.zone)).sort((a, b) => b.zone.length - a.zone.length);
   if (!zone) return undefined;
-  const wordsOf = (text = '') => text.split(/[.,:]?(?: |$)/);
   const own = zone.problems.find((text) => wordsOf(text).includes(name));
   // If tenants compete for a name, the problem mentions only the first address that was left out, which may belong to another VM.
   const isOfOther = wordsOf(own).some((word) => word !== ip && parseAddress(word));
   const problem = zone.error ?? (isOfOther ? undefined : own);
-  if (problem !== undefined) return brokenBy(scope, problem, `ippool cannot update ${name} in the DNS server`);
+  if (problem !== undefined)
+    return {
+      ...brokenBy('site_dns', scope, problem, `ippool cannot update ${name} in the DNS server`),
+      cause: problem,
+    };
   const isCertain = !isOfOther && zone.failed_names === zone.problems.length && zone.lag_seconds <= MAX_LAG;
   return isCertain ? okLink(name) : unknownLink(`The DNS server lacks some updates, which may include ${name}`);
 }

@@ -5,7 +5,7 @@ import { additionalNicName } from '../../pool/owner/nic-name.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { VmDirectory } from '../vms/directory.ts';
 import type { Vm } from '../vms/vm.ts';
-import { brokenLink, type LinkFindings } from './finding.ts';
+import type { LinkFindings } from './finding.ts';
 import type { WhySubject } from './subject.ts';
 
 const addressesOf = ({ nics }: Vm) => nics.flatMap(({ addresses }) => addresses);
@@ -45,7 +45,7 @@ export async function withNamesake(
         ? `add ${only} to the guest with ${claimCommand(started, network, only)}. To replace its address instead, run: ${merge}`
         : `run: ${merge}`;
     const remedy = `${entered.id} was entered without a MAC, so its guest has become a second VM. If both are the same machine, ${choices}`;
-    return { ...findings, [link]: brokenLink(text, remedy) };
+    return { ...findings, [link]: { ...finding, text, remedy } };
   }
   return findings;
 }

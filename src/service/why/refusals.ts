@@ -1,4 +1,5 @@
 // Finds the refused starts of a VM.
+import { DAY_MS } from '../../base/time-units.ts';
 import { nearestHostName } from '../../net/host-name.ts';
 import { hasStarted } from '../../pool/allocation/epoch.ts';
 import { isSameHost } from '../../pool/owner/normalize.ts';
@@ -8,11 +9,17 @@ import type { HostTable } from '../../system/hosts/table.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { readMac } from '../core/search-text.ts';
 import type { Vm } from '../vms/vm.ts';
+import type { FindingKind } from './ratings.ts';
 import { ago, ASK_OPERATOR, brokenLink, type LinkFinding } from './finding.ts';
+
+/** After this time, a refused start is no news: the VM may have run and been deleted since, or nobody misses it. */
+export const REFUSAL_MS = DAY_MS;
 
 export interface HostRefusal extends ReportedRefusal {
   /** Undefined for a limited token. */
   readonly host: string | undefined;
+  /** Whether another domain was refused than the one that has run with the VM's addresses. */
+  readonly isOfCopy?: boolean;
 }
 
 /** Finds a VM's latest refused start. A domain that could not be linked to its VM has a different ID, and is recognized by its MAC. */
@@ -30,7 +37,9 @@ export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): HostRefus
     if (isLimited(scope)) return hasId && (scope.host === undefined ? hasMac() : scope.host === host);
     return hasId || hasMac();
   };
-  return latest(hosts, scope, matches, hasDomain || isLimited(scope) ? ids : undefined);
+  const found = latest(hosts, matches, hasDomain || isLimited(scope) ? ids : undefined);
+  const refusal = found && { ...found, isOfCopy: hasDomain && vm.host !== undefined && found.host !== vm.host };
+  return refusal && isLimited(scope) ? { ...refusal, host: undefined, text: ASK_OPERATOR } : refusal;
 }
 
 /** Finds a refusal by host name or MAC. This is for a VM that was refused its first address, and so is not in the pool. */
@@ -40,20 +49,31 @@ export function refusalNamed(hosts: HostTable, scope: Scope, text: string): Host
   const name = nearestHostName(text) ?? text;
   return latest(
     hosts,
-    scope,
     (_, { hostname, macs }) => isSameHost(hostname, text) || isSameHost(hostname, name) || macs.includes(mac),
   );
 }
 
-/** @param subject the beginning of a sentence, such as `The last start` */
-export function refusedLink(subject: string, { host, at, text }: HostRefusal, now: number): LinkFinding {
-  return brokenLink(`${subject} was refused${host === undefined ? '' : ` on ${host}`} ${ago(at, now)}`, text);
+/** The finding for a stopped VM that has addresses. */
+export function refusedStart(refusal: HostRefusal, now: number): LinkFinding {
+  const kind = refusal.isOfCopy ? 'refused_copy' : 'refused_start';
+  return refusedLink(now - refusal.at < REFUSAL_MS ? kind : 'refused_long_ago', 'The last start', refusal, now);
+}
+
+/** The finding for a VM without an address. @param text says that it has none */
+export function refusedFirstStart(text: string, refusal: HostRefusal, now: number): LinkFinding {
+  const { vm_id, hostname = vm_id } = refusal;
+  const headline = refusedLink('refused_first_start', `The start of VM ${hostname}`, refusal, now).text;
+  return { ...refusedLink('refused_first_start', `${text}: the start of VM ${vm_id}`, refusal, now), headline };
+}
+
+/** @param subject the beginning of a sentence */
+function refusedLink(kind: FindingKind, subject: string, { host, at, text }: HostRefusal, now: number): LinkFinding {
+  return brokenLink(kind, `${subject} was refused${host === undefined ? '' : ` on ${host}`} ${ago(at, now)}`, text);
 }
 
 /** @param ids limits the search to the refusals of these VMs, which avoids reading all other refusals */
 function latest(
   hosts: HostTable,
-  scope: Scope,
   matches: (host: string, refusal: ReportedRefusal) => boolean,
   ids?: readonly string[],
 ): HostRefusal | undefined {
@@ -61,5 +81,5 @@ function latest(
   for (const [host, { refusals }] of hosts.guests)
     for (const refusal of ids?.flatMap((id) => refusals.get(id) ?? []) ?? refusals.values())
       if (refusal.at >= (found?.at ?? 0) && matches(host, refusal)) found = { ...refusal, host };
-  return found && isLimited(scope) ? { ...found, host: undefined, text: ASK_OPERATOR } : found;
+  return found;
 }

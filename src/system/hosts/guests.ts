@@ -68,14 +68,33 @@ export interface GuestsReported extends SystemOrigin {
   readonly refusals?: readonly ReportedRefusal[];
 }
 
+/** The ways in which the state of an address can hint at a problem. The chain of its VM decides whether there is one. */
+const DOUBTS = {
+  contradicted: ({ ip, mac, answer, other_lease }) => (other_lease?.ip ?? ip) !== ip || (answer ?? mac) !== mac,
+  misnamed: ({ name_fault }) => name_fault !== undefined,
+  silent: ({ guest, lease, answer, external }) =>
+    guest === 'running' && !external && (answer === null || (answer === undefined && lease === 'never')),
+} satisfies Record<string, (state: GuestAddressState) => boolean>;
+export type Doubt = keyof typeof DOUBTS;
+
 /** What is known about the guests of one host. */
 export class HostGuests {
   readonly #addresses = new Map<string, GuestAddressState>();
   readonly #refusals = new Map<string, ReportedRefusal>();
+  readonly #inDoubt: Record<Doubt, Map<string, GuestAddressState>> = {
+    contradicted: new Map(),
+    misnamed: new Map(),
+    silent: new Map(),
+  };
   #faults: readonly ReportedDhcpFault[] = [];
 
   get addresses(): GuestAddressState[] {
     return [...this.#addresses.values()];
+  }
+
+  /** Indexes of the addresses that may have a problem. */
+  get inDoubt(): Readonly<Record<Doubt, ReadonlyMap<string, GuestAddressState>>> {
+    return this.#inDoubt;
   }
 
   get faults(): readonly ReportedDhcpFault[] {
@@ -92,8 +111,8 @@ export class HostGuests {
   }
 
   apply({ addresses = [], gone = [], faults = this.#faults, refusals = [] }: GuestsReported): void {
-    for (const place of gone) this.#addresses.delete(guestPlaceKeyOf(place));
-    for (const address of addresses) this.#addresses.set(guestPlaceKeyOf(address), address);
+    for (const place of gone) this.#put(guestPlaceKeyOf(place), undefined);
+    for (const address of addresses) this.#put(guestPlaceKeyOf(address), address);
     this.#faults = faults;
     for (const refusal of refusals) {
       this.#refusals.delete(refusal.vm_id); // so that the oldest comes first
@@ -111,6 +130,15 @@ export class HostGuests {
     for (let first = 0; first < addresses.length; first += BATCH)
       events.push({ ...base, addresses: addresses.slice(first, first + BATCH) });
     return events;
+  }
+
+  #put(key: string, state: GuestAddressState | undefined): void {
+    if (state) this.#addresses.set(key, state);
+    else this.#addresses.delete(key);
+    for (const doubt of Object.keys(DOUBTS) as Doubt[]) {
+      if (state && DOUBTS[doubt](state)) this.#inDoubt[doubt].set(key, state);
+      else this.#inDoubt[doubt].delete(key);
+    }
   }
 }
 

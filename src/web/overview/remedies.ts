@@ -1,3 +1,4 @@
+import { HOST_PROBLEM_CODES } from '../../api/values/vm-problems.ts';
 import { explainLostQuorum } from '../../api/wording/lost-quorum.ts';
 import type { Attention, AttentionKind } from '../../client/attention.ts';
 import type { Summary } from '../../client/client.ts';
@@ -52,10 +53,22 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
   const networks = ['View networks', fullestLinkOf(selection)] as const;
   const drift = ['View drift', linkTo('drift', undefined, { severity: 'critical', vrf, account })] as const;
   const ofCluster: ProblemRow = { problem, command, link: ['View nodes', linkTo('reports', 'summary')] };
+  // The link replaces a command that only shows more.
+  const isCure = !/^ippool (?:why|drift show) /.test(command);
   const ofVm: ProblemRow = {
     problem,
-    advice: "The VM's diagnosis has the cause and the remedy.",
+    advice:
+      item.remedy === undefined
+        ? "The VM's diagnosis has the cause and the remedy."
+        : `${item.remedy}${isCure ? ':' : '.'}`,
+    ...(isCure && { command }),
     link: ['View VM', linkTo('vms', subject)],
+  };
+  const ofNetwork: ProblemRow = {
+    problem,
+    ...(item.remedy && { advice: `${item.remedy}:` }),
+    command,
+    link: subject ? ['View network', linkTo('networks', subject)] : networks,
   };
   const ofCheck: ProblemRow = {
     problem,
@@ -65,7 +78,10 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
   };
   const rows: Record<AttentionKind, ProblemRow | undefined> = {
     replaced_service: { problem, command },
-    address_conflict: { problem, advice: 'Stop the other device, or give it a different address.', link: drift },
+    address_conflict: command.startsWith('ippool drift')
+      ? { problem, advice: `${item.remedy ?? 'Stop the other device, or give it a different address'}.`, link: drift }
+      : ofVm,
+    conflict_accepted: { problem, advice: 'An operator has accepted it, so it raises no alarm. See', command },
     disputed_address: ofCheck,
     duplicate_mac: ofCheck,
     // A limited token may never read the cluster's state, so this would be a permanent false alarm.
@@ -91,7 +107,14 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     },
     wrong_lease: ofVm,
     port_filter: ofVm,
-    guest_problem: { problem, command },
+    wrong_address: ofVm,
+    runs_twice: ofVm,
+    guest_problem: subject === '' ? { problem, command } : ofVm,
+    dhcp_fault: ofVm,
+    dns_fault: ofVm,
+    duplicate_name: ofVm,
+    start_refused: ofVm,
+    guest_silent: ofVm,
     vms_on_dead_host: {
       problem: `${counted(count, 'VM is', 'VMs are')} left on the dead hypervisor ${subject}`,
       advice: 'A VM cannot start until you move it to another hypervisor.',
@@ -100,15 +123,14 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     vms_on_unknown_host: {
       problem: `${counted(count, 'VM is', 'VMs are')} assigned to ${subject}, but no agent has registered under that name`,
       ...(meant === undefined
-        ? { advice: 'A VM gets no address there. Move it to the right hypervisor, or set up the agent.' }
-        : { advice: `If you meant ${meant}, run`, command }),
+        ? {
+            advice: `${item.remedy ?? 'A VM gets no address there. Move it to the right hypervisor, or set up the agent'}.`,
+          }
+        : { advice: `${item.remedy ?? ''}:`, command }),
       link: ['View VMs', linkTo('vms', undefined, { host: subject })],
     },
-    networks_full: {
-      problem: networksThat('full'),
-      advice: 'New VMs get no address there. Release unused addresses, grow the network, or add another.',
-      link: networks,
-    },
+    networks_full: ofNetwork,
+    pools_full: ofNetwork,
     networks_nearly_full: {
       problem: networksThat('nearly full'),
       advice: 'Release unused addresses, grow the network, or add another.',
@@ -130,6 +152,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
       link: ['View proposals', linkTo('proposals', undefined, { status: 'pending' })],
     },
   };
-  const row = rows[kind];
+  // A limited token gets the problem of a host as that of its VMs.
+  const row = item.count === undefined && HOST_PROBLEM_CODES.some((code) => code === kind) ? ofVm : rows[kind];
   return row && { ...row, canWait: item.severity !== 'error' };
 }

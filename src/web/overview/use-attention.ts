@@ -30,7 +30,12 @@ export function useAttention(
     .filter(({ status, vms, in_served_network, runs_scripts }) =>
       status === 'dead' ? vms > 0 : in_served_network === true && !runs_scripts,
     )
-    .map(({ name, status, vms }) => ({ name, isDead: status === 'dead', vms }));
+    .map(({ name, status, vms, has_script_vms }) => ({
+      name,
+      isDead: status === 'dead',
+      vms,
+      hasScripts: has_script_vms,
+    }));
   return {
     value: causesOf({ health: summary, summary, hosts, stranded }),
     error,

@@ -214,6 +214,7 @@ describe('ippool why, with serve --dnsmasq', { skip: missingHost() }, () => {
     await api('POST', 'networks', { name: 'lan', cidr: '10.88.0.0/24', unique_mac: true });
     await api('PUT', 'vms/web', { nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(HEALTHY) }] });
     await assertWhy('web', 'dnsmasq', /not running/);
+    assert.match((await host.machine.run('ippool status --check')).stdout, /^error dhcp_fault: .*not running/m);
     await host.run(DNSMASQ);
     await until('web', '"lease","status":"unknown"');
     await lease(HEALTHY);
