@@ -1,22 +1,21 @@
 // Connects the watch for a successor to a running service.
 import type { KeyObject } from 'node:crypto';
 import { isIPv6 } from 'node:net';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Logger } from 'pino';
+import { MINUTE_MS } from '../base/time-units.ts';
 import type { Config } from '../config/config.ts';
 import type { PoolError } from '../errors.ts';
-import { remoteConnectionOf } from '../http/requests/remote-connection.ts';
 import type { Health } from '../service/core/health.ts';
 import type { Scope } from '../service/core/scope.ts';
 import type { BackgroundTasks, UseCases } from '../service/use-cases.ts';
 import type { Reducers } from '../store/reducers.ts';
 import type { Store } from '../store/store.ts';
 import type { Recovery } from '../system/events.ts';
-import type { HostTable } from '../system/hosts/table.ts';
+import type { Host, HostTable } from '../system/hosts/table.ts';
 import type { SystemState } from '../system/state.ts';
 import { isLaterRecovery } from '../system/succession.ts';
 import { announcing, type RequestHandler } from './responses.ts';
-import { SuccessionRounds } from './rounds.ts';
+import { isRound } from './rounds.ts';
 import { everyTick } from './ticks.ts';
 import type { SuccessorWatch, WatchedSite } from './watch.ts';
 
@@ -40,7 +39,7 @@ interface OpenService {
 
 /** The hooks that a starting service must call, in this order. */
 export interface SuccessionHooks {
-  /** Adds the service's rank to the responses, and notices the first request of a remote host. */
+  /** Adds the service's rank to the responses. */
   wrap(handler: RequestHandler): RequestHandler;
   /** @throws PoolError `service_replaced` */
   beforeOpen(): Promise<void>;
@@ -57,7 +56,6 @@ export function successionOf(
   signal: AbortSignal,
 ): SuccessionHooks {
   const { config, log, fatal } = options;
-  const rounds = new SuccessionRounds(() => watch.candidates);
   let health: Health | undefined;
   let isSaved = true;
   const save = async () => {
@@ -70,23 +68,18 @@ export function successionOf(
     }
   };
   return {
-    wrap: (handler) => {
-      const announce = announcing(handler, () => watch.statement, key);
-      return (request, response) => {
-        const connection = rounds.isIsolated && remoteConnectionOf(request.socket);
-        if (connection) rounds.hear(connection.from);
-        return announce(request, response);
-      };
-    },
+    wrap: (handler) => announcing(handler, () => watch.statement, key),
     beforeOpen: async () => {
       await watch.check();
       // Start the periodic checks for a successor now, because a node without a quorum never opens its store.
-      everyTick(signal, fatal, async () => {
+      everyTick(signal, fatal, async (tick) => {
         await save();
-        if (!rounds.next()) return;
+        if (!isRound(tick)) return;
         const replaced = await watch.poll();
         if (health) health.replacedServices = replaced;
       });
+      // This has its own ticks, because a machine that is off delays each of them.
+      everyTick(signal, fatal, (tick) => watch.pollSilent(tick));
     },
     afterOpen: async (parts, url) => {
       health = parts.health;
@@ -102,32 +95,47 @@ function siteOf(
   port: string,
   { config, now }: SuccessionOptions,
 ): WatchedSite {
-  const startedAt = now();
   const remoteHosts = () => [...hosts.all.values()].filter(({ report }) => report.connection);
   // List the members only if ippool runs etcd itself, because the members of an external etcd are not ippool nodes.
   const otherNodes = () =>
     (config.member ? [...system.members.values()] : []).filter(({ name }) => name !== config.nodeId);
+  const urlsOf = (nodes: readonly { readonly address: string }[], remote: readonly Host[]) => {
+    const addresses = [
+      ...nodes.map(({ address }) => address.replace(/:\d+$/, '')),
+      ...remote.flatMap(({ report }) => report.connection?.from ?? []),
+    ];
+    const urls = addresses.map((host) => `https://${isIPv6(host) ? `[${host}]` : host}:${port}`);
+    return [...new Set(urls)].filter((url) => URL.canParse(url)).sort();
+  };
+
+  // What the store says about the time before the start proves nothing. It even lists a missing node until its registration has expired.
+  const startedAt = now();
+  const lastStored = Math.max(0, ...remoteHosts().map((host) => cases.hosts.presenceOf(host).lastSeen));
+  const silentNodes = () =>
+    !store.health().writable || now() - startedAt < MINUTE_MS
+      ? otherNodes()
+      : otherNodes().filter(({ name }) => !system.nodes.has(name));
+  const silentHosts = () =>
+    remoteHosts().filter((host) => {
+      const { status, lastSeen } = cases.hosts.presenceOf(host);
+      return status !== 'online' || lastSeen <= lastStored;
+    });
+
   let cached: { readonly key: string; readonly urls: string[] } | undefined;
   return {
     recovery: () => system.recovery,
     candidates: () => {
-      const nodes = otherNodes().map(({ address }) => address.replace(/:\d+$/, ''));
-      const key = `${hosts.revision} ${nodes.join()}`;
-      if (cached?.key === key) return cached.urls;
-      const addresses = remoteHosts().flatMap(({ report }) => report.connection?.from ?? []);
-      const urls = [...nodes, ...addresses].map((host) => `https://${isIPv6(host) ? `[${host}]` : host}:${port}`);
-      cached = { key, urls: [...new Set(urls)].filter((url) => URL.canParse(url)).sort() };
+      const nodes = otherNodes();
+      const key = `${hosts.revision} ${nodes.map(({ address }) => address).join()}`;
+      if (cached?.key !== key) cached = { key, urls: urlsOf(nodes, remoteHosts()) };
       return cached.urls;
     },
-    isAnySilent: async () => {
-      if (!store.health().writable || otherNodes().some(({ name }) => !system.nodes.has(name))) return true;
-      for (const host of remoteHosts()) {
-        const { status, lastSeen } = cases.hosts.statusOf(SELF, host, false);
-        if (status !== 'online' || lastSeen < startedAt) return true;
-        await nextTurn();
-      }
-      return false;
-    },
+    silent: () =>
+      urlsOf(
+        silentNodes(),
+        silentHosts().filter(({ death }) => !death),
+      ),
+    isAnySilent: () => !store.health().writable || silentNodes().length + silentHosts().length > 0,
   };
 }
 

@@ -2,6 +2,7 @@
 import { type KeyObject, randomBytes, sign, verify, X509Certificate } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { request } from 'node:https';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { sleep } from '../timing/retry.ts';
 import type { Succession } from '../system/events.ts';
 import type { Successor } from './file.ts';
@@ -45,13 +46,14 @@ export function prove(statement: SuccessionStatement, challenge: unknown, key: K
 /** Asks all URLs at once, and returns the answers in their order. @param ca the CA's certificate, in PEM format */
 export async function askAll(urls: Iterable<string>, ca: string, signal?: AbortSignal): Promise<ProofAnswer[]> {
   const { publicKey } = new X509Certificate(ca);
+  const secureContext = createSecureContext({ ca });
   if (signal) setMaxListeners(0, signal);
   const ask = async (url: string): Promise<ProofAnswer[]> => {
     const challenge = randomBytes(16).toString('hex');
     const late = AbortSignal.timeout(CONNECT_MS);
     while (!late.aborted && !signal?.aborted) {
       try {
-        const proof = await proofAt(url, { ca, challenge, late, signal });
+        const proof = await proofAt(url, { secureContext, challenge, late, signal });
         return [{ url, statement: statementIn(proof, challenge, publicKey) }];
       } catch (error) {
         if (!NO_ROUTE.has((error as NodeJS.ErrnoException).code)) break;
@@ -64,20 +66,20 @@ export async function askAll(urls: Iterable<string>, ca: string, signal?: AbortS
 }
 
 interface Question {
-  readonly ca: string;
+  /** Trusts the CA. All questions share it, because it costs more than a failed connection. */
+  readonly secureContext: SecureContext;
   readonly challenge: string;
   /** The connect timeout: it aborts the request only if that has not connected yet. */
   readonly late: AbortSignal;
   readonly signal: AbortSignal | undefined;
 }
 
-function proofAt(url: string, { ca, challenge, late, signal }: Question): Promise<string> {
+function proofAt(url: string, { secureContext, challenge, late, signal }: Question): Promise<string> {
   return new Promise((resolve, reject) => {
+    // Skip the check of the host name, because behind NAT a successor's certificate lacks the address. The signature identifies the service.
+    const tls = { secureContext, checkServerIdentity: () => undefined };
     const call = request(new URL('/livez', url), {
-      ca,
-      // Skip the check of the host name, because behind NAT a successor's certificate lacks the address. The signature identifies the
-      // service.
-      checkServerIdentity: () => undefined,
+      ...tls,
       agent: false,
       headers: { [CHALLENGE_HEADER]: challenge },
       ...(signal && { signal }),

@@ -1,42 +1,24 @@
+// Decides when a service asks for a successor. A tick is about a second; see ticks.ts.
+
 const ROUND_TICKS = 60;
 /** The ticks of additional rounds. After a power cut, the successor may boot a little later than this machine. */
 const EARLY_ROUNDS: readonly number[] = [1, 2, 5, 10, 20, 40];
-const ISOLATED_TICKS = 2;
+const SILENT_TICKS = 2;
+/** The maximum number of silent machines that are asked at one tick. If there are more, they take turns. */
+const MAX_SILENT = 200;
 
+/** Whether all candidates, and the services that this one has replaced, are due at a tick. */
 export function isRound(tick: number): boolean {
   return EARLY_ROUNDS.includes(tick) || tick % ROUND_TICKS === 0;
 }
 
 /**
- * Decides at which ticks a running service asks for a successor. Its link may come up long after its start, so it asks often until it
- * hears a remote host or another node. The early rounds then begin again.
+ * Returns the URLs of the silent machines that are due at a tick. They are asked often, because a link to them can come up at any time, and
+ * two services give out the same addresses until this one has noticed.
  */
-export class SuccessionRounds {
-  readonly #candidates: () => readonly string[];
-  #tick = 0;
-  #hasHeard = false;
-
-  /** @param candidates returns the URLs at which a successor would answer */
-  constructor(candidates: () => readonly string[]) {
-    this.#candidates = candidates;
-  }
-
-  /** Whether the service knows other machines, and has heard none of them since its start. */
-  get isIsolated(): boolean {
-    return !this.#hasHeard && this.#candidates().length > 0;
-  }
-
-  /** Notes a request from an IP address. Only a candidate counts, because a guest on this machine needs no link. */
-  hear(address: string): void {
-    const prefix = `https://${address.includes(':') ? `[${address}]` : address}:`;
-    if (this.#hasHeard || !this.#candidates().some((url) => url.startsWith(prefix))) return;
-    this.#hasHeard = true;
-    this.#tick = 0;
-  }
-
-  /** Counts a tick. @returns whether a round is due */
-  next(): boolean {
-    this.#tick++;
-    return isRound(this.#tick) || (this.isIsolated && this.#tick % ISOLATED_TICKS === 0);
-  }
+export function silentDueAt(tick: number, silent: () => readonly string[]): readonly string[] {
+  if (tick % SILENT_TICKS !== 0) return [];
+  const urls = silent();
+  const turns = Math.ceil(urls.length / MAX_SILENT);
+  return urls.filter((_, index) => index % turns === (tick / SILENT_TICKS) % turns);
 }

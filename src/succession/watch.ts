@@ -6,6 +6,7 @@ import type { Recovery, ServiceRecovered } from '../system/events.ts';
 import { isReplacedBy, ORIGINAL } from '../system/succession.ts';
 import { type SuccessionFile, type Successor, writeSuccession } from './file.ts';
 import { askAll, type ProofAnswer, type SuccessionStatement } from './proof.ts';
+import { silentDueAt } from './rounds.ts';
 
 /**
  * How long {@link SuccessorWatch.check} reuses its last result, in milliseconds. A starting service asks for a successor a second time if
@@ -18,8 +19,10 @@ export interface WatchedSite {
   readonly recovery: () => ServiceRecovered | undefined;
   /** See {@link SuccessionFile.candidates}. */
   readonly candidates: () => string[];
-  /** Whether a remote host or another node has stopped talking to this service, as it does after a recovery. */
-  readonly isAnySilent: () => Promise<boolean>;
+  /** The candidates that have stopped talking to this service, as they do after a recovery, except for hosts that were declared dead. */
+  readonly silent: () => string[];
+  /** Whether any candidate is silent or was declared dead, or the store cannot be written. */
+  readonly isAnySilent: () => boolean;
 }
 
 export interface SuccessionWatchOptions {
@@ -51,11 +54,6 @@ export class SuccessorWatch {
   /** This service's own recovery, as recorded in this machine's succession file. */
   get recovery(): Recovery | undefined {
     return this.#file.own;
-  }
-
-  /** The candidates in this machine's succession file. */
-  get candidates(): readonly string[] {
-    return this.#file.candidates;
   }
 
   get statement(): SuccessionStatement {
@@ -91,10 +89,16 @@ export class SuccessorWatch {
   async poll(): Promise<readonly ReplacedService[]> {
     const { own, candidates } = this.#current();
     const former = own?.replaced ?? [];
-    const isDue = (await this.#site?.isAnySilent()) ?? true;
+    const isDue = this.#site?.isAnySilent() ?? true;
     const answers = await this.#ask([...(isDue ? candidates : []), ...former]);
     this.#report(answers.filter(({ url }) => former.includes(url)));
     return this.#replaced;
+  }
+
+  /** Asks the silent candidates that are due at a tick. Until the store is open, all count as silent. @throws PoolError as {@link check} */
+  async pollSilent(tick: number): Promise<void> {
+    const urls = silentDueAt(tick, () => this.#site?.silent() ?? this.#file.candidates);
+    if (urls.length > 0) await this.#ask(urls);
   }
 
   /** Copies the recovery and the candidate URLs from the store to the succession file. @throws PoolError `data_io` */

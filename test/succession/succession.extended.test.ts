@@ -91,6 +91,20 @@ describe('a service that a recovery has replaced', () => {
     assert.equal(await site.stateOf(1), site.url(2));
   });
 
+  it('a server keeps asking a silent host for a successor, but neither a host that has reported nor one that was declared dead', async (t) => {
+    const site = await Site.make(t);
+    await site.report(4, 1);
+    await site.client(1).hosts.declareDead('hv4', { force: true });
+    await site.restart(1);
+    await site.report(3, 1);
+    const asked = await Promise.all([2, 3, 4].map((host) => serveWithCertificate(t, site, host)));
+    // The other two are asked only in the rounds, together with the silent host.
+    await until(
+      'it has asked the silent host most often',
+      () => asked[0].length >= Math.max(asked[1].length, asked[2].length) + 3,
+    );
+  });
+
   it('to learn whether a disaster recovery has replaced it, a server saves the source addresses of its hosts, not the addresses they claim', async (t) => {
     const site = await Site.make(t);
     await site.report(2, 1, { bindings: [{ networks: ['default'] }], addresses: ['10.1.0.2'] });
@@ -108,7 +122,7 @@ describe('a service that a recovery has replaced', () => {
     await site.stop(1);
     challenges.length = 0;
     let isSilent = false;
-    watch.follow({ recovery: () => undefined, candidates: () => [site.url(2)], isAnySilent: async () => isSilent });
+    watch.follow({ recovery: () => undefined, candidates: () => [site.url(2)], isAnySilent: () => isSilent });
     await watch.poll();
     assert.equal(challenges.length, 0);
     isSilent = true;

@@ -20,7 +20,7 @@ import { decideHoldsAfterDisputes } from './lost-holds.ts';
 import { decideAwaitedHeirs, decideInheritance, peerStatesOf } from './peers.ts';
 import { type AgentReport, decideReport, recoveryAfter, refuseLateReport } from './report.ts';
 import { defaultResolversOf, otherResolversOf } from './resolvers.ts';
-import { type HostStatus, hostStatusOf } from './status.ts';
+import { type HostPresence, hostPresenceOf, type HostStatus, hostStatusOf } from './status.ts';
 import type { HostOptions } from './options.ts';
 
 /** The use cases of hosts: the reports of their agents, and what an operator does about a host that is gone. */
@@ -313,7 +313,12 @@ export class Hosts {
 
   /** Returns a host's status, without checking whether the scope may see the host. */
   statusOf(scope: Scope, host: Host, listHolds?: boolean): HostStatus {
-    return hostStatusOf(this.#options, scope, host, this.#seen.get(host.report.name), listHolds);
+    return hostStatusOf(this.#options, scope, host, this.presenceOf(host), listHolds);
+  }
+
+  /** Returns the part of a host's status that is cheap to compute. */
+  presenceOf(host: Host): HostPresence {
+    return hostPresenceOf(this.#options, host, this.#seen.get(host.report.name));
   }
 }
 

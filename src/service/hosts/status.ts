@@ -20,11 +20,14 @@ const SILENCE_MS = 90_000;
 /** How often an unchanged report is stored; milliseconds. Other nodes of a cluster know only the stored reports. */
 export const STORE_MS = 300_000;
 
-export interface HostStatus {
-  readonly name: string;
+export interface HostPresence {
   readonly status: 'online' | 'offline' | 'dead';
   /** Milliseconds since 1970. */
   readonly lastSeen: number;
+}
+
+export interface HostStatus extends HostPresence {
+  readonly name: string;
   /** Undefined if the agent does not send its version. */
   readonly version: string | undefined;
   readonly networks: readonly Network[];
@@ -51,18 +54,27 @@ export interface HostStatus {
 }
 
 /** @param heardAt when this node last received a report of the host, stored or not; milliseconds since 1970 */
+export function hostPresenceOf(
+  { transactions, store }: HostOptions,
+  { report, death }: Host,
+  heardAt = 0,
+): HostPresence {
+  const lastSeen = Math.max(report.seen_at ?? report.at, heardAt);
+  const isOnline = transactions.now() - lastSeen <= SILENCE_MS + (store.isShared ? STORE_MS : 0);
+  return { status: death ? 'dead' : isOnline ? 'online' : 'offline', lastSeen };
+}
+
 export function hostStatusOf(
-  { hosts, visibility, transactions, store }: HostOptions,
+  { hosts, visibility, transactions }: HostOptions,
   scope: Scope,
   host: Host,
-  heardAt = 0,
+  { status, lastSeen }: HostPresence,
   listHolds = true,
 ): HostStatus {
   const { report, death } = host;
-  const { name, seen_at = report.at, version, restored_at, kept = [], missing = [] } = report;
+  const { name, version, restored_at, kept = [], missing = [] } = report;
   const now = transactions.now();
-  const lastSeen = Math.max(seen_at, heardAt);
-  const isOnline = now - lastSeen <= SILENCE_MS + (store.isShared ? STORE_MS : 0);
+  const isOnline = status === 'online';
   const networks = boundNetworksOf(visibility, scope, host);
   // After a restore, a network allocates nothing and reserves nothing until its hosts have registered their VMs.
   const active = death || !report.addresses ? [] : networks.filter((network) => !hosts.awaitsAnyIn([network]));
@@ -86,22 +98,20 @@ export function hostStatusOf(
   const findings = report.filter && (isOnline ? report.filter : []);
   return {
     name,
-    status: death ? 'dead' : isOnline ? 'online' : 'offline',
+    status,
     lastSeen,
     version,
     networks,
     settings: new Map(report.settings?.map(({ network, ...settings }) => [network, settings])),
     problems,
     guestProblems: [...guestProblems, ...(death ? [] : report.problems.filter(isAboutLoss))],
-    isInStep: !death && isOnline && problems.every(isAboutLoss) && restored_at === undefined,
+    isInStep: isOnline && problems.every(isAboutLoss) && restored_at === undefined,
     restoredAt: hosts.isAwaited(name) ? restored_at : undefined,
     holdCount: guarded.reduce((sum, { reservationIndex }) => sum + reservationIndex.countHoldsFor(name), 0),
     holds: listHolds ? guarded.flatMap(holdsIn) : undefined,
     missing: death ? [] : missing,
     wrongLeases:
-      !death && isOnline && report.reports_guests && scope.host === undefined
-        ? wrongLeasesOn(hosts, name, networks)
-        : [],
+      isOnline && report.reports_guests && scope.host === undefined ? wrongLeasesOn(hosts, name, networks) : [],
     filterFindings:
       death || scope.host !== undefined ? undefined : findings?.map((each) => explain(each, report, networks)),
   };
