@@ -1,5 +1,6 @@
 import { createReadStream } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
+import { shellWord } from '../../base/shell-quote.ts';
 import { PoolError } from '../../errors.ts';
 import type { DomainEvent, Reducers } from '../reducers.ts';
 import { Replay } from '../replay.ts';
@@ -81,7 +82,10 @@ export async function journalFormatOf(dir: string): Promise<number> {
   const input = createReadStream(journal.path, { end: HEADER_BYTES }).setEncoding('utf8');
   const version = /^\{"v":(\d{1,9}),"journal"/.exec((await input.toArray()).join(''))?.[1];
   if (version !== undefined) return Number(version);
-  throw new PoolError('data_corrupt', `${journal.name} does not begin with a header: run ippool journal verify ${dir}`);
+  throw new PoolError(
+    'data_corrupt',
+    `${journal.name} does not begin with a header: run ippool journal verify ${shellWord(dir)}`,
+  );
 }
 
 async function lockToChange(dir: string): Promise<FileHandle> {
