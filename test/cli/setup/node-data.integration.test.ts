@@ -140,6 +140,13 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
       assert.equal((await choose(changes)).chosen.summary.allocations, allocations, JSON.stringify(changes));
   });
 
+  it("a second recovery prefers the node's data to a backup from before the first recovery", async () => {
+    const head = { ...backup.head, position: formatPosition(POSITION_GAP) };
+    const { chosen, notes } = await choose({ rank: backup.rank - 1, head });
+    assert.equal(chosen.summary.allocations, 2);
+    assert.match(notes.join(), /is not restored, because this node's data is newer/);
+  });
+
   it("a cluster recovery prefers the backup to the node's data if the node missed an earlier recovery, or if their CAs differ", async () => {
     const { certificate } = await openAuthority(join(folder, 'other'));
     assert.equal((await choose({ rank: 1 })).chosen.file, backup.file);

@@ -110,7 +110,7 @@ function objectionTo(own: Backup, backup: Backup, ca: string | undefined, config
   if (ca !== undefined && !isOwnCa(ca)) return 'the copies have another CA';
   if (readSuccession(config.data).successor) return 'the node has stepped down for a recovered service';
   if (own.rank !== backup.rank)
-    return `the backup was made ${own.rank < backup.rank ? 'after' : 'before'} another recovery`;
+    return own.rank < backup.rank ? 'the backup was made after another recovery' : undefined;
   // Positions start again when a single server becomes a cluster, so they can be compared only within one cluster.
   const isSameCluster = own.memberIds.some((id) => backup.memberIds.includes(id));
   const isNewer = isSameCluster ? own.head.position > backup.head.position : own.asOf > backup.asOf;
