@@ -4,6 +4,7 @@ import { EventEmitter, once } from 'node:events';
 import {
   chmodSync,
   existsSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -110,6 +111,22 @@ describe('ippool restore', () => {
     assert.equal((await ippool(['restore', FIXTURE, '--db', db, '--replace'])).code, 0);
     const kept = readdirSync(db).find((name) => name.startsWith('before-restore-')) ?? assert.fail();
     assert.match((await ippool(['journal', 'verify', join(db, kept)])).stdout, /: sound; /);
+  });
+
+  it('ippool restore refuses the folder of a node from cluster init, which would ignore a journal', async () => {
+    const db = join(dir, 'node');
+    await ippool(['cluster', 'init', '--single-node', '--data-dir', db]);
+    const assertRefused = async (remedy: RegExp) => {
+      const before = readdirSync(db);
+      const { code, stderr } = await ippool(['restore', FIXTURE, '--db', db, '--replace']);
+      assert.deepEqual([code, readdirSync(db)], [78, before]);
+      assert.match(stderr, remedy);
+    };
+    await assertRefused(/folder of a cluster node.*ippool restore \S+ --node-data \S+node$/m);
+    // A node that has run, with its cluster file elsewhere, as under Compose.
+    rmSync(join(db, 'cluster.json'));
+    mkdirSync(join(db, 'etcd/member'), { recursive: true });
+    await assertRefused(/folder of a cluster node.*Choose another folder/);
   });
 
   it('an interrupted restore can be repeated, and no server starts on half-restored data', async () => {

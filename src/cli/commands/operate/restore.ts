@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { PoolError } from '../../../errors.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { DATABASES } from '../../backup/source.ts';
@@ -123,10 +124,17 @@ export const restore: Command = {
 
 /** Refuses to restore a journal to the data folder of a node, which would never read it. */
 async function refuseNodeFolder(folder: string, file: string): Promise<void> {
-  // Spare other machines the cost of loading setup.
-  if (!existsSync('/etc/ippool/cluster.json')) return;
-  const { isNodeFolder } = await import('../../setup/server/node/node.ts');
-  if (!isNodeFolder(folder)) return;
-  const text = `Nothing was restored: this machine is a cluster node, and keeps its data in etcd. To take the whole service back to this backup, stop ippool on every node, and run here: ippool setup server --restore ${shellWord(file)}`;
-  throw new PoolError('data_mismatch', text, { field: '--db' });
+  const refusal = (text: string) => new PoolError('data_mismatch', `Nothing was restored: ${text}`, { field: '--db' });
+  // The first test spares other machines the cost of loading setup.
+  if (existsSync('/etc/ippool/cluster.json') && (await import('../../setup/server/node/node.ts')).isNodeFolder(folder))
+    throw refusal(
+      `this machine is a cluster node, and keeps its data in etcd. To take the whole service back to this backup, stop ippool on every node, and run here: ippool setup server --restore ${shellWord(file)}`,
+    );
+  const problem = `${folder} is the folder of a cluster node, which keeps its data in etcd`;
+  if (existsSync(join(folder, 'etcd/member')))
+    throw refusal(`${problem}. Choose another folder, or see "Backup and recovery" in docs/operate/etcd.md`);
+  if (existsSync(join(folder, 'cluster.json')))
+    throw refusal(
+      `${problem}. To start a new cluster from the backup, run: ippool restore ${shellWord(file)} --node-data ${shellWord(folder)}`,
+    );
 }
