@@ -14,6 +14,8 @@ export interface AutoTlsSettings {
 export const CA_FOLDER = 'tls';
 export const CA_CERTIFICATE = 'ca.pem';
 export const CA_KEY = 'ca.key';
+/** The file in which `ippool setup server` publishes the CA's certificate, beside the settings. */
+export const PUBLIC_CA = 'server-ca.pem';
 /** The file in a node's data folder with the certificate and the key of its etcd member. */
 export const MEMBER_CERTIFICATE = 'member.pem';
 export const TLS_NAMES_RULE = 'must be host names or addresses without a port, separated by commas, or none';

@@ -14,7 +14,8 @@ export function machineNames(name = hostname(), hosts = readHosts()): string[] {
 }
 
 /**
- * Lists this machine's addresses, except loopback and link-local ones; each running VM adds a link-local address.
+ * Lists the addresses at which this machine can be reached now. It omits links without a carrier, which linux/own-addresses.ts includes,
+ * and loopback and link-local addresses; each running VM adds a link-local address.
  *
  * @throws in a sandbox without AF_NETLINK
  */

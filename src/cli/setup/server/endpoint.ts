@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { Client } from '../../../client/client.ts';
 import { nodeFetch } from '../../../client/node-fetch.ts';
-import { CA_CERTIFICATE, isCertifiable } from '../../../config/auto-tls.ts';
+import { CA_CERTIFICATE, isCertifiable, PUBLIC_CA } from '../../../config/auto-tls.ts';
 import type { Config } from '../../../config/config.ts';
-import { machineAddresses } from '../../../config/machine-names.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';
+import { readOwnAddresses } from '../../../linux/own-addresses.ts';
 import { certificatesIn } from '../../../process/certificates.ts';
 import { flagError } from '../../parse/input.ts';
 import { readTextIfExists, SETTINGS_FOLDER } from '../files.ts';
@@ -17,7 +17,7 @@ import { CA_PATH } from '../service.ts';
 import { setupRefusal } from '../steps.ts';
 
 /** A copy of the CA's certificate that every user can read. */
-export const PUBLIC_CA_PATH = join(SETTINGS_FOLDER, 'server-ca.pem');
+export const PUBLIC_CA_PATH = join(SETTINGS_FOLDER, PUBLIC_CA);
 export const LOOPBACK = '127.0.0.1';
 export const ENDPOINT_TIMEOUT_MS = 30_000;
 
@@ -75,7 +75,7 @@ export function urlHostnameOf(url: string): string {
 async function leadsHere(name: string, host = '::'): Promise<boolean> {
   const resolve = async (text: string) =>
     (await lookup(text, { all: true }).catch(() => [])).map(({ address }) => address);
-  const own = isAny(host) ? machineAddresses() : await resolve(host);
+  const own = isAny(host) ? readOwnAddresses().map(({ ip }) => ip) : await resolve(host);
   return (await resolve(name)).some((address) => own.includes(address) || (isAny(host) && isLoopback(address)));
 }
 

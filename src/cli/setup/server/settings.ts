@@ -1,8 +1,8 @@
 // The settings of ippool.service that setup changes: where it listens, and with which certificate.
-import { isIP, isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../../../config/config.ts';
-import { machineAddresses } from '../../../config/machine-names.ts';
+import { readOwnAddresses } from '../../../linux/own-addresses.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';
 import { readTextIfExists } from '../files.ts';
 import { SERVICE_ENV_FILE, serviceUnit } from '../local-service.ts';
@@ -65,7 +65,7 @@ export class ServiceSettings {
   /** Returns the variables that let other hosts connect. If the user has already chosen a non-loopback address, it is kept. */
   openVariables(): Variables {
     const { host } = this.users;
-    const any = this.host === '::' || machineAddresses().some((address) => isIPv6(address)) ? '::' : '0.0.0.0';
+    const any = this.host === '::' || readOwnAddresses().some(({ family }) => family === 6) ? '::' : '0.0.0.0';
     return {
       ...(isLoopback(host) && { IPPOOL_HOST: any }),
       // Always require a token, because a restore may bring back data from before the first token existed.

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer, isIP, isIPv6 } from 'node:net';
 import { memberClientAddress, parseHostPort } from '../../../../config/cluster-file.ts';
-import { machineAddresses } from '../../../../config/machine-names.ts';
+import { readOwnAddresses } from '../../../../linux/own-addresses.ts';
 import { type HostInterface, readDefaultLink, readHostInterfaces } from '../../../../linux/links.ts';
 import { flagError, type Input } from '../../../parse/input.ts';
 import { listenerOn } from '../../listener.ts';
@@ -32,7 +32,7 @@ export function givenPeerAddress(input: Input): string | undefined {
   const text = input.text('peer-address');
   if (text === undefined) return undefined;
   const { host, port } = (isIP(text) === 0 ? parseHostPort(text) : undefined) ?? { host: text, port: PEER_PORT };
-  const own = machineAddresses();
+  const own = readOwnAddresses().map(({ ip }) => ip);
   if (!own.includes(host.toLowerCase()))
     throw flagError(
       'peer-address',
