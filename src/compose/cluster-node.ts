@@ -47,10 +47,16 @@ const QUORUM_CHECK_MS = 200;
 /** How long members that respond may take to elect a leader. */
 const ELECTION_MS = 5000;
 
-/** Returns the certificates with which this process connects to etcd. @throws PoolError `usage` */
+/** Returns the certificates with which this process connects to etcd. It may create the CA. @throws PoolError `usage` */
 export async function etcdTlsOf({ member, etcdTls }: Config): Promise<Tls | undefined> {
   const dir = member?.authorityDir;
   return dir === undefined ? etcdTls : (await import('./member-tls.ts')).clientTlsFrom(dir);
+}
+
+/** As {@link etcdTlsOf}, for a node that must not have lost its data. @throws PoolError also `member_ended` */
+function nodeTlsOf(config: Config): Promise<Tls | undefined> {
+  if (config.member) requireMemberData(config.member);
+  return etcdTlsOf(config);
 }
 
 /** Runs `work` on the whole state in etcd, while no node is running. The settings name the endpoints and the prefix. */
@@ -61,7 +67,7 @@ export async function withEtcdState<T>(
   work: (cluster: ClusterState) => Promise<T>,
 ): Promise<T> {
   const { etcd: endpoints = [], etcdPrefix } = config;
-  const tls = await etcdTlsOf(config);
+  const tls = await nodeTlsOf(config);
   const engine = new EtcdEngine(new EtcdClient({ endpoints, tls, timeoutMs: MIGRATION_MS, now }), etcdPrefix);
   try {
     return await work(new ClusterState(engine, `etcd at ${etcdPrefix}`, word));
@@ -78,7 +84,7 @@ export async function withEtcdSource<T>(
   work: (cluster: ClusterSource) => Promise<T>,
 ): Promise<T> {
   const { etcd: endpoints = [], etcdPrefix } = config;
-  const tls = await etcdTlsOf(config);
+  const tls = await nodeTlsOf(config);
   const client = new EtcdClient({ endpoints, tls, timeoutMs: MIGRATION_MS, now });
   try {
     const legacy = new LegacyEtcd(client, etcdPrefix);
@@ -96,7 +102,7 @@ export async function withEtcdMembership<T>(
   work: (membership: Pick<Membership, 'cluster' | 'nodes'>) => Promise<T>,
 ): Promise<T> {
   const { etcd: endpoints = [], etcdPrefix } = config;
-  const tls = await etcdTlsOf(config);
+  const tls = await nodeTlsOf(config);
   const { etcdCallMs: timeoutMs, probeMs } = config.timeLimits;
   const client = new EtcdClient({ endpoints, tls, timeoutMs, now });
   const membership = new EtcdMembership({ client, engine: new EtcdEngine(client, etcdPrefix), tls, probeMs, now });
@@ -114,7 +120,7 @@ export async function clusterParts(given: EtcdNodeOptions): Promise<{ cluster: R
     if (error.code === 'node_removed') notifyBeforeExit(given.config.notifySocket);
     given.fatal(error);
   };
-  const options = { ...given, fatal, config: { ...given.config, etcdTls: await etcdTlsOf(given.config) } };
+  const options = { ...given, fatal, config: { ...given.config, etcdTls: await nodeTlsOf(given.config) } };
   const { endpoints, config, now } = options;
   const client = new EtcdClient({ endpoints, tls: config.etcdTls, timeoutMs: config.timeLimits.etcdCallMs, now });
   const engine = new EtcdEngine(client, config.etcdPrefix);
@@ -187,7 +193,6 @@ export class EtcdNode {
   async #startMember(): Promise<void> {
     const { config, log, now } = this.#options;
     if (!config.member || !this.#member || this.#endpoint === undefined) return;
-    requireMemberData(config.member);
     if (config.member.authorityDir !== undefined) {
       const { keepMemberCertificate } = await import('./member-tls.ts');
       this.#stopRenewals = await keepMemberCertificate(config.member, (...entry) => log('warn', ...entry), now);

@@ -84,6 +84,8 @@ export async function start(
   now = () => Date.now(),
 ): Promise<Running> {
   const log = await createLog(settings.logLevel, settings.logFormat, settings.journalStream);
+  // This comes before the certificates, so that a node that has lost its data creates no CA.
+  if (settings.member) (await import('../etcd-member/lost-data.ts')).requireMemberData(settings.member);
   const config = settings.autoTls
     ? await (await import('./auto-tls.ts')).withCertificates(settings, settings.autoTls, log, now)
     : settings;

@@ -1,8 +1,10 @@
-import { join, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
-import { CA_CERTIFICATE, CA_FOLDER, MEMBER_CERTIFICATE } from './auto-tls.ts';
+import { CA_CERTIFICATE, CA_FOLDER, MEMBER_CERTIFICATE, PUBLIC_CA } from './auto-tls.ts';
 import { type ClusterFile, memberClientAddress, parseHostPort, memberUrlOf } from './cluster-file.ts';
 import type { MemberSettings } from './member-settings.ts';
+import { nodeFolder } from './node-folder.ts';
 
 /** The settings that a cluster file implies, by name. Flags, variables, and the settings file take precedence. */
 export function settingsOfFile({ node_id, api_addr }: ClusterFile): Readonly<Record<string, string>> {
@@ -31,10 +33,16 @@ export function hostsOf({ file }: MemberSettings): string[] {
 /**
  * The settings of a node's own etcd member.
  *
+ * @param path where the cluster file is
  * @param textOf returns a setting as it was written
  * @throws PoolError `usage` when another setting contradicts the cluster file
  */
-export function memberOf(file: ClusterFile, textOf: (name: string) => string | undefined): MemberSettings {
+export function memberOf(
+  path: string,
+  written: ClusterFile,
+  textOf: (name: string) => string | undefined,
+): MemberSettings {
+  const file = { ...written, data_dir: nodeFolder(path, written) };
   if (textOf('etcd') !== undefined) {
     throw new PoolError('usage', '--cluster starts its own etcd and cannot be combined with --etcd: omit one of them', {
       field: 'etcd',
@@ -54,7 +62,9 @@ export function memberOf(file: ClusterFile, textOf: (name: string) => string | u
     }
     const authorityDir = resolve(textOf('tls-dir') ?? join(file.data_dir, CA_FOLDER));
     const own = join(file.data_dir, MEMBER_CERTIFICATE);
-    return { file, binary, tls: { ca: join(authorityDir, CA_CERTIFICATE), cert: own, key: own }, authorityDir };
+    const tls = { ca: join(authorityDir, CA_CERTIFICATE), cert: own, key: own };
+    const isBesideSetup = existsSync(join(dirname(path), PUBLIC_CA));
+    return { file, binary, tls, authorityDir, ...(isBesideSetup && { isBesideSetup }) };
   }
   const tls = ca !== undefined && cert !== undefined && key !== undefined ? { ca, cert, key } : undefined;
   if (!tls && (ca ?? cert ?? key) !== undefined) {

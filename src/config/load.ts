@@ -16,7 +16,6 @@ import { readClusterFile } from './cluster-file.ts';
 import { apiUrlOf, hostsOf, memberEndpointOf, memberOf, settingsOfFile } from './cluster-settings.ts';
 import { monitoringSettings } from './monitoring-settings.ts';
 import { oidcSettings } from './oidc-settings.ts';
-import { nodeFolder } from './node-folder.ts';
 import { PoolError } from '../errors.ts';
 import { STRATEGY_NAMES } from '../pool/space/strategy.ts';
 import { SERVE_SETTINGS } from './settings.ts';
@@ -95,7 +94,7 @@ export function loadConfig(
     );
   }
   const written = (name: string) => text(name, (value) => value, 'must be a single string');
-  const member = cluster && memberOf({ ...cluster, data_dir: nodeFolder(String(flags.cluster), cluster) }, written);
+  const member = cluster && memberOf(String(flags.cluster), cluster, written);
   const own = member ? [['etcd', 0] as const] : [];
   const place = backendSetting([...own, ...values.ranked(['memory', 'etcd', 'postgres', 'postgres-read'])]);
   const endpoints = member

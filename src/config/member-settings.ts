@@ -9,6 +9,8 @@ export interface MemberSettings {
   readonly tls: TlsFiles | undefined;
   /** The folder of the CA with which ippool signs the files of `tls`. It is absent if the operator provides them. */
   readonly authorityDir?: string;
+  /** Whether the cluster file has `tls_auto`, and lies among the files of `ippool setup server`. */
+  readonly isBesideSetup?: true;
   /** Whether the member leaves its cluster and continues with its data as the only member (`--force-new-cluster`). */
   readonly isAlone?: true;
 }

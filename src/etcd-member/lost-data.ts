@@ -1,6 +1,7 @@
 // A member whose folder is lost, or is an older copy, has forgotten its votes. It can only return as a new member.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isAlone } from '../config/cluster-backend.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 import { PoolError } from '../errors.ts';
 import { notedApiUrl } from './api-url.ts';
@@ -12,18 +13,26 @@ export function lostDataError(settings: MemberSettings): PoolError {
     ? `, and then ippool cluster invite ${node_id}. Run the printed line here: ippool setup server --join SECRET`
     : '. Then delete that folder, and follow the steps for a new node in docs/operate/etcd.md';
   const text =
-    `The data in ${folderOf(settings)} is missing, or is an older copy. On another node, run ippool cluster remove-node ${node_id}${rejoin}. ` +
+    `The data in ${folderOf(settings)} is missing, or is an older copy. If its disk is not mounted, mount it, and restart the service. ` +
+    `Otherwise, run this on another node: ippool cluster remove-node ${node_id}${rejoin}. ` +
     'If too few nodes are left, see docs/guides/host-failure.md';
   return new PoolError('member_ended', text, { node_id });
 }
 
 /**
- * Refuses to start the first node of setup without data if it has served before. It knows no other member, so etcd would form a second,
- * empty cluster.
+ * Refuses a node whose member has no data, unless this may be its first start. Otherwise the node would create a CA that no host trusts,
+ * and a first node would found a second, empty cluster.
+ *
+ * @throws PoolError `member_ended`
  */
 export function requireMemberData(settings: MemberSettings): void {
-  const { tls_auto, join: isJoined, data_dir } = settings.file;
-  const hasServed = notedApiUrl(data_dir) !== undefined;
-  if (tls_auto && !isJoined && hasServed && !existsSync(join(folderOf(settings), 'member')))
-    throw lostDataError(settings);
+  if (!existsSync(join(folderOf(settings), 'member')) && hasHadData(settings)) throw lostDataError(settings);
+}
+
+function hasHadData(member: MemberSettings): boolean {
+  const { file, tls, isBesideSetup } = member;
+  const isOnlyMember = isAlone({ member });
+  // Before a node starts, setup gives the first one its data, and any other one the CA. So this holds even if the whole folder is gone.
+  if (isBesideSetup && (file.join ? tls && !existsSync(tls.ca) : isOnlyMember)) return true;
+  return !file.join && (file.tls_auto === true || isOnlyMember) && notedApiUrl(file.data_dir) !== undefined;
 }
