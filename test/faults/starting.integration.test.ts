@@ -11,7 +11,6 @@ import { RAISED_LIMITS_ENV } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { type Etcd, freePorts, startEtcd } from '../support/programs/etcd.ts';
 import { startServer } from '../support/server.ts';
-import { Caller } from './caller.ts';
 import { assertEarlyLease } from './early-hook.ts';
 
 const DAY_MS = 86_400_000;
