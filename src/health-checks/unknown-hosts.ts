@@ -2,7 +2,7 @@ import { hostMeantBy } from '../net/host-name.ts';
 import { isStartedByScript, resemblesAgent } from '../pool/allocation/script-hosts.ts';
 import type { Network } from '../pool/network/network.ts';
 import { factMaskOf } from '../pool/table/record-cursor.ts';
-import { scriptHostRemedy } from '../base/remedy.ts';
+import { misspelledHostRemedy, scriptHostRemedy } from '../base/remedy.ts';
 import { shellWord } from '../base/shell-quote.ts';
 import { AllocationCheck } from './allocations.ts';
 import { type CheckFinding, findingOf, type FindingSubject, MAX_SUBJECTS } from './finding.ts';
@@ -20,6 +20,7 @@ export interface Agents {
 export function* checkHosts(networks: readonly Network[], agents: Agents): Generator<number, CheckFinding[], void> {
   const found = new Map<string, [FindingSubject, ...FindingSubject[]]>();
   const withScripts = new Set<string>();
+  const withLifetimes = new Set<string>();
   for (const network of networks) {
     const check = new AllocationCheck(network);
     for (const step of network.scan(({ facts, hasVm }) => hasVm && (facts & HOST) !== 0)) {
@@ -27,6 +28,7 @@ export function* checkHosts(networks: readonly Network[], agents: Agents): Gener
       const host = typeof step === 'number' ? undefined : step.attributes.host;
       if (typeof step === 'number' || host === undefined || agents.all.has(host)) continue;
       if (isStartedByScript({ network, allocation: step })) withScripts.add(host);
+      if (step.attributes.lifetime !== undefined) withLifetimes.add(host);
       const subjects = found.get(host);
       if (!subjects) found.set(host, [check.subjectOf(step)]);
       else if (subjects.length < MAX_SUBJECTS) subjects.push(check.subjectOf(step));
@@ -37,15 +39,12 @@ export function* checkHosts(networks: readonly Network[], agents: Agents): Gener
     const meant = hostMeantBy(host, [...agents.all.keys()]);
     const problem = `VMs are assigned to the host ${host}, but no agent has registered under that name`;
     const [remedy, command] =
-      meant === undefined || withScripts.has(host)
+      meant === undefined || withLifetimes.has(host)
         ? [
-            withScripts.has(host) ? scriptHostRemedy(meant) : 'If the name is wrong, move its VMs',
+            withLifetimes.has(host) ? scriptHostRemedy(meant) : 'If the name is wrong, move its VMs',
             `ippool vm list --host ${shellWord(host)}`,
           ]
-        : [
-            `Move the VMs if that host is ${meant}`,
-            `ippool vm move --from ${shellWord(host)} --to ${shellWord(meant)} --force`,
-          ];
+        : [misspelledHostRemedy(meant), `ippool vm move --from ${shellWord(host)} --to ${shellWord(meant)} --force`];
     return findingOf('unknown_host', subjects, problem, [remedy, command], { key: host });
   });
 }

@@ -42,7 +42,7 @@ describe('an address conflict', () => {
     assert.match(refused.stdout, /the owner may still use 10\.9\.0\.2/);
     assert.equal((await admin.vms.get('vm1')).nics[0]?.mac, macOf(1));
     const shown = (await run(`drift show ${id}`)).stdout;
-    const remedies = Array.from(shown.matchAll(/Remedy: +(.*): ippool why vm1|Remedy/g), ([, words]) => words);
+    const remedies = Array.from(shown.matchAll(/Remedy: +(.*)\. See: ippool why vm1|Remedy/g), ([, words]) => words);
     assert.equal(remedies.length, 1, shown);
     assert.ok((await run('why vm1')).stdout.includes(remedies[0] ?? assert.fail(shown)));
   });

@@ -38,7 +38,7 @@ const VmCounts = Type.Object(
           }),
         ),
         has_script_vms: Type.Optional(
-          Type.Boolean({ description: 'true if a script has started a VM of such a host' }),
+          Type.Boolean({ description: 'true if a VM of such a host has a lifetime, as scripts send' }),
         ),
         runs_scripts: Type.Optional(
           Type.Boolean({ description: 'true if scripts start the VMs of such a host, so that it needs no agent' }),

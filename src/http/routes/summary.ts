@@ -23,6 +23,7 @@ import type { Reviews } from '../../service/cloud/proposals/reviews.ts';
 import type { Containers } from '../../service/networks/containers.ts';
 import type { Realizations } from '../../service/cloud/realization/realizations.ts';
 import type { Networks } from '../../service/networks/networks.ts';
+import type { Chains } from '../../service/why/chains.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { viewMap } from '../views/map-view.ts';
@@ -36,6 +37,7 @@ import { Views } from '../views/view.ts';
 import { viewFinding } from './checks.ts';
 import { viewCluster } from './cluster.ts';
 import { creatorFor } from './networks.ts';
+import { viewVmProblems } from './why.ts';
 
 const MAX_CONFLICTS = 3;
 
@@ -52,6 +54,7 @@ interface Services {
   readonly realizations: Realizations;
   readonly networks: Networks;
   readonly hosts: Hosts;
+  readonly chains: Chains;
 }
 
 /** The handlers of the summaries. @param cluster undefined on a single node */
@@ -110,6 +113,8 @@ export function summaryHandlers(
       const hosts = isLimited(scope) ? undefined : services.hosts.list(scope);
       const refused_hosts = hosts ? refusedAgents.names : [];
       const replaced_services = hosts ? [...health.replacedServices] : [];
+      // Without a quorum, the service refuses all reports, so what it knows about guests is outdated.
+      const problems = health.lostQuorum ? [] : await services.chains.problems(scope);
       const where = { vrf: selection.vrf, account: selection.account };
       const { open, conflicts, accepted } = await drifts.lastCritical(scope, where);
       respondJson(ctx, 200, {
@@ -121,6 +126,7 @@ export function summaryHandlers(
         ...counts,
         ...(counts.missing > 0 && { missing_seconds: missingSeconds }),
         ...(errors.length > 0 && { errors: errors.map(viewFinding) }),
+        vm_problems: viewVmProblems(problems, selection.vrf),
         critical_drift: open,
         ...(conflicts.length > 0 && { address_conflicts: viewConflicts(conflicts), conflict_count: conflicts.length }),
         ...(accepted.length > 0 && { accepted_conflicts: viewConflicts(accepted) }),
@@ -192,7 +198,13 @@ function viewVms(count: VmCount, agents: readonly HostStatus[] | undefined): Non
     if (status !== undefined) return { status };
     const in_served_network = [...(networksByHost.get(name) ?? [])].some((id) => served.has(id));
     const runs_scripts = in_served_network && runsOnlyScripts(count, name, known.keys());
-    return { status: null, in_served_network, ...(runs_scripts && { runs_scripts }) };
+    const has_script_vms = in_served_network && count.withLifetimes.has(name);
+    return {
+      status: null,
+      in_served_network,
+      ...(has_script_vms && { has_script_vms }),
+      ...(runs_scripts && { runs_scripts }),
+    };
   };
   const hosts = [...known.keys(), ...others.slice(0, MAX_HOSTS_WITHOUT_AGENT)]
     .sort(byCount)
