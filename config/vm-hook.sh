@@ -68,8 +68,8 @@ check_defaults() {
   esac
 }
 
-# request METHOD PATH [BODY]: sets $status and $body. Every request can safely be repeated, so a lost response is no reason
-# to fail. curl waits 1, 2, 4 … seconds between attempts, or as long as Retry-After says.
+# request METHOD PATH [BODY]: sets $status and $body, and prints the server's warnings. Every request can safely be repeated, so a
+# lost response is no reason to fail. curl waits 1, 2, 4 … seconds between attempts, or as long as Retry-After says.
 request() {
   method=$1 path=$2
   shift 2
@@ -78,10 +78,13 @@ request() {
   # --disable and --noproxy: ignore .curlrc and proxies, because the request stays on this host.
   # --header @-: the token is on stdin, because every user of this host can read the arguments of curl.
   # --path-as-is: without it, curl would turn release/.. into another route.
-  status=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" | curl --disable --silent --show-error --noproxy '*' --path-as-is --request "$method" \
+  headers=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" | curl --disable --silent --show-error --noproxy '*' --path-as-is --request "$method" \
     --max-time 5 --retry 10 --retry-connrefused --retry-all-errors --retry-max-time "$seconds" \
-    --header @- --output "$response" --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || fail "no response from $url"
-  body=$(cat "$response")
+    --header @- --output "$response" --dump-header - --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || fail "no response from $url"
+  status=${headers##*[!0-9]} body=$(cat "$response")
+  case $headers in
+    *[Ww]arning:*) printf '%s\n' "$headers" | sed -n 's/^[Ww]arning: [^"]*"\(.*\)".*/ippool: warning: \1/p' >&2 ;;
+  esac
 }
 
 # after NAME TEXT: prints the value of the first member NAME in some JSON, without quotes; nothing if there is none. A quote

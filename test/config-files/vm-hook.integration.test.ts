@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readdir, rm } from 'node:fs/promises';
+import { readdir, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { runCli } from '../support/cli.ts';
@@ -60,6 +61,34 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal((await hookWith({ IPPOOL_RELEASE: 'stop' }, 'stop', 'vm-1')).code, 0);
     assert.equal((await allocations()).length, 0);
     assert.equal((await hookWith({ IPPOOL_RELEASE: 'yes' }, 'stop', 'vm-1')).code, 2);
+  });
+
+  it("vm-hook.sh prints the server's warnings on standard error, and still succeeds", async () => {
+    const warned = createServer((request, response) => {
+      response.setHeader('Warning', ['299 - "dnsmasq is not running"', '299 - "100% of $HOME, over HTTP/1.1"']);
+      forward(server.url, request, response);
+    }).listen(0, '127.0.0.1');
+    await once(warned, 'listening');
+    const url = `http://127.0.0.1:${(warned.address() as AddressInfo).port}`;
+    const outcomes = [await runHook({ folder, url }, ['start', 'a']), await runHook({ folder, url }, ['destroy', 'a'])];
+    warned.close();
+    for (const { code, stderr } of outcomes) {
+      assert.equal(stderr, 'ippool: warning: dnsmasq is not running\nippool: warning: 100% of $HOME, over HTTP/1.1\n');
+      assert.equal(code, 0);
+    }
+  });
+
+  it('vm-hook.sh warns if an imported address with its MAC was meant for the VM', async (t) => {
+    const site = await startServer({ args: ['--memory', '--network', '10.0.1.0/24'] });
+    t.after(() => site.stop());
+    const file = join(folder, 'ethers');
+    await writeFile(file, '52:54:00:00:01:50 10.0.1.50\n');
+    assert.equal((await runCli(['import', file, '--server', site.url])).code, 0);
+    await rm(file);
+    const env = { IPPOOL_MAC: '52:54:00:00:01:50' };
+    const { stdout, stderr } = await runHook({ folder, url: site.url, env }, ['start', 'alder']);
+    assert.equal(ipIn(stdout), '10.0.1.2');
+    assert.match(stderr, /^ippool: warning: .*10\.0\.1\.50.*\n$/);
   });
 
   it('vm-hook.sh derives a valid host name from any VM name', async () => {
