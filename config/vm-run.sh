@@ -27,13 +27,24 @@
 # wrong guess cuts a guest off, but never lets two guests share an address.
 set -eu
 
+# An assignment to a variable that the caller has exported would reach COMMAND, so `start` restores these values.
+environment=$(
+  unset IPPOOL_TOKEN VM_TAP VM_MAC VM_IP VM_PREFIX_LENGTH VM_GATEWAY VM_MTU VM_INDEX VM_KERNEL_IP
+  # shellcheck disable=SC3045 # only for bash, where these are read-only
+  (export -n PPID) 2>/dev/null && export -n BASHOPTS BASH_VERSINFO EUID PPID SHELLOPTS UID
+  export -p
+)
+
 url=${IPPOOL_URL:-http://127.0.0.1:8080}
 seconds=${IPPOOL_SECONDS:-15}
 host=${IPPOOL_HOST:-$(uname -n)}
 locks=/run/ippool-vm-run
+# For each IPv4 address on a bridge, a link BRIDGE-ADDRESS to the name of the last tap that has had it.
+last_taps=/var/lib/ippool-vm-run
 open_seconds=60   # how long a detached VMM may take to open its tap
 reopen_seconds=10 # how long it may close its tap while its guest reboots
 failure=1
+response=''
 
 say() {
   printf 'ippool: %s\n' "$1" >&2
@@ -66,16 +77,16 @@ check_defaults() {
   esac
 }
 
-# request PATH [FLAG…]: sets $status and $body. It calls curl as vm-hook.sh does, where the flags are explained.
+# request PATH [FLAG…]: sets $status, $headers, and $body. It calls curl as vm-hook.sh does, where the flags are explained.
 request() {
   path=$1
   shift
   [ -z "${IPPOOL_CACERT:-}" ] || set -- --cacert "$IPPOOL_CACERT" "$@"
   response=$(mktemp)
-  status=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" | curl --disable --silent --show-error --noproxy '*' --globoff \
+  headers=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" | curl --disable --silent --show-error --noproxy '*' --globoff \
     --max-time 5 --retry 10 --retry-connrefused --retry-all-errors --retry-max-time "$seconds" \
-    --header @- --output "$response" --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || status=''
-  body=$(cat "$response")
+    --header @- --output "$response" --dump-header - --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || headers=''
+  status=${headers##*[!0-9]} body=$(cat "$response")
   rm -f "$response"
   [ -n "$status" ] || fail "no response from $url"
 }
@@ -94,6 +105,13 @@ member() {
 texts() {
   text='"([^"\\]|\\.)*"'
   printf '%s\n' "$body" | sed -En "s/.*\"$1\":($text|\\[$text(,$text)*\\]).*/\\1/p" | grep -Eo "$text" | sed -E 's/^"|"$//g; s/\\(.)/\1/g'
+}
+
+# Prints the warnings of $body, and then those that only $headers has. A header has ? in place of a quote.
+warnings() {
+  listed=$(texts warnings)
+  [ -z "$listed" ] || printf '%s\n' "$listed"
+  printf '%s\n' "$headers" | sed -n 's/^[Ww]arning: [^"]*"\(.*\)".*/\1/p' | grep -vxF -e "$(printf %s "$listed" | sed 's/["\\]/?/g')" || true
 }
 
 refused() {
@@ -203,12 +221,13 @@ allocate() {
     409:host_mismatch) fail "$id runs on host $(member host "$body"): use another ID, or add --take-over once it has stopped there" ;;
     *) refused ;;
   esac
-  texts warnings | while read -r warning; do warn "$warning"; done
+  warnings | while read -r warning; do warn "$warning"; done
   VM_TAP=$tap VM_MAC=$(member mac "$body") VM_IP=$(member ip "$body") VM_INDEX=$(member index "$body")
   VM_GATEWAY=$(member gateway "$body") VM_PREFIX_LENGTH=$(member prefix_length "$body") VM_MTU=$(member mtu "$body")
   subnet=$(member subnet "$body") lifetime=$(member lifetime "$body")
   case $VM_IP in '' | *[!0-9a-f.:]*) fail "the response from $url is not from ippool" ;; esac
-  if [ "$status" = 201 ] || [ "$lifetime" = run ]; then ip=$VM_IP; fi
+  if [ "$status" = 201 ]; then is_new=true; else is_new=false; fi
+  if $is_new || [ "$lifetime" = run ]; then ip=$VM_IP; fi
   [ -n "$VM_MAC" ] || fail "ippool has stored no MAC for $id: check IPPOOL_MAC, and that the service is ippool 0.4.0 or later"
 }
 
@@ -247,8 +266,10 @@ vacate_subnet() {
 vacate_address() {
   [ -z "$(ip -oneline address show dev "$bridge" to "$VM_IP" 2>/dev/null)" ] ||
     fail "$VM_IP is this host's address on $bridge: exclude it from the network $network"
-  # A VM that was given this address in advance may be the router itself.
-  if [ -n "$ip" ] && host_addresses 2>/dev/null | grep -qxF "$bridge $VM_IP/32 a next hop"; then
+  # A VM that already had this address, or was the last to run with it, may be the router itself. The service's history cannot tell,
+  # because a start that is refused here has had the address too.
+  if $is_new && host_addresses 2>/dev/null | grep -qxF "$bridge $VM_IP/32 a next hop" &&
+    [ "$(readlink "$last_taps/$bridge-$VM_IP")" != "$tap" ]; then
     fail "$VM_IP is a next hop on $bridge: make it the gateway of the network $network, or exclude it. If $id is that router, allocate its address first"
   fi
   files=$(grep -lsxF "$VM_IP $bridge" "$locks"/vm-*) || true
@@ -331,12 +352,13 @@ make_tap() {
   [ -n "$bridge" ] || ip address add "$VM_GATEWAY/$VM_PREFIX_LENGTH" dev "$tap" || fail "cannot add $VM_GATEWAY to the tap $tap"
   look
   expect_vmm
+  case $bridge:$VM_IP in :* | *:*:*) ;; *) { mkdir -p $last_taps && ln -sfn "$tap" "$last_taps/$bridge-$VM_IP"; } 2>/dev/null || true ;; esac
 }
 
 # forward SIGNAL EXIT_CODE
 forward() {
   if [ -z "${!:-}" ]; then # the command has not started
-    rm -f "${response:-}"
+    rm -f "$response"
     exit "$2"
   fi
   kill -s "$1" $! 2>/dev/null || true
@@ -352,6 +374,7 @@ start() {
   esac
   # The shell makes a background command ignore these signals, and read from /dev/null.
   if env --default-signal=INT true 2>/dev/null; then set -- env --default-signal=INT,QUIT -- "$@"; fi
+  eval "$environment"
   export VM_TAP VM_MAC VM_IP VM_PREFIX_LENGTH VM_GATEWAY VM_MTU VM_INDEX VM_KERNEL_IP
   unset IPPOOL_TOKEN
   exec "$@" <&8 8<&-

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { Host } from '../dnsmasq/host.ts';
@@ -441,6 +441,49 @@ describe('config/vm-run.sh', { skip }, () => {
       /172\.16\.5\.11 is a next hop on lan0/,
     );
   });
+
+  it('vm-run.sh restarts a router VM on its last address, and gives that next hop to no other VM', async (t) => {
+    await api('POST', 'networks', { name: 'edge', cidr: '172.17.0.0/29', gateway: '172.17.0.1', strategy: 'lowest' });
+    await run('ip link add edge0 up type bridge; ip address add 172.17.0.1/29 dev edge0');
+    t.after(() => run('ip link delete edge0'));
+    const line = (id: string) => `IPPOOL_NETWORK=edge vm-run.sh run ${id} --bridge edge0 -- ${BRIEF}`;
+    await run(`${line('router')}; ip route add 192.0.2.0/24 via 172.17.0.2`);
+    await run(line('router'));
+    // A refused start must not make the address the last one of that VM.
+    for (let attempt = 0; attempt < 2; attempt++) await assertRefused(line('a'), 125, /172\.17\.0\.2 is a next hop/);
+    // A reboot empties /run.
+    await run(`rm -r /run/ippool-vm-run; ${line('router')}`);
+    await assertNothingLeft();
+    // The VM has crashed with its allocation, on a host that has no note of it.
+    await start('router --bridge edge0', 'IPPOOL_NETWORK=edge');
+    await reboot();
+    await run(`rm -r /var/lib/ippool-vm-run; ${line('router')}`);
+  });
+
+  it('vm-run.sh prints a warning that the service sends only in a header', async () => {
+    await run('ippool network add 10.33.0.0/24 --name seen --gateway first');
+    await run(`echo 52:54:00:00:01:50 10.33.0.50 > ethers; ippool import ethers`);
+    const line = 'IPPOOL_NETWORK=seen IPPOOL_MAC=52:54:00:00:01:50 vm-run.sh run a --bridge br0 -- false';
+    await assertRefused(line, 1, /^ippool: warning: .*10\.33\.0\.50.*\n$/);
+    await run('ippool release 10.33.0.50');
+  });
+
+  for (const shell of ['sh', 'bash', 'bash --posix']) {
+    it(`vm-run.sh changes only its documented variables under ${shell}`, async () => {
+      const names = new Set(readFileSync(VM_RUN, 'utf8').match(/\b[a-z_]+(?==)/g));
+      const given = Object.fromEntries([...names].map((name) => [name, `${name}'s "$own"\nvalue`]));
+      const variables = Object.entries(given).map(([name, value]) => quoted(`${name}=${value}`));
+      const others = 'SHELLOPTS=braceexpand VM_IP=stale IPPOOL_TOKEN=secret';
+      const command = `sh -c 'jq -n env; exit 1'`;
+      const line = `env ${variables.join(' ')} ${others} ${shell} ${quoted(VM_RUN)} run a -- ${command}`;
+      const { stdout, stderr } = await host.machine.run(line);
+      assert.equal(stderr, '');
+      const got = JSON.parse(stdout);
+      assert.deepEqual(Object.fromEntries([...names].map((name) => [name, got[name]])), given);
+      assert.match(got.VM_IP, /^10\.200\./);
+      assert.doesNotMatch(stdout, /secret/);
+    });
+  }
 
   for (const [script, words] of [
     ['vm-run.sh', 'reap'],
