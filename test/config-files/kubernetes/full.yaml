@@ -1,6 +1,6 @@
 # Every setting that adds something to what the chart renders.
 image: { pullSecrets: [registry] }
-settings: { network: 10.1.0.0/16, require-existing: false }
+settings: { network: 10.1.0.0/16, require-existing: false, compact-bytes: 33554432 }
 env:
   - name: IPPOOL_OIDC_CLIENT_SECRET
     valueFrom: { secretKeyRef: { name: oidc, key: secret } }

@@ -86,6 +86,12 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     }
   });
 
+  it('the Helm chart passes the numbers of a values file to the server as they are written', async () => {
+    const [set] = statefulSets(objectsIn(await render(['--values', FULL])));
+    const { args = [] } = set?.spec?.template.spec?.containers[0] ?? {};
+    assert.ok(args.includes('--compact-bytes=33554432'), args.join(' '));
+  });
+
   it('the Helm chart has the same version as ippool', () => {
     const { version } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')) as {
       version: string;

@@ -55,10 +55,15 @@ export function containersOf({ metadata, spec }: StatefulSet, replicas = spec?.r
 
 /** The line of shell that does what the kubelet does for a probe. @param address of the pod */
 export function commandOf({ httpGet, exec }: Probe, { name, container }: RunnableContainer, address: string): string {
-  if (exec?.command) return `ip netns exec ${name} busybox ${exec.command.map(quoted).join(' ')}`;
+  if (exec?.command) {
+    const [program, ...args] = exec.command;
+    const words = program === 'node' ? [process.execPath, ...args] : ['busybox', ...exec.command];
+    return `ip netns exec ${name} ${words.map(quoted).join(' ')}`;
+  }
   const port = container.ports?.find((one) => one.name === httpGet?.port)?.containerPort;
   if (httpGet?.path === undefined || port === undefined) throw new Error('a probe needs a path and the name of a port');
-  return `curl --silent --fail --max-time 5 ${quoted(`http://${address}:${port}${httpGet.path}`)}`;
+  const url = `${httpGet.scheme ?? 'HTTP'}://${address}:${port}${httpGet.path}`;
+  return `curl --silent --fail --insecure --max-time 5 ${quoted(url)}`;
 }
 
 function valueOf({ name, value, valueFrom }: EnvVar, pod: string): string {

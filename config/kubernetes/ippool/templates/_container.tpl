@@ -1,13 +1,27 @@
-{{- /* A probe. A sidecar listens on loopback, where the kubelet does not reach it. */ -}}
+{{- /* Not empty if the port accepts only https. */ -}}
+{{- define "ippool.hasTls" -}}
+{{- $isAuto := has (toString (get .Values.settings "tls-auto")) (list "true" "1" "yes") -}}
+{{- if or .Values.tls.secret $isAuto }}true{{ end }}
+{{- end }}
+
+{{- /* A probe. A sidecar listens on loopback, where the kubelet does not reach it. The image's wget supports few ciphers. */ -}}
 {{- define "ippool.probe" -}}
-{{- if .Values.hypervisor.containers -}}
+{{- if and .Values.hypervisor.containers (include "ippool.hasTls" .) -}}
+exec:
+  command:
+    - node
+    - --eval
+    - >-
+      https.get('https://127.0.0.1:8080{{ .path }}', { agent: false, rejectUnauthorized: false },
+      ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))
+{{- else if .Values.hypervisor.containers -}}
 exec:
   command: [wget, -q, -O, /dev/null, 'http://127.0.0.1:8080{{ .path }}']
 {{- else -}}
 httpGet:
   path: {{ .path }}
   port: http
-  {{- if .Values.tls.secret }}
+  {{- if include "ippool.hasTls" . }}
   scheme: HTTPS
   {{- end }}
 {{- end }}
@@ -49,10 +63,11 @@ args:
   {{- end }}
   {{- if $isCluster }}
   - --node-id=$(POD_NAME)
-  - --advertise-url=http{{ if .Values.tls.secret }}s{{ end }}://$(POD_NAME).{{ .Release.Name }}-nodes.$(NAMESPACE).svc:8080
+  - --advertise-url=http{{ if include "ippool.hasTls" . }}s{{ end }}://$(POD_NAME).{{ .Release.Name }}-nodes.$(NAMESPACE).svc:8080
   {{- end }}
   {{- range $name, $value := .Values.settings }}
-  - {{ printf "--%s=%v" $name $value | quote }}
+  {{- /* Helm reads a number in a values file as a float, which %v prints with an exponent. */}}
+  - {{ printf "--%s=%s" $name (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
   {{- end }}
 env:
   # The image sets it to true, for a container that only its host reaches.
