@@ -44,3 +44,13 @@ describe('Node 21, which lacks functions of 20.19', { skip: missingProgram(node2
     assert.match(run.stderr(), /^ippool: Node\.js 21[.\d]+ cannot run the service .* install Node\.js 22\.2 or later/);
   });
 });
+
+const node22 = () => join(cached('nodejs-org-22.9'), 'package/bin/node');
+
+describe('Node 22.9, which aborts if the compile cache gets options', { skip: missingProgram(node22) }, () => {
+  it('a command works on Node 22.9', async () => {
+    const run = spawnRun(node22(), ['src/bin.cjs', '--version'], { cwd: SOURCE, env: {} });
+    assert.equal((await run.exited).code, 0, run.stderr());
+    assert.match(run.stdout(), /\d+\.\d+\.\d+/);
+  });
+});
