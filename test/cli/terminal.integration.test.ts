@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { dirname } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { ippool as inProcess } from './in-process.ts';
 import { MAIN, type Server, startServer } from '../support/server.ts';
@@ -124,6 +125,20 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     const text = await terminal(line, {}, /Try: /);
     assert.match(text, /^Console: (http:\S+)\r\nTry: +ippool allocate --vm vm-1 --server \1\r$/m);
   });
+
+  for (const [words, ready, advice] of [
+    ['serve --memory', /Try: /, /^Try: +(.*) allocate /m],
+    ['demo', /Ctrl\+C/, /^ +(.*) host list /m],
+  ] as const) {
+    it(`under npm, which installs no command, "${words}" suggests a program that runs in any folder`, async () => {
+      const line = `${ippool} ${words} --port 0 & read -r enter; kill $!; wait $!`;
+      const text = await terminal(line, { npm_command: 'start' }, ready);
+      const [, program = assert.fail(text)] = advice.exec(text) ?? [];
+      const env = { PATH: dirname(process.execPath) };
+      const stats = execFileSync('/bin/sh', ['-c', `${program} stats --server ${server.url}`], { cwd: '/', env });
+      assert.match(String(stats), /10\.70\.0\.0/);
+    });
+  }
 
   it('output fits the width of the terminal', async () => {
     let before = 0;

@@ -45,16 +45,21 @@ export async function runServer(
   setTimeout(collectGarbage, FIRST_COLLECTION_MS).unref();
   return serveUntilSignal(context, async (fatal) => {
     const running = await start(config, fatal);
-    if (context.out.stderr.isTTY === true) context.out.note(firstStepsAt(running.url, config));
+    if (context.out.stderr.isTTY === true) context.out.note(firstStepsAt(running.url, config, context));
     return running;
   });
 }
 
 /** Tells a user who has started the service in a terminal what to try next. */
-function firstStepsAt(url: string, { hasConsole, initialNetwork }: Config): string {
+function firstStepsAt(url: string, { hasConsole, initialNetwork }: Config, context: Context): string {
   const command = initialNetwork ? 'allocate --vm vm-1' : 'network list';
   const browser = hasConsole && !url.startsWith('unix:') ? `Console: ${url}\n` : '';
-  return `\n${browser}Try:     ippool ${command} --server ${shellWord(url)}\n`;
+  return `\n${browser}Try:     ${programOf(context)} ${command} --server ${shellWord(url)}\n`;
+}
+
+/** The words that run this program in another terminal. `npm start` and `npx` install no command. */
+export function programOf({ env }: Context): string {
+  return env.npm_command === undefined ? 'ippool' : `node ${shellWord(process.argv[1] ?? '')}`;
 }
 
 /** Forces a full collection. {@link GARBAGE_PERCENT} applies only after the first one, which V8 delays on a busy server. */

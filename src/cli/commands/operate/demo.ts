@@ -11,7 +11,7 @@ export const demo: Command = {
   examples: ['demo'],
   isLocal: true,
   run: async (context) => {
-    const [{ startDemo }, { HINTS }, { serveUntilSignal }] = await Promise.all([
+    const [{ startDemo }, { HINTS }, { programOf, serveUntilSignal }] = await Promise.all([
       import('../../demo/demo.ts'),
       import('../../demo/story.ts'),
       import('../../process/server.ts'),
@@ -24,7 +24,7 @@ export const demo: Command = {
         `Open ${running.url} in a browser, or try these in another terminal:`,
         '',
         `  export IPPOOL_SERVER=${running.url}`,
-        ...HINTS.map(([command, hint]) => `  ippool ${command.padEnd(24)}# ${hint}`),
+        ...HINTS.map(([command, hint]) => `  ${programOf(context)} ${command.padEnd(24)}# ${hint}`),
         '',
         'Press Ctrl+C to stop.',
       ];
