@@ -1,4 +1,6 @@
+import { shellWord } from '../base/shell-quote.ts';
 import { PoolError } from '../errors.ts';
+import { DEFAULT_VRF } from '../net/vrf.ts';
 import {
   conflictsOf,
   familyOf,
@@ -28,6 +30,8 @@ type NumberedNic = GuestNic & Pick<GuestInterface, 'position' | 'isDeclared'>;
 
 export interface ConfiguredAddress extends NicAddress {
   readonly vrf: string;
+  /** The CIDR of its network. */
+  readonly network?: string;
   readonly declared?: boolean;
   readonly expires_at: string | null;
   readonly end_ip?: string;
@@ -44,6 +48,8 @@ export interface GuestNetworking {
   readonly nicNames: readonly string[];
   /** The highest number of a NIC, plus one. */
   readonly nicCount: number;
+  /** Says how to give a NIC a MAC without changing the VM's addresses. */
+  readonly macAdvice: string;
 }
 
 export interface GuestInterface extends InterfaceSettings {
@@ -100,7 +106,25 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: WarnAbout
     if (family === undefined) foreignRoutesOf(each, describeNic(each)).forEach(warn);
   }
   const nicCount = Math.max(...nics.map(({ position }) => position)) + 1;
-  return { id: vm.vm_id, hostname: vm.hostname ?? undefined, interfaces, nicNames, nicCount };
+  return {
+    id: vm.vm_id,
+    hostname: vm.hostname ?? undefined,
+    interfaces,
+    nicNames,
+    nicCount,
+    macAdvice: macAdviceFor(vm),
+  };
+}
+
+/** A declaration releases the addresses that it omits, so the command is complete only for one NIC with one address in each network. */
+function macAdviceFor({ vm_id, nics }: GuestVm): string {
+  const addresses = nics.flatMap((nic) => nic.addresses);
+  const networks = new Set(addresses.filter(isStatic).flatMap(({ network }) => network ?? []));
+  const vrf = addresses[0]?.vrf ?? DEFAULT_VRF;
+  const command = `ippool vm set ${shellWord(vm_id)}${vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(vrf)}`}`;
+  return nics.length === 1 && networks.size === addresses.length
+    ? `To set its MAC and keep its address, run: ${command} --network ${[...networks].join(',')} --mac MAC (or --mac auto)`
+    : `Declare the VM with all its NICs, because an omitted NIC loses its addresses: ${command} --nic eth0,network=NETWORK,mac=MAC --nic ...`;
 }
 
 /** The number in a name such as `eth1` or `net1`. */

@@ -18,10 +18,10 @@ export function isInterfaceName(name: string): boolean {
  *
  * @throws PoolError `invalid_request` if the guest can find the NIC neither by its MAC nor by its name
  */
-export function interfaceNameOf({ nicNames, nicCount }: GuestNetworking, nic: GuestInterface): string {
+export function interfaceNameOf({ nicNames, nicCount, macAdvice }: GuestNetworking, nic: GuestInterface): string {
   if (isInterfaceName(nic.name)) return nic.name;
   if (nic.mac === undefined) {
-    const text = `The guest cannot find ${describeNic(nic)}: give it a MAC, or the name of the guest's interface, such as eth0`;
+    const text = `The guest cannot find ${describeNic(nic)}, which has neither a MAC nor the name of an interface. ${macAdvice}`;
     throw formatError(text, 'nic');
   }
   let number = nic.position;
