@@ -14,7 +14,13 @@ jobs:
 
   package:
     needs: test
-    runs-on: ubuntu-24.04
+    # Each file is built on its own architecture, because the build runs the Node.js that it includes.
+    strategy: &architectures
+      matrix:
+        include:
+          - { architecture: amd64, runner: ubuntu-24.04 }
+          - { architecture: arm64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
     # The package includes this Node.js, which is the same binary as in the base image of the Dockerfile.
     container: node:24-bookworm
     timeout-minutes: 30
@@ -34,18 +40,21 @@ jobs:
           fi
       - run: npm run package
       - name: Install the package
-        run: apt-get update && apt-get install --yes ./build/ippool_*.deb && ippool --version
-      - run: sha256sum ippool_* > SHA256SUMS
+        run: apt-get update && apt-get install --yes ./build/ippool_*_${{ matrix.architecture }}.deb && ippool --version
+      - name: Run the tarball
+        run: tar -xf build/ippool_*_${{ matrix.architecture }}.tar.gz -C /opt && /opt/ippool/bin/ippool --version
+      - run: sha256sum ippool_* > SHA256SUMS_${{ matrix.architecture }}
         working-directory: build
       - uses: actions/upload-artifact@v7
         with:
-          name: packages
+          name: packages-${{ matrix.architecture }}
           path: build/
           if-no-files-found: error
 
   image:
     needs: package
-    runs-on: ubuntu-24.04
+    strategy: *architectures
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
       - *checkout
@@ -54,9 +63,9 @@ jobs:
           version=${GITHUB_REF_NAME#v}
           docker build --tag "ippool:$version" .
           docker run --rm "ippool:$version" --version
-          docker save --output "ippool_${version}_image.tar" "ippool:$version"
+          docker save --output "ippool_${version}_${{ matrix.architecture }}_image.tar" "ippool:$version"
       - uses: actions/upload-artifact@v7
         with:
-          name: image
+          name: image-${{ matrix.architecture }}
           path: ippool_*_image.tar
           if-no-files-found: error
