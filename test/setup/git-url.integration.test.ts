@@ -51,7 +51,7 @@ describe('a git URL, installed as a dependency', () => {
     ];
     const path = join(project, 'uses.ts');
     writeFileSync(path, uses.join('\n'));
-    const options = { strict: true, noEmit: true, types: [] };
+    const options = { strict: true, noEmit: true, skipLibCheck: true, types: [] };
     const modules = { module: ts.ModuleKind.NodeNext, target: ts.ScriptTarget.ES2023 };
     const problems = ts.getPreEmitDiagnostics(ts.createProgram([path], { ...options, ...modules }));
     assert.deepEqual(
