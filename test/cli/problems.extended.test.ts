@@ -400,6 +400,13 @@ describe('the problems of ippool status', () => {
     assert.deepEqual((await run('status --check')).stdout.match(/^\w+ \w+/gm), Array(5).fill('error address_conflict'));
   });
 
+  it('why fails for a VM whose address a host has too, as status does', async (t) => {
+    const { run, hv2 } = await start(t);
+    await hv2.report({ addresses: [GUEST.ip] });
+    assert.match((await run('status --check')).stdout, /^error hosts_not_in_step: .*hv2/);
+    assert.match((await run('why vm1')).stdout, /broken +Last seen +The host hv2 has 10\.9\.0\.2 too/);
+  });
+
   const HARMLESS: Record<string, (site: Site) => unknown> = {
     'a VM that has not started yet': ({ run }) => run('vm set planned -n lan --mac auto'),
     'a refused copy that stays stopped': (site) => refuse(site, 'hv2'),

@@ -3,12 +3,13 @@ import { conflictRemedyOf } from '../../drift/diff/problem.ts';
 import { conflictRenewalMs } from '../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../drift/observed/observed.ts';
 import { isAboutSecondGuest, vmNamedIn } from '../../guest/lost-address-words.ts';
+import { standsForHost } from '../../pool/decide/host.ts';
 import { guestIdOf } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
 import { command } from '../core/remedy.ts';
-import { isLimited } from '../core/scope.ts';
+import { isLimited, seesHosts } from '../core/scope.ts';
 import { describeVm, vmWithMac } from '../core/vm-words.ts';
 import { heldAt } from '../holds/held-addresses.ts';
 import { isLeftToRouter } from '../holds/idle-addresses.ts';
@@ -52,13 +53,31 @@ type SeenSources = Pick<Sources, 'hosts' | 'statuses'> & { readonly sightings: S
 
 export function seenLink(sources: SeenSources, subject: WhySubject): LinkFinding {
   const { network, allocation, ip, now } = subject;
-  const conflicts = [rivalLink(sources, subject), ...trespassLinks(sources, subject)].flatMap((each) => each ?? []);
+  const conflicts = [
+    hostAddressLink(sources, subject),
+    rivalLink(sources, subject),
+    ...trespassLinks(sources, subject),
+  ].flatMap((each) => each ?? []);
   const conflict = conflicts.find(({ kind }) => kind === 'conflict') ?? conflicts[0];
   if (conflict) return conflict;
   const last = sources.sightings.last(network, allocation.offset);
   if (!last) return unknownLink(`No agent has reported a device at ${ip}`);
   const text = `${ip} was in use ${ago(last.seen_at, now)}`;
   return now - last.seen_at < RECENT_MS ? okLink(text) : unknownLink(text);
+}
+
+/** Finds a hypervisor that has the VM's address itself. */
+function hostAddressLink(
+  { hosts }: SeenSources,
+  { scope, network, allocation, ip }: WhySubject,
+): LinkFinding | undefined {
+  const hasAddress = (name: string) =>
+    hosts.all.get(name)?.report.addresses?.includes(ip) &&
+    !standsForHost(name, allocation.vm_id, allocation.attributes);
+  const name = hosts.awaitsAnyIn([network]) ? undefined : hosts.namesServing(network.id).find(hasAddress);
+  if (name === undefined) return undefined;
+  const remedy = 'Give the VM another address and restart it, or remove the address from the host';
+  return brokenLink('address_of_host', `${seesHosts(scope) ? `The host ${name}` : 'A host'} has ${ip} too`, remedy);
 }
 
 /** Finds another device at the VM's address. */

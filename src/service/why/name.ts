@@ -56,7 +56,9 @@ function sharedNameLink(subject: WhySubject, holders: readonly LocatedAllocation
   const { vm_id, attributes } = ([subject, ...holders].find((each) => !isMeantToBeShared(each)) ?? subject).allocation;
   const aliases = [...(attributes.meta?.aliases ?? []), attributes.hostname ?? name].join();
   const intend = command('vm set', vm_id, '--aliases', aliases, ...vrfFlagOf(network.vrf));
-  const remedy = `Rename one of them in its hypervisor, or with ${renaming(subject, false)}. If they share the name on purpose, make it an alias of each, as in ${intend}`;
+  // The VM that got the name last is probably the copy.
+  const newest = holders.toSorted((a, b) => a.allocation.allocated_at - b.allocation.allocated_at).at(-1) ?? subject;
+  const remedy = `Rename one of them in its hypervisor, or with ${renaming(newest, false)}. If they share the name on purpose, make it an alias of each, as in ${intend}`;
   const vms = [...new Map(holders.map((each) => [each.allocation.vm_id, describeHolder(each)])).values()];
   return {
     ...brokenLink('duplicate_name', `${name} also resolves to another VM with the same host name`, remedy),
@@ -127,8 +129,14 @@ function reportedFaultOf({ hosts }: Sources, { network, ip, host = '' }: WhySubj
   return hosts.guests.get(host)?.at({ vrf: network.vrf, ip })?.name_fault;
 }
 
-function renaming({ network, ip }: WhySubject, isAlias: boolean): string {
-  return command('allocation edit', ip, ...vrfFlagOf(network.vrf), isAlias ? '--aliases' : '--hostname', 'NAME');
+function renaming({ network, allocation }: LocatedAllocation, isAlias: boolean): string {
+  return command(
+    'allocation edit',
+    network.ipAt(allocation.offset),
+    ...vrfFlagOf(network.vrf),
+    isAlias ? '--aliases' : '--hostname',
+    'NAME',
+  );
 }
 
 /** Splits a problem of a zone, to find the names and addresses in it. */

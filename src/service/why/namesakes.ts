@@ -45,7 +45,10 @@ export async function withNamesake(
         ? `add ${only} to the guest with ${claimCommand(started, network, only)}. To replace its address instead, run: ${merge}`
         : `run: ${merge}`;
     const remedy = `${entered.id} was entered without a MAC, so its guest has become a second VM. If both are the same machine, ${choices}`;
-    return { ...findings, [link]: { ...finding, text, remedy } };
+    return {
+      ...findings,
+      [link]: { ...finding, text, remedy: link === 'dns' ? `${finding.remedy ?? ''}. ${remedy}` : remedy },
+    };
   }
   return findings;
 }

@@ -17,6 +17,7 @@ const RATINGS = {
   other_lease: ['wrong_lease', 'error'],
   filtered: ['port_filter', 'error'],
   filtered_before: ['port_filter', 'note'],
+  address_of_host: ['hosts_not_in_step', 'error'],
   second_guest: ['runs_twice', 'error'],
   lost_address: ['guest_problem', 'error'],
   changed_address: ['guest_problem', 'note'],

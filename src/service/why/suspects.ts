@@ -130,6 +130,8 @@ export class Suspects {
     for (const { vrf, subjects } of hosts.guests.get(name)?.faults ?? [])
       for (const ip of subjects.filter((each) => parseAddress(each))) yield this.#ownerOf({ vrf, ip });
     for (const network of networks)
+      for (const ip of host.report.addresses ?? []) yield this.#at(network, network.offsetOf(ip));
+    for (const network of networks)
       yield* this.#someIn(network, ({ allocation: { attributes } }) => attributes.mac && isOnHost(attributes, name));
   }
 
