@@ -15,6 +15,7 @@ it(`in ${SEEDS} random simulations of all operations, an address that an agent s
   assert.ok(counts.has('exception: ended'));
   assert.ok(counts.has('allocate a disputed address: address_reserved'));
   assert.ok(counts.has('remedy: a new token'));
+  assert.ok(counts.has('status: a wrong address') && counts.has('status: a shared name'));
   const hasSucceeded = (name: string) => counts.has(`${name}: done`) || counts.has(`${name}: paused`);
   const names = STEPS.map(({ name }) => name);
   assert.deepEqual(

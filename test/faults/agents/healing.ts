@@ -4,10 +4,12 @@ import { entryAt } from './guest.ts';
 import type { Machine } from './host/machine.ts';
 import { findLeak } from './leaks.ts';
 import * as lifecycle from './libvirt/lifecycle.ts';
-import type { Vm } from './profile.ts';
-import { attendToHosts, follow, isStranded } from './remedies.ts';
+import { UNBOUND, type Vm } from './profile.ts';
+import { attendToAlarms, attendToHosts, follow, isStranded } from './remedies.ts';
 import type { Weather } from './service/link.ts';
 import type { Site, Spot } from './site.ts';
+import { alarmsIn, type Flaw, flawOfStatus } from './status.ts';
+import { HARMLESS } from './steps/harmless.ts';
 import { type Action, perform } from './steps/step.ts';
 import { launch, virsh } from './steps/users.ts';
 
@@ -16,12 +18,11 @@ const LIMIT_MS = 200_000;
 /** How long the operator waits before each round of remedies; milliseconds. */
 const PATIENCE_MS = 8000;
 
-/** What is not right yet: the kind of failure, its description, and what it is about. */
-type Flaw = readonly [kind: string, problem: string, ...about: string[]];
-
 export async function heal(site: Site): Promise<void> {
   site.stage.note('fault', 'THE FAULTS STOP');
   await repair(site);
+  await judgeStatus(site);
+  await stopTwins(site);
   await settle(site);
   await startFromCache(site);
   await startAll(site);
@@ -30,6 +31,8 @@ export async function heal(site: Site): Promise<void> {
   await startAll(site);
   await startFromCache(site, 'foreign');
   await reconnect(site);
+  await endAlarms(site);
+  await changeHarmlessly(site);
 }
 
 async function repair(site: Site): Promise<void> {
@@ -54,7 +57,55 @@ async function repair(site: Site): Promise<void> {
   }
   await stage.until(() => spots.every(({ domain }) => domain.jobs === 0), LIMIT_MS);
   for (const { guest } of site.guests) guest.isPaused = false;
-  // Of the guests of one VM, only that on the host which the pool names goes on.
+}
+
+/** Judges `status` before the operator acts. It may be wrong only while the agents are catching up. */
+async function judgeStatus(site: Site): Promise<void> {
+  const { stage } = site;
+  const isQuiet = ({ run, link }: Machine) =>
+    link.isRefused || (run?.agent && !run.agent.reconciler.isBusy && !link.isBusy);
+  await stage.wait(3000);
+  await stage.until(() => living(site).every(isQuiet), PATIENCE_MS);
+  let flaw: Flaw | undefined;
+  await stage.until(async () => (flaw = await flawOfStatus(site)) === undefined, 2 * PATIENCE_MS, 4000);
+  if (flaw) stage.fail(...flaw);
+}
+
+/** Follows the advice of `ippool status --check` until it passes. */
+async function endAlarms(site: Site): Promise<void> {
+  const { stage } = site;
+  for (const end = stage.time.now + LIMIT_MS; !stage.failure; await stage.wait(2000)) {
+    const alarms = await alarmsIn(site);
+    if (alarms.length === 0) return;
+    if (stage.time.now > end)
+      stage.fail('endless alarm', alarms[0].problem, ...(alarms[0].subjects ?? []).map((id) => site.nameOf(id)));
+    await attendToAlarms(site, alarms);
+  }
+}
+
+async function changeHarmlessly(site: Site): Promise<void> {
+  const { stage } = site;
+  // A host that is gone, but was not missed so far, would raise an alarm in the meantime.
+  if (site.machines.some(({ isGone, isClone, host }) => isGone && !isClone && !site.service.ledger.isDead(host)))
+    return;
+  for (let round = 0; round < 3 && !stage.failure; round++) {
+    const { name, draw } = stage.random.pick(HARMLESS);
+    const action = draw(site);
+    if (!action) continue;
+    await perform(site, 'step', `harmless, ${name}`, action);
+    await stage.wait(2000);
+    const [alarm] = await alarmsIn(site);
+    if (alarm)
+      stage.fail(
+        'false alarm',
+        `After "${name} ${action.text}": ${alarm.problem}`,
+        ...(alarm.subjects ?? []).map((id) => site.nameOf(id)),
+      );
+  }
+}
+
+/** Of the guests of one VM, only that on the host which the pool names goes on. */
+async function stopTwins(site: Site): Promise<void> {
   for (const spot of site.guests) {
     const { vm } = spot.domain;
     const isTwin = site.guests.filter(({ domain }) => domain.vm === vm).length > 1;
@@ -107,7 +158,7 @@ function flawOf(site: Site): Flaw | undefined {
     if (home && !hasLearned(site, home, vmId, ip))
       return ['not in step', `${home.name} has not learned that ${name} has ${ip}`, ip, name];
     const spot = guests.find(({ domain, machine }) => domain.vm.uuid === vmId && machine.host === grants.get(ip)!.host);
-    const nic = spot?.guest.nics.find(({ mac }) => mac === grants.get(ip)!.mac);
+    const nic = spot?.guest.nics.find(({ mac, network }) => mac === grants.get(ip)!.mac && network !== UNBOUND);
     // An import can give a NIC a second address, and DHCP serves only one.
     const served = spot && nic && grants.get(entryAt(spot.machine, nic)?.ip ?? '');
     if (spot && nic && (served?.vmId !== vmId || served.mac !== nic.mac))

@@ -37,6 +37,9 @@ export interface Profile {
   readonly hasTokens: boolean;
 }
 
+/** The NAT network with which libvirt comes. No agent serves it. */
+export const UNBOUND: Network = { name: 'default', prefix: '192.168.122.', isBridge: false };
+
 export const UUID_PREFIX = '00000000-0000-4000-8000-00000000000';
 
 /** The ID under which an operator imports a VM. */

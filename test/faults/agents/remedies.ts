@@ -1,4 +1,5 @@
 // What the operator does about a message of ippool. Each remedy must be named by the message, and none deletes a user's VM.
+import type { Attention } from '../../../src/client/attention.ts';
 import { ippool } from './cli.ts';
 import { runHook } from './host/hook.ts';
 import type { Machine } from './host/machine.ts';
@@ -51,6 +52,19 @@ const REMEDIES: readonly Remedy[] = [
   { name: 'forget a deleted domain', words: /ippool forget ([\da-f-]{36})/, act: forget },
   { name: 'release a deleted domain', words: /ippool (vm delete ([\da-f-]{36}))/, act: releaseDeleted },
   {
+    name: 'let a bridge grow',
+    words: /grown to (\S+\.)0\/(\d+), but the bridge/,
+    act: ({ profile }, { name, dnsmasqs }, [prefix, length]) => {
+      const dnsmasq = dnsmasqs.get(profile.networks.find((each) => each.prefix === prefix)!)!;
+      return { text: name, run: () => void (dnsmasq.prefixLength = Number(length)) };
+    },
+  },
+  {
+    name: 'remove an address from a host',
+    words: /remove the address from the host/,
+    act: (_, machine) => ({ text: machine.name, run: () => void (machine.addresses = []) }),
+  },
+  {
     name: 'force',
     words: /ippool force ([\da-f-]{36})/,
     act: (site, machine, [uuid]) => force(site, spotOf(machine, uuid!)),
@@ -69,6 +83,22 @@ export async function attendToHosts(site: Site): Promise<void> {
     // The problems of a host that is gone are those of its last report.
     for (const message of machine.isGone ? [text.trim().split('\n').at(-1)!] : text.split('\n'))
       await follow(site, machine, message);
+  }
+}
+
+/** Follows the advice of `ippool status --check`. */
+export async function attendToAlarms(site: Site, alarms: readonly Attention[]): Promise<void> {
+  await attendToHosts(site);
+  for (const { kind, command: advised, remedy = '' } of alarms) {
+    const living = site.machines.find(({ isGone }) => !isGone)!;
+    const renaming = /ippool (allocation edit \S+ --hostname) NAME/.exec(remedy)?.[1];
+    const line =
+      kind === 'vms_on_dead_host'
+        ? advised.replace('ippool ', '').replace('HOST', living.host)
+        : kind === 'duplicate_name' && renaming && `${renaming} renamed${site.stage.between(1, 1e6)}`;
+    if (!line) continue;
+    site.stage.count(`remedy: ${kind}`);
+    await perform(site, 'step', `healing, ${kind}`, command(site, line));
   }
 }
 

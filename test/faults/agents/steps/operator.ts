@@ -96,6 +96,21 @@ function reconcile(network: string, { guests, outsiders, admin }: Site): Action 
   return call(network, () => admin.reconcile(request).then(() => admin.reconcile(request)));
 }
 
+/** Twice, like the timer of a script that shares its host name with the agent, and runs no VM. */
+function cleanUp(host: string, { admin }: Site): Action {
+  const request = { host, live: [], complete: true, grace_seconds: 0, dry_run: false };
+  return call(host, () => admin.reconcile(request).then(() => admin.reconcile(request)));
+}
+
+/** Gives a second VM the name of one, as a test of a restore does. */
+function addNamesake({ name, nics }: Vm, { admin, outsiders }: Site): Action {
+  const vm_id = `copy-of-${name}`;
+  return call(name, async () => {
+    const { ip } = await admin.allocations.create({ network: nics[0]!.network.name, vm_id, hostname: name });
+    outsiders.set(ip, vm_id);
+  });
+}
+
 export function allocate(network: string, { stage, admin, outsiders }: Site, wanted?: string): Action {
   const vm_id = `outsider${stage.between(1, 3)}`;
   return call(`${vm_id} in ${network}`, async () => {
@@ -133,6 +148,8 @@ export const OPERATOR: readonly Step[] = [
   step('replace an address', 5, vmsInPool, replaceAddress),
   step('vm restore', 4, ({ profile }) => profile.vms, undoDeletion),
   step('reconcile', 2, networks, ({ name }, site) => reconcile(name, site)),
+  step('clean up', 1, ({ profile }) => profile.hosts, cleanUp),
+  step('add a namesake', 1, vmsInPool, addNamesake),
   step('edit a network', 2, networks, ({ name }, site) => edit(name, site)),
   step('allocate', 7, networks, ({ name }, site) => allocate(name, site)),
   step(

@@ -4,6 +4,7 @@ import type { Domain, Image } from '../libvirt/domain.ts';
 import { type Daemon, job } from '../libvirt/libvirt.ts';
 import * as lifecycle from '../libvirt/lifecycle.ts';
 import { type End, type Migration, migrate, migrateOffline, PHASES } from '../libvirt/migration.ts';
+import { UNBOUND } from '../profile.ts';
 import type { Site, Spot } from '../site.ts';
 import { type Action, type Step, step } from './step.ts';
 
@@ -93,6 +94,7 @@ function migration(spot: Spot, site: Site, remark: string, work: (chosen: Migrat
 /** Adds or removes one NIC: in the running guest, in the definition, or in both. */
 function changeNic(spot: Spot, { stage }: Site): Action | undefined {
   const { vm, qemu, persistent } = spot.domain;
+  if ([...(qemu?.nics ?? []), ...(persistent ?? [])].some(({ network }) => network === UNBOUND)) return undefined;
   const nic = stage.random.pick(vm.nics);
   const isRemoved = (qemu?.nics ?? persistent!).includes(nic);
   const isLive = qemu !== undefined && (!persistent || stage.chance(0.9));
@@ -105,6 +107,20 @@ function changeNic(spot: Spot, { stage }: Site): Action | undefined {
   };
   const flags = `${isLive ? ' --live' : ''}${isConfig ? ' --config' : ''}`;
   return virsh(spot, work, `: ${isRemoved ? 'remove' : 'add'} ${nic.mac}${flags}`);
+}
+
+/** Moves a NIC of the definition from a bridge to a network that no agent serves, or back, as `virt-xml --edit --network` does. */
+function moveNic(spot: Spot, { stage }: Site): Action | undefined {
+  const { vm, persistent = [] } = spot.domain;
+  const nic = stage.any(persistent.filter(({ network }) => network.isBridge || network === UNBOUND));
+  if (!nic) return undefined;
+  const moved = nic.network === UNBOUND ? vm.nics.find(({ mac }) => mac === nic.mac)! : { ...nic, network: UNBOUND };
+  const nics = persistent.map((each) => (each === nic ? moved : each));
+  return virsh(
+    spot,
+    (daemon, domain) => lifecycle.define(daemon, domain, nics),
+    `: ${nic.mac} to ${moved.network.name}`,
+  );
 }
 
 function snapshot(spot: Spot, { stage }: Site): Action | undefined {
@@ -186,6 +202,12 @@ export const USERS: readonly Step[] = [
     4,
     where(({ vm, isListed }) => isListed && vm.nics.length > 1),
     changeNic,
+  ),
+  step(
+    'move a nic',
+    1.5,
+    where(({ persistent }) => persistent),
+    moveNic,
   ),
   step(
     'define',

@@ -1,0 +1,109 @@
+// Judges `ippool status` by what the guests really have, and by `ippool why`.
+import { readSite } from '../../../src/cli/status/site-state.ts';
+import { type Attention, causesOf } from '../../../src/client/attention.ts';
+import { describe } from './checks.ts';
+import { enteredIdOf, type Vm } from './profile.ts';
+import type { Site } from './site.ts';
+
+/** What is not right yet: the kind of failure, its description, and what it is about. */
+export type Flaw = readonly [kind: string, problem: string, ...about: string[]];
+
+/** The networks have 13 addresses. The pool's model test judges these codes. */
+const IGNORED = ['networks_full', 'networks_nearly_full'];
+
+/** Lets all agents report, and returns the rows of `ippool status`. */
+async function rowsOf({ admin, machines, stage }: Site): Promise<Attention[]> {
+  for (const { run } of machines) {
+    // Nobody waits for these, because an agent may crash meanwhile.
+    void run?.agent?.guests.reportNow();
+    void run?.agent?.reporter.report().catch(() => undefined);
+  }
+  await stage.wait(500);
+  const { site } = await readSite(admin, {});
+  return site ? causesOf(site, IGNORED) : [];
+}
+
+const isAlarm = ({ severity }: Attention) => severity !== 'note';
+
+/** The rows for which `ippool status --check` fails. */
+export async function alarmsIn(site: Site): Promise<Attention[]> {
+  return (await rowsOf(site)).filter(isAlarm);
+}
+
+function isAbout({ problem, subjects = [] }: Attention, vm: Vm): boolean {
+  const words = [...problem.split(/[ ,():]+/), ...subjects];
+  return [vm.uuid, vm.name, enteredIdOf(vm)].some((name) => words.includes(name));
+}
+
+/** Returns the first way in which `status` is wrong. */
+export async function flawOfStatus(site: Site): Promise<Flaw | undefined> {
+  const rows = await rowsOf(site);
+  const flaw = (await missedGuest(site, rows)) ?? missedName(site, rows);
+  if (flaw) return flaw;
+  for (const vm of site.profile.vms) {
+    const problem = await disagreementAbout(site, vm, rows);
+    if (problem !== undefined) return ['status and why disagree', `${vm.name}: ${problem}`, vm.name];
+  }
+  return undefined;
+}
+
+/** Finds a running guest whose wrong or shared address its agent has reported, but for which there is no alarm. */
+async function missedGuest(site: Site, rows: readonly Attention[]): Promise<Flaw | undefined> {
+  const { guests, service, stage, admin } = site;
+  const hosts = (await admin.hosts.list()).filter(({ status }) => status === 'online');
+  for (const spot of guests) {
+    const { vm } = spot.domain;
+    const isWrong = (ip: string) =>
+      ![undefined, vm.uuid, enteredIdOf(vm)].includes(service.ledger.grants.get(ip)?.vmId) ||
+      guests.some((other) => other !== spot && other.guest.addresses.includes(ip));
+    const ip = spot.guest.addresses.find(isWrong);
+    const { problems = [], filter_findings = [] } = hosts.find(({ name }) => name === spot.machine.host) ?? {};
+    const isReported =
+      problems.some((problem) => problem.startsWith(`VM ${vm.uuid}`)) ||
+      filter_findings.some(({ vm_id, past }) => vm_id === vm.uuid && !past);
+    if (ip === undefined || !isReported) continue;
+    stage.count('status: a wrong address');
+    if (!rows.some((row) => row.severity === 'error' && isAbout(row, vm)))
+      return ['status is silent', `${describe(spot)} has ${ip}, which is not its own alone`, vm.name, ip];
+  }
+  return undefined;
+}
+
+function missedName({ service, stage }: Site, rows: readonly Attention[]): Flaw | undefined {
+  const named = [...service.ledger.grants.values()].filter(({ name }) => name !== undefined);
+  const networkOf = (ip: string) => ip.replace(/\d+$/, '');
+  for (const { name, ip, vmId } of named) {
+    if (!named.some((each) => each.name === name && each.vmId !== vmId && networkOf(each.ip) === networkOf(ip)))
+      continue;
+    stage.count('status: a shared name');
+    if (!rows.some((row) => isAlarm(row) && row.problem.includes(name!)))
+      return ['status is silent', `Several VMs have the name ${name}`, name!];
+  }
+  return undefined;
+}
+
+async function disagreementAbout(site: Site, vm: Vm, rows: readonly Attention[]): Promise<string | undefined> {
+  const own = rows.filter((row) => isAbout(row, vm));
+  const chains = await Promise.all([vm.uuid, enteredIdOf(vm)].map((id) => site.admin.vms.why(id)));
+  const broken = chains.flatMap(({ links }) => links).filter(({ status }) => status === 'broken');
+  const unexplained = own.find((row) => isAlarm(row) && !broken.some(({ code }) => code === row.kind));
+  if (unexplained) return `why lacks "${unexplained.problem}"`;
+
+  const grants = [vm.uuid, enteredIdOf(vm)].flatMap((id) => site.service.ledger.grantsOf(id));
+  const sharing = site.machines.filter(({ addresses }) => grants.some(({ ip }) => addresses.includes(ip)));
+  const hosts = [...grants, ...sharing].map(({ host }) => host);
+  const ofHost = rows.filter(({ subjects = [] }) => subjects.some((name) => hosts.includes(name)));
+  const unlisted = broken.find(
+    ({ code, severity = 'note' }) =>
+      severity !== 'note' && ofHost.length === 0 && !own.some(({ kind }) => kind === code),
+  );
+  if (unlisted) return `status lacks "${unlisted.text}"`;
+
+  // A guest that runs where the pool has it has started, and is neither deleted nor left out.
+  const isServed = site.guests.some(
+    ({ domain, machine }) =>
+      domain.vm === vm && grants.some(({ vmId, host }) => vmId === vm.uuid && host === machine.host),
+  );
+  const first = chains[0].links.find(({ status }) => status === 'broken');
+  return isServed && first && own.length + ofHost.length === 0 ? `status lacks "${first.text}"` : undefined;
+}
