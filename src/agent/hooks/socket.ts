@@ -13,12 +13,14 @@ import { PoolError } from '../../errors.ts';
  * @param hookVersion 1 for a hook that does not state its version
  * @param isForced whether the hook has a permit from `ippool force` for this start. The permit outlives a restart of the agent
  * @param hasManagedSave whether the hook has found a managed save of a libvirt domain that resumes
+ * @param isFailedStart whether libvirt has stopped a domain before it called the hook `started`. Hooks before 0.6.0 do not say
  */
 export type Handler = (
   body: string,
   hookVersion: number,
   isForced: boolean,
   hasManagedSave: boolean,
+  isFailedStart?: boolean,
 ) => string | Promise<string>;
 
 /** The handlers, keyed by method and path, such as `GET /status`. */
@@ -57,10 +59,11 @@ async function answer(request: IncomingMessage, routes: Routes): Promise<[status
   const handler = routes[route];
   if (!handler) return [404, `The agent does not know ${route}. Run ippool setup again to update the hook`];
   try {
-    const { 'x-hook-version': version = 1, 'x-forced': forced, 'x-managed-save': managed } = request.headers;
+    const version = Number(request.headers['x-hook-version'] ?? 1);
+    const says = (header: string) => request.headers[header] === 'yes';
     const body = await text(request);
     if (await hasHungUp(request)) return [409, 'The hook has stopped waiting'];
-    return [200, await handler(body, Number(version), forced === 'yes', managed === 'yes')];
+    return [200, await handler(body, version, says('x-forced'), says('x-managed-save'), says('x-failed-start'))];
   } catch (error) {
     return [error instanceof SyntaxError ? 400 : 409, (error as Error).message];
   }

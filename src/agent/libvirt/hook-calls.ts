@@ -60,6 +60,8 @@ export class LibvirtHookCalls {
   readonly #migrations = new Expiring<Migration>(ANNOUNCEMENT_MS);
   /** The UUIDs of the domains that are between `restore` and `prepare`. */
   readonly #restores = new Expiring<true>(ANNOUNCEMENT_MS);
+  /** The same UUIDs, but they do not expire: no hook follows if libvirt fails between the two. */
+  readonly #unprepared = new Set<string>();
   /** The NICs that are being hot-plugged, by UUID and MAC. A domain's XML shows them only afterwards. */
   readonly #plugs = new Expiring<true>(PLUG_MS);
   /** The forced domains that have passed `prepare`, by UUID. Their `port-created` calls follow, and must pass even without an address. */
@@ -97,6 +99,7 @@ export class LibvirtHookCalls {
       const options = { force, resumes: true, isFromFile: !hasManagedSave };
       const served = await this.#start(vm, () => this.#agent.starts.start(vm, options));
       this.#restores.set(vm.id, true);
+      this.#unprepared.add(vm.id);
       return served;
     });
   }
@@ -115,6 +118,7 @@ export class LibvirtHookCalls {
       );
     } finally {
       this.#restores.delete(uuid);
+      this.#unprepared.delete(uuid);
     }
   }
 
@@ -178,6 +182,11 @@ export class LibvirtHookCalls {
   /** Whether a migration or a restore has been announced, so that libvirt may not show the domain as active yet. */
   isExpected(uuid: string): boolean {
     return (this.#migrations.get(uuid) ?? this.#restores.get(uuid)) !== undefined;
+  }
+
+  /** Whether no `prepare` has followed the last `restore` of a domain. */
+  isUnprepared(uuid: string): boolean {
+    return this.#unprepared.has(uuid);
   }
 
   arrived(uuid: string): void {

@@ -151,11 +151,14 @@ export function connectLibvirt(
       const ticket = await hooks.migrate(domain, libvirt.storedVersion?.(domain.name));
       return version >= 2 ? withTicket(xml, ticket) : '';
     }),
-    'POST /libvirt/release': hook(parseDomain, async (domain) => {
+    'POST /libvirt/release': async (xml, _version, _isForced, _hasManagedSave, isFailedStart = false) => {
+      const domain = domainIn(xml, parseDomain);
       reconciler.names.add(domain);
-      await hooks.release(domain, !stops.endsFailedStart(domain.uuid));
+      // An earlier guest may have migrated away unseen. Its stop must not be mistaken for the end of this start.
+      if (isFailedStart) await stops.catchUp();
+      await hooks.release(domain, !stops.endsFailedStart(domain.uuid, isFailedStart));
       return '';
-    }),
+    },
     'POST /libvirt/port-created': hook(parsePort, async (domain) => {
       // Drop the NIC's filter rules, because it may belong to a running guest and be moving to another network.
       if (agent.filter) await agent.filter.forgetNic(domain.uuid, domain.interfaces[0]?.mac);

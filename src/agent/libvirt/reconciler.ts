@@ -69,7 +69,8 @@ export class LibvirtReconciler {
   get isAwaited(): boolean {
     return this.#agent.vms.list().some((known) => {
       const { id, state, needsCheck } = known;
-      if (state === 'incoming') return !this.#hooks.isExpected(id) && !this.#active.has(id);
+      const isAnnounced = state === 'incoming' || (state === 'running' && this.#hooks.isUnprepared(id));
+      if (isAnnounced) return !this.#hooks.isExpected(id) && !this.#active.has(id);
       return this.#isLeaving(known) || (this.#missing.has(id) ? this.#missing.hasEnded(known) : needsCheck);
     });
   }

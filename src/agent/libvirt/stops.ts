@@ -70,9 +70,15 @@ export class Stops {
     if (this.#isWatching) this.#starting.add(uuid);
   }
 
-  /** Call it for the hook `release`. @returns whether it ends a failed start, for which libvirt sends no event */
-  endsFailedStart(uuid: string): boolean {
-    if (!this.#starting.delete(uuid)) return false;
+  /**
+   * Call it for the hook `release`.
+   *
+   * @param hookSaysSo whether the hook has seen the start fail. Without libvirt's events, as during autostart, nothing else can tell that
+   * from a guest that has run and migrated away
+   * @returns whether it ends a failed start, for which libvirt sends no event
+   */
+  endsFailedStart(uuid: string, hookSaysSo: boolean): boolean {
+    if (!this.#starting.delete(uuid) && !hookSaysSo) return false;
     this.#deletions.stopped(uuid);
     return true;
   }

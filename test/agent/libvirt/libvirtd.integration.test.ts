@@ -229,6 +229,28 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv1, 24);
   });
 
+  it('a domain whose start has failed for a missing disk starts without the service, although the agent was not following libvirt', async () => {
+    const disk = `<disk type="file"><source file="${hv2.machine.folder}/late.img"/><target dev="vda"/></disk>`;
+    await define(hv2, 25);
+    await hv2.run("virsh 'start --paused vm25; destroy vm25'");
+    await define(hv2, 25, onBridge(25) + disk);
+    await reconciled(hv2);
+    await crash(hv1, 'service.pid');
+    await crash(hv2, 'agent.pid');
+    // An agent without virsh answers the hook, but gets no events, as during autostart.
+    await hv2.run('mkdir broken; ln -s /bin/false broken/virsh');
+    await startAgent(hv2, 'env PATH=$PWD/broken:$PATH');
+    const failure = await refused(hv2, 'virsh start --paused vm25');
+    const second = await hv2.machine.run('truncate -s 1M late.img; virsh start --paused vm25');
+    await site.startService();
+    await crash(hv2, 'agent.pid');
+    await startAgent(hv2);
+    assert.match(failure, /late\.img/);
+    assert.deepEqual([second.code, second.stderr], [0, '']);
+    await reconciled(hv2);
+    await remove(hv2, 25);
+  });
+
   it('a libvirt VM keeps its address in an offline migration, and cannot start on the target while it still runs on the source', async () => {
     const ips = await boot(23);
     await hv1.run(`virsh migrate --offline --persistent vm23 ${TARGET}`);

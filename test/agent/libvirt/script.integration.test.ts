@@ -193,6 +193,26 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(missed.list(), [uuidOf(1), uuidOf(2)]);
   });
 
+  it('the libvirt hook tells the agent that a start has failed if libvirt releases the domain before it calls started', async () => {
+    const failures: unknown[] = [];
+    await serve((...args) => (failures.push(args[4]), ''), ['release']);
+    for (const calls of [['prepare'], [], ['prepare', 'started']])
+      for (const operation of [...calls, 'release']) await call(operation, BOUND);
+    assert.deepEqual(failures, [true, false, false]);
+    assert.deepEqual(
+      readdirSync(folder).filter((name) => name.includes('starting')),
+      [],
+    );
+  });
+
+  it('the libvirt hook does not record a failed start as a stop while the agent is down, unless the start was forced', async () => {
+    for (const operation of ['prepare', 'release']) await call(operation, BOUND);
+    assert.deepEqual(missedStopsIn(state).list(), []);
+    await run(['force', uuidOf(1)]);
+    for (const operation of ['prepare', 'release']) await call(operation, BOUND);
+    assert.deepEqual(missedStopsIn(state).list(), [uuidOf(1)]);
+  });
+
   it("the libvirt hook does not record a VM's stop if the XML has no valid UUID, or the state folder is missing", async () => {
     for (const xml of ['', '<domain/>', domainXml('../web', 'web')])
       assert.deepEqual(await call('release', xml), SILENT);

@@ -108,8 +108,9 @@ export async function crash(host: Hypervisor, pidFile: string): Promise<void> {
   await host.machine.until(`! kill -0 ${pid}`);
 }
 
-export async function startAgent(host: Hypervisor): Promise<void> {
-  await start(host, 'agent', 'ippool agent');
+/** @param wrapper a command that runs the agent, such as `env` */
+export async function startAgent(host: Hypervisor, wrapper = ''): Promise<void> {
+  await start(host, 'agent', `${wrapper} ippool agent`);
   await host.machine.until(STATUS);
 }
 

@@ -130,6 +130,19 @@ export class LibvirtHost {
     return /VM_NIC0_IP='(.*)'/.exec(variables)?.[1];
   }
 
+  /** A start that fails after the hook has agreed, as with a missing disk. */
+  async failToStart(number: number): Promise<void> {
+    const domain = this.domain(number);
+    await this.hook('prepare', domain.xml);
+    await this.endFailedStart(number);
+  }
+
+  async endFailedStart(number: number): Promise<void> {
+    const domain = this.domain(number);
+    await this.#routes['POST /libvirt/release']!(domain.xml, 2, false, false, true);
+    domain.state = 'unknown';
+  }
+
   /** @param state `undefined` for a transient domain, which is gone afterwards */
   async stop(number: number, detail: 'Destroyed' | 'Saved', state: DomainEnding | undefined): Promise<void> {
     await this.hook('release', this.domain(number).xml);
