@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MemoryStore } from '../../src/store/memory.ts';
 import { eventually } from '../support/until.ts';
 import { startLan } from './service.ts';
 import { Hypervisor, macOf } from './site.ts';
@@ -8,8 +10,8 @@ const IP = '10.9.0.2';
 const isRunning = ({ details }: { details: { is_running?: boolean } }) => details.is_running === true;
 
 /** vm1 and vm2 run on hv1. The group has hv1, hv2, hv3, and vm1. */
-async function start(t: TestContext) {
-  const { url, admin, tokenOf } = await startLan(t);
+async function start(t: TestContext, options?: Parameters<typeof startLan>[1]) {
+  const { url, admin, tokenOf } = await startLan(t, options);
   const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
   const [hv1, hv2, hv3] = [await hostOf('hv1'), await hostOf('hv2'), await hostOf('hv3')];
   for (const number of [1, 2]) await hv1.boot(number);
@@ -70,6 +72,23 @@ describe('a start within a fenced group', () => {
     await hv1.stop();
     const outcomes = await Promise.allSettled([hv2.boot(1), hv3.boot(1)]);
     assert.deepEqual(outcomes.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
+  });
+
+  it('in a fenced failover group, a living host keeps four VMs that start elsewhere at once while each write takes a second', async (t) => {
+    const store = new MemoryStore();
+    const { hv1, hv2, admin } = await start(t, { store });
+    const numbers = [1, 2, 3, 4];
+    for (const number of [3, 4]) await hv1.boot(number);
+    await admin.fencedGroups.set('ha', { hosts: ['hv1', 'hv2'], vms: numbers.map((number) => `vm${number}`) });
+    const commit = store.commit.bind(store);
+    const slow = t.mock.method(store, 'commit', (events) => sleep(1000).then(() => commit(events)));
+    const outcomes = await Promise.allSettled(numbers.map((number) => hv2.boot(number)));
+    slow.mock.restore();
+    assert.deepEqual(
+      outcomes.map(({ status }) => status),
+      Array(4).fill('rejected'),
+    );
+    for (const number of numbers) assert.equal((await admin.vms.get(`vm${number}`)).host, 'hv1');
   });
 
   it("a host can start a failed host's VM only if the VM and both hosts are in the same fenced failover group", async (t) => {

@@ -51,6 +51,11 @@ export class Gate {
     return this.#isFull;
   }
 
+  /** Resolves when the commits that are in flight now have succeeded or failed. */
+  async drained(): Promise<void> {
+    await Promise.allSettled(this.#pending.all.map(({ ended }) => ended));
+  }
+
   /** Resolves when the events are durable and applied. @throws PoolError `conflict`, `internal`, and the errors of the store */
   commit(events: readonly DomainEvent[]): Promise<void> {
     if (this.#large) return conflictAfter(this.#large);

@@ -34,6 +34,10 @@ export class PendingClaims {
     return this.#commits.values().next().value;
   }
 
+  get all(): PendingCommit[] {
+    return [...this.#commits];
+  }
+
   /** Returns a commit in flight that conflicts with a new commit's requirements, or undefined if there is none. */
   conflictWith({ claims, changes }: Requirements): PendingCommit | undefined {
     if (this.#commits.size === 0) return undefined;

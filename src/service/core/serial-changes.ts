@@ -41,6 +41,12 @@ export class SerialChanges {
     });
   }
 
+  /** Resolves when the changes that are queued now have ended, including those of the pool. */
+  async drained(): Promise<void> {
+    await this.#mutex.runExclusive(() => undefined);
+    await this.#transactions.drained();
+  }
+
   /** Resolves with the events when they are durable. @throws PoolError what `decide` throws, and the errors of the gate */
   run<E extends DomainEvent>(scope: Scope, decide: (origin: Origin) => E[]): Promise<E[]> {
     return this.#mutex.runExclusive(() => this.runUnordered(scope, decide));

@@ -199,6 +199,12 @@ export class Transactions {
     });
   }
 
+  /** Resolves when the exclusive changes that are queued now have ended, and the commits in flight too. It blocks nothing. */
+  async drained(): Promise<void> {
+    await this.#inFlight.exclusively(() => Promise.resolve());
+    await this.#options.gate.drained();
+  }
+
   /** Releases the expired leases of a network. @throws PoolError if that cannot be committed */
   sweep(network: Network): Promise<void> {
     return this.#expiry.sweep(network);

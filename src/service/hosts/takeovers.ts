@@ -89,37 +89,41 @@ export class HostTakeovers {
    * @throws PoolError `host_mismatch` if the VM is running there; `store_unavailable`
    */
   async #isVacated(scope: Scope, host: string, situation: VmSituation): Promise<boolean> {
-    const { hosts, transactions } = this.#options;
+    const { hosts, transactions, takeoverMs } = this.#options;
     const address = this.#addressOn(host, situation);
     if (!address) return true;
-    await this.#ask(scope, host, address);
+    const isRecent = transactions.now() - (situation.stored ?? 0) < takeoverMs;
+    const writeMs = await this.#ask(scope, host, address);
+    // The answer takes two writes. If it passes another node, this node does not see them in its queue.
+    const soon = (isTrue: () => boolean) => this.#within(takeoverMs + 2 * Math.min(writeMs, takeoverMs), isTrue);
     const hasAnswered = () => {
       const held = holdFor(host, address);
       return !held || keptBy(hosts, host, held) !== undefined;
     };
-    if (!(await this.#soon(hasAnswered))) return true;
+    if (!(await soon(hasAnswered))) return true;
     if (!hosts.all.get(host)?.report.reports_guests) return false;
     // Wait for a report if the guest may be running but not reported yet: if it has just started (its epoch is the time of its last start),
     // or if this is a claim, because a guest may have started from the agent's cache during the same outage.
-    const isRecent = transactions.now() - (situation.stored ?? 0) < this.#options.takeoverMs;
-    if (isRecent || situation.request.runningFor !== undefined) await this.#soon(() => this.#runsOn(host, address));
-    if (await this.#soon(() => !this.#runsOn(host, address))) return true;
+    if (isRecent || situation.request.runningFor !== undefined) await soon(() => this.#runsOn(host, address));
+    if (await soon(() => !this.#runsOn(host, address))) return true;
     const vm_id = situation.request.vmId;
     const text = `${vm_id} is still running on host ${host}, according to its agent: stop it there first`;
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host, is_running: true });
   }
 
   /**
-   * Whether a condition becomes true within the time that a report takes. A living host must not look silent because this node lags or the
-   * store stalls. So each poll also catches up with the cluster, and counts as {@link POLL_MS}, however long that takes.
+   * Whether a condition becomes true in time. A living host must not look silent because this node lags, the store stalls, or its report
+   * waits behind other changes. So each poll also waits for this node's queue and catches up with the cluster, and counts as
+   * {@link POLL_MS}, however long that takes.
    *
    * @throws PoolError `store_unavailable`
    */
-  async #soon(isTrue: () => boolean): Promise<boolean> {
-    const { takeoverMs, transactions } = this.#options;
-    for (let waited = 0; waited < takeoverMs && !isTrue(); waited += POLL_MS)
-      await Promise.all([sleep(POLL_MS), transactions.latest()]);
-    if (!isTrue()) await transactions.latest();
+  async #within(limitMs: number, isTrue: () => boolean): Promise<boolean> {
+    const { changes, transactions } = this.#options;
+    const catchUp = () => changes.drained().then(() => transactions.latest());
+    for (let waited = 0; waited < limitMs && !isTrue(); waited += POLL_MS)
+      await Promise.all([sleep(POLL_MS), catchUp()]);
+    if (!isTrue()) await catchUp();
     return isTrue();
   }
 
@@ -134,18 +138,24 @@ export class HostTakeovers {
     return holds.find((held) => possiblyRunningOn(hosts, held).includes(host));
   }
 
-  /** Gives the host a hold to answer. An existing hold gets a new ID, so that an earlier report does not count as the answer. */
-  async #ask(scope: Scope, host: string, address: Address): Promise<void> {
+  /**
+   * Gives the host a hold to answer. An existing hold gets a new ID, so that an earlier report does not count as the answer.
+   *
+   * @returns how long the write took, in milliseconds
+   */
+  async #ask(scope: Scope, host: string, address: Address): Promise<number> {
+    const { transactions } = this.#options;
     const decide = (origin: Origin) => {
       const [served, held] = [allocatedOn(host, address), holdFor(host, address)];
       if (held) return decideHold(held, held.hosts, origin);
       return served ? decideAddedHold(served, [host], origin) : [];
     };
-    await this.#options.transactions.commitExclusive(
+    const decidedAt = await transactions.commitExclusive(
       scope,
       () => address.network.id,
-      (origin) => ({ events: decide(origin), assurances: { withdrawnOn: host }, result: undefined }),
+      (origin) => ({ events: decide(origin), assurances: { withdrawnOn: host }, result: origin.at }),
     );
+    return Math.max(0, transactions.now() - decidedAt);
   }
 
   #runsOn(host: string, address: Address): boolean {

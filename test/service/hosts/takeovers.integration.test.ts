@@ -70,6 +70,23 @@ describe('a living host in a fenced group', () => {
     },
   );
 
+  it('a host has longer to answer while writes are slow, because its answer may be waiting on another node', async (t) => {
+    const store = new MemoryStore();
+    const { app, admin, register } = await startSite(t, { store });
+    const [hv1, hv2] = [await register(1), await register(2)];
+    await hv1.declare(1);
+    await admin.fencedGroups.set('ha', GROUP);
+    const commit = store.commit.bind(store);
+    t.mock.method(store, 'commit').mock.mockImplementationOnce((events) => (app.pass(1000), commit(events)));
+    // Each poll catches up once. The answer comes just after the polls of a healthy store have ended.
+    const beforeQuestion = app.feed.position;
+    let polls = 0;
+    t.mock.method(store, 'barrier', async () => {
+      if (app.feed.position !== beforeQuestion && ++polls === TIME_LIMITS.takeoverMs / 200 + 3) await hv1.confirm(1);
+    });
+    await assert.rejects(hv2.declare(1), { code: 'host_mismatch' });
+  });
+
   it('a host in a high-availability group keeps its VM if it proves that it is alive, even if the ippool node sees the proof late', async (t) => {
     const store = new MemoryStore();
     const { app, admin, register } = await startSite(t, { store });
