@@ -46,7 +46,7 @@ export class Contact {
 
   /** Whether the agent may have to decide a start without the service. */
   isOnItsOwn(machine: Machine): boolean {
-    if (this.isCutOff(machine)) return true;
+    if (this.isCutOff(machine) || this.isServiceSlow) return true;
     return this.isStranger(machine) && (this.isVouchedFor(machine) || this.#isAwaited(machine));
   }
 
@@ -74,13 +74,19 @@ export class Contact {
       if (!link.isWorking) this.#cutOffAt.set(machine, now);
       else if (!link.isBusy || now > (this.#cutOffAt.get(machine) ?? 0) + 2 * TIMEOUT_MS)
         this.#cutOffAt.delete(machine);
-      if (!run?.routes || !libvirt.daemon || this.isCutOff(machine) || this.isStranger(machine))
+      if (!run?.routes || !libvirt.daemon || this.isCutOff(machine) || this.isStranger(machine) || this.isServiceSlow)
         this.#silentAt.set(machine, now);
       else if (now >= (this.#silentAt.get(machine) ?? 0) + CATCH_UP_MS) {
         this.#caughtUpAt.set(machine, now);
         if (!this.hadFullDisk(machine)) this.#accepted.set(machine, machine.marks);
       }
     }
+  }
+
+  /** An agent does not wait long for a slow service, whose queue outlasts the slow writes. */
+  get isServiceSlow(): boolean {
+    const { stage, service } = this.#site;
+    return stage.time.now < service.slowness.until + 2 * service.slowness.writeMs;
   }
 
   #isAwaited({ name }: Machine): boolean {

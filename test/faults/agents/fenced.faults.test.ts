@@ -11,4 +11,5 @@ it(`in ${SEEDS} random simulations that fence hosts and move VMs, an address tha
   assert.ok(counts.has('fenced failover: done'));
   assert.ok(counts.has('failover after a reboot: done'));
   assert.ok(counts.has('start a second guest: refused'));
+  assert.ok(counts.has('many second guests: done') && counts.has('slow writes: done'));
 });

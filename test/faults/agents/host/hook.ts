@@ -9,6 +9,7 @@ export interface HookResult {
 interface Headers {
   readonly isForced?: boolean;
   readonly hasManagedSave?: boolean;
+  readonly isFailedStart?: boolean;
 }
 
 /** How many seconds the hook waits for an agent that is not running. */
@@ -21,6 +22,7 @@ export async function runHook(machine: Machine, operation: string, input: string
   if (!['restore', 'prepare', 'port-created'].includes(operation)) return ask(machine, `libvirt/${operation}`, input);
   const { stage, permits, cache } = machine;
   const [, uuid = ''] = /<uuid>(.*?)<\/uuid>/.exec(input.split('<owner>').at(-1)!) ?? [];
+  if (operation === 'prepare') machine.starting.add(uuid);
   const isForced = stage.time.now < (permits.get(uuid) ?? 0);
   if (isForced) permits.set(uuid, stage.time.now + PERMIT_MS);
   if (isForced && operation === 'prepare') machine.usedPermits.add(uuid);
@@ -30,6 +32,7 @@ export async function runHook(machine: Machine, operation: string, input: string
   if (isForced) {
     cache.forced.set(uuid, machine.now());
     cache.stopped.delete(uuid);
+    machine.starting.delete(uuid);
     return { isOk: true, text: '' };
   }
   const override = `If the VM starts anyway, it may get no address, or use one that another guest has. To accept that, run: ippool force ${uuid}`;
@@ -42,7 +45,8 @@ async function runStartHook(machine: Machine, input: string): Promise<HookResult
   return { isOk: true, text: '' };
 }
 
-export function runStartedHook({ permits, usedPermits }: Machine, uuid: string): void {
+export function runStartedHook({ permits, usedPermits, starting }: Machine, uuid: string): void {
+  starting.delete(uuid);
   usedPermits.delete(uuid);
   permits.delete(uuid);
 }
@@ -69,8 +73,9 @@ async function ask(machine: Machine, path: string, input: string, headers: Heade
 
 export async function runReleaseHook(machine: Machine, uuid: string, input: string): Promise<void> {
   if (machine.usedPermits.delete(uuid)) machine.permits.delete(uuid);
-  const result = await post(machine, 'libvirt/release', input, 5000);
-  if (!result?.isOk && machine.cache.exists) machine.cache.stopped.add(uuid);
+  const isFailedStart = machine.starting.delete(uuid);
+  const result = await post(machine, 'libvirt/release', input, 5000, { isFailedStart });
+  if (!result?.isOk && !isFailedStart && machine.cache.exists) machine.cache.stopped.add(uuid);
   if (!result?.isOk) machine.kernel?.clearPorts(uuid, input);
 }
 
@@ -80,7 +85,7 @@ function post(
   path: string,
   input: string,
   limitMs: number,
-  { isForced = false, hasManagedSave = false }: Headers = {},
+  { isForced = false, hasManagedSave = false, isFailedStart = false }: Headers = {},
 ): Promise<HookResult | undefined> {
   const { stage, power } = machine;
   return new Promise((resolve) => {
@@ -98,7 +103,7 @@ function post(
       run.hooks.add(end);
       const answer = async () => {
         await stage.wait(1, run.process);
-        return handler(input, 2, isForced, hasManagedSave);
+        return handler(input, 2, isForced, hasManagedSave, isFailedStart);
       };
       answer().then(
         (text) => end({ isOk: true, text }),

@@ -32,6 +32,8 @@ export class Machine {
   readonly permits = new Map<string, number>();
   /** The UUIDs whose permits have passed `prepare`. */
   readonly usedPermits = new Set<string>();
+  /** The UUIDs of the domains between the hooks `prepare` and `started`, which the hook notes in /run. */
+  readonly starting = new Set<string>();
   marks: readonly string[] = [];
   /** Its own addresses besides those of the gateways. */
   addresses: readonly string[] = [];
@@ -116,6 +118,7 @@ export class Machine {
     this.power.isKilled = true;
     this.permits.clear();
     this.usedPermits.clear();
+    this.starting.clear();
     this.crashAgent();
     this.libvirt.losePower();
   }

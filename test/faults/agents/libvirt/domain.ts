@@ -37,7 +37,7 @@ export class Domain {
   qemu: Qemu | undefined;
   /** What `virsh domstate --reason` says while it is shut off. */
   reason: 'saved' | 'migrated' | 'ended' | 'unknown' = 'unknown';
-  /** When its process last ended, other than by a power cut; virtual milliseconds. */
+  /** When its process last ended, other than by a power cut or a failed start; virtual milliseconds. */
   stoppedAt = -Infinity;
   /** When the hook `migrate` announced a guest for which `prepare` has not been called; virtual milliseconds. */
   announcedAt = -Infinity;

@@ -106,7 +106,8 @@ export class Daemon {
   async stop(domain: Domain, reason: Domain['reason'], detail?: string): Promise<void> {
     const { vm } = domain;
     const qemu = domain.qemu!;
-    [qemu.phase, qemu.guest, domain.stoppedAt] = ['stopping', undefined, this.now];
+    if (qemu.phase !== 'starting') domain.stoppedAt = this.now;
+    [qemu.phase, qemu.guest] = ['stopping', undefined];
     await this.#locked(domain, runReleaseHook(this.#machine, vm.uuid, domainXml(vm, qemu.nics, qemu.ticket)));
     [domain.qemu, domain.reason] = [undefined, reason];
     if (!domain.persistent && !domain.hidden) domain.snapshots = [];

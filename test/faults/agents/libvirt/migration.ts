@@ -29,6 +29,7 @@ export async function migrate(stage: Stage, migration: Migration, failsAt?: (typ
   if (failsAt === 'before prepare') return `failed ${failsAt}`;
   target.domain.announcedAt = -Infinity;
   await prepare(target.daemon, target.domain, { phase: 'incoming', nics, ticket: ticketIn(xml) });
+  target.daemon.started(target.domain);
   target.daemon.emit(target.domain, 'Started', 'Migrated');
   for (const phase of PHASES.slice(1)) {
     await target.daemon.work(phase === 'while copying' ? 6000 : 50);

@@ -99,7 +99,7 @@ export class Past {
     if (!admission) return;
     const { vm, qemu, persistent } = domain;
     // An agent that has not seen why a guest stopped must assume that it has migrated.
-    const isWatched = machine.run !== undefined && machine.libvirt.daemon?.isWatchedBy(machine.run.process);
+    const isWatched = machine.run?.isDeaf === false && machine.libvirt.daemon?.isWatchedBy(machine.run.process);
     const isStopUnseen = !isWatched && this.#site.stage.time.now < domain.stoppedAt + 1000;
     if (machine.cache !== admission.cache || !domain.isListed || isStopUnseen) this.#admissions.delete(domain);
     for (const [nic, ip] of admission.addresses) {

@@ -15,7 +15,7 @@ import { newProcess, type Process, type Stage, START } from '../stage.ts';
 import { Ledger } from './ledger.ts';
 import type { Routes } from './routes.ts';
 
-/** How long a commit takes; milliseconds. */
+/** How long a commit takes on a healthy disk; milliseconds. */
 const COMMIT_MS = 2;
 
 /** One run of the service, from its start to its crash. */
@@ -40,6 +40,8 @@ export class Service {
   /** How far its clock is ahead; milliseconds. */
   skewMs = 0;
   hasSlowReaders = false;
+  /** Until a moment, each write takes longer; milliseconds. */
+  slowness = { until: -Infinity, writeMs: COMMIT_MS };
   /** The IDs of the requests for a start, except those that the network has delayed or repeated. */
   readonly starts = new Set<string>();
   onCommit: () => void = () => undefined;
@@ -69,8 +71,12 @@ export class Service {
     const states = reducersWithStates(pool);
     const { reducers, tokens } = states;
     for (const event of this.ledger.log) reducers.apply(event);
+    let busyUntil = 0;
     const store = new DurableStore(async (events) => {
-      await stage.wait(COMMIT_MS, process);
+      const { until, writeMs } = this.slowness;
+      // Writes end in their order, also when the disk recovers.
+      busyUntil = Math.max(busyUntil, stage.time.now + (stage.time.now < until ? writeMs : COMMIT_MS));
+      await stage.wait(busyUntil - stage.time.now, process);
       this.#store(events);
     });
     const [feed, applier] = [feedOf(store), new Applier(reducers)];

@@ -1,10 +1,12 @@
 // What goes wrong. Most faults end by themselves after a while.
 import { runNewHardware } from '../host/hook.ts';
 import type { Machine } from '../host/machine.ts';
+import * as lifecycle from '../libvirt/lifecycle.ts';
 import type { Weather } from '../service/link.ts';
-import type { Site } from '../site.ts';
+import type { Site, Spot } from '../site.ts';
 import { call, evacuate } from './operator.ts';
-import { type Action, type Step, step } from './step.ts';
+import { type Action, perform, type Step, step } from './step.ts';
+import { isIdle, isStartable, launch } from './users.ts';
 
 const machines = (test: (machine: Machine) => unknown) => (site: Site) => site.machines.filter(test);
 const on = machines(({ isOn }) => isOn);
@@ -53,13 +55,67 @@ function agentOutage(machine: Machine, site: Site, begin: () => unknown): Action
   );
 }
 
+/** Starts a domain whose disk may be late. After a failure, a user tries again. */
+async function autostart(spot: Spot, site: Site): Promise<void> {
+  const { stage } = site;
+  const { domain } = spot;
+  const attempt = async (name: string, work: typeof lifecycle.start) => {
+    if (isIdle(spot) && isStartable(domain) && !domain.managed)
+      await perform(site, 'step', name, launch(site, spot, work));
+  };
+  if (stage.chance(0.5)) {
+    await attempt('autostart with a late disk', lifecycle.failToStart);
+    await stage.wait(stage.between(1, 8000), stage.repairs);
+  }
+  await attempt('autostart', lifecycle.start);
+}
+
+/** libvirtd starts its autostart domains before the agent follows it, and sometimes before the agent runs. */
+async function boot(machine: Machine, site: Site, autostarts: readonly Spot[]): Promise<void> {
+  const { stage } = site;
+  const wasOn = machine.isOn;
+  machine.boot();
+  if (wasOn || autostarts.length === 0) return;
+  if (stage.chance(0.2)) {
+    machine.crashAgent();
+    stage.time.after(stage.repairs, stage.between(4000, 8000), () => machine.startAgent());
+  } else {
+    machine.libvirt.crash();
+    await stage.wait(stage.between(300, 2000), stage.repairs);
+    machine.libvirt.start();
+  }
+  await Promise.all(autostarts.map((spot) => autostart(spot, site)));
+}
+
 function powerCut(machine: Machine, site: Site, whileOff?: () => void): Action {
+  const autostarts = site.guests.filter(
+    (spot) => spot.machine === machine && spot.domain.persistent && site.stage.chance(0.5),
+  );
   const cut = () => {
     site.exceptions.losesPower(machine);
     machine.powerOff();
     whileOff?.();
   };
-  return outage(site, machine.name, cut, `${machine.name} boots`, () => machine.boot());
+  return outage(site, machine.name, cut, `${machine.name} boots`, () => boot(machine, site, autostarts));
+}
+
+/** The hosts and the service return in any order. */
+function blackout(service: Site['service'], site: Site): Action {
+  const crash = outage(
+    site,
+    '',
+    () => service.crash(),
+    'the service starts',
+    () => service.start(),
+  );
+  const cuts = on(site).map((machine) => powerCut(machine, site));
+  return { text: '', run: () => Promise.all([crash, ...cuts].map(({ run }) => run())) };
+}
+
+function slowDown(service: Site['service'], { stage }: Site): Action {
+  const [writeMs, ms] = [stage.random.pick([300, 1000, 2000]), stage.random.pick([5000, 15_000, 40_000])];
+  const run = () => void (service.slowness = { until: stage.time.now + ms, writeMs });
+  return { text: `of ${writeMs} ms, for ${ms / 1000} s`, run };
 }
 
 /** The DMI UUID stays. When the agent is up again, the operator accepts the hardware on the host, and not in the service. */
@@ -177,6 +233,8 @@ function moveClock(clock: { skewMs: number; name?: string }, { stage }: Site): A
   return { text: `of ${clock.name ?? 'the service'} by ${ms / 1000} s`, run: () => void (clock.skewMs += ms) };
 }
 
+export const SLOW_WRITES = step('slow writes', 1.5, service, slowDown);
+
 export const FAULTS: readonly Step[] = [
   weather('flaky network', 5, 'flaky'),
   weather('partition that refuses', 3, 'refusing'),
@@ -226,6 +284,8 @@ export const FAULTS: readonly Step[] = [
     ),
   ),
   step('power cut', 1.5, on, (machine, site) => powerCut(machine, site)),
+  step('blackout', 1.5, service, blackout),
+  SLOW_WRITES,
   step('replace the hardware', 0.2, originals, (machine, site) =>
     powerCut(machine, site, () => machine.replaceHardware()),
   ),

@@ -4,8 +4,9 @@ import { CATCH_UP_MS } from '../contact.ts';
 import type { Machine } from '../host/machine.ts';
 import * as lifecycle from '../libvirt/lifecycle.ts';
 import type { Site, Spot } from '../site.ts';
+import { SLOW_WRITES } from './faults.ts';
 import { STEPS } from './mix.ts';
-import { type Action, type Step, step } from './step.ts';
+import { type Action, perform, type Step, step } from './step.ts';
 import { isIdle, launch } from './users.ts';
 
 /** Nobody resumes a guest beside the cluster manager. */
@@ -47,8 +48,11 @@ function failOver(target: Spot, site: Site): Action | undefined {
     fenced.powerOff();
     stage.time.after(stage.repairs, stage.between(1, 20_000), () => fenced.boot());
     const { power } = fenced;
+    // A slow service may still be working on the fenced host's own start, and grants only the first of two concurrent starts.
+    const isGranted = site.service.ledger.grantsOf(target.domain.vm.uuid).some(({ host }) => host === fenced.host);
+    const isConcurrent = site.contact.isServiceSlow && !isGranted;
     const outcome = String(await launch(site, target, lifecycle.start).run());
-    if (fenced.power === power) judge(target, fenced, outcome, site);
+    if (fenced.power === power && !isConcurrent) judge(target, fenced, outcome, site);
     return outcome;
   };
   return { text: `${describe(target)}, after ${fenced.name} is fenced`, run };
@@ -75,18 +79,31 @@ function failOverAfterReboot(target: Spot, site: Site): Action | undefined {
   return { text: `${describe(target)}, after ${fenced.name} has rebooted`, run: () => stage.alone(run) };
 }
 
-/** A silent host counts as fenced, so this happens only while both hosts can answer. The checks then allow no second guest. */
-function startSecondGuest(target: Spot, site: Site): Action | undefined {
+/**
+ * Starts second guests of running VMs at once. A silent host counts as fenced, so this happens only while both hosts can answer, however
+ * slow the service is. The checks then allow no second guest.
+ */
+function startSecondGuests(chosen: readonly Spot[], site: Site): Action | undefined {
   const { stage, service } = site;
-  const former = hostOf(target, site);
-  const canAnswer = () => [former!, target.machine].every((each) => isConnected(each, site));
-  if (!former || service.hasSlowReaders || !canAnswer()) return undefined;
+  const formers = new Map(chosen.map((target) => [target, hostOf(target, site)]));
+  const isPossible = (target: Spot) => {
+    const former = hostOf(target, site);
+    if (!former || former !== formers.get(target) || !isTarget(target, site)) return false;
+    return [former, target.machine].every((each) => isConnected(each, site));
+  };
+  const possible = chosen.filter(isPossible);
+  if (possible.length === 0 || service.hasSlowReaders) return undefined;
+  const start = (target: Spot) => perform(site, 'step', 'start a second guest', launch(site, target, lifecycle.start));
   const run = async () => {
     await stage.wait(CATCH_UP_MS);
-    if (!canAnswer() || !isTarget(target, site) || hostOf(target, site) !== former) return 'overtaken';
-    return launch(site, target, lifecycle.start).run();
+    await Promise.all(possible.filter(isPossible).map(start));
   };
-  return { text: `${describe(target)}, while it runs on ${former.name}`, run: () => stage.alone(run) };
+  return { text: possible.map(describe).join(', '), run: () => stage.alone(run) };
+}
+
+/** One target for each VM. */
+function targetsOfAll(site: Site): Spot[] {
+  return site.profile.vms.flatMap((vm) => site.stage.any(targets(site).filter(({ domain }) => domain.vm === vm)) ?? []);
 }
 
 /** Declares the group. @returns the steps of the seed */
@@ -98,7 +115,9 @@ export async function fencedMix({ admin, profile }: Site): Promise<Step[]> {
     ),
     step('fenced failover', 8, targets, failOver),
     step('failover after a reboot', 6, targets, failOverAfterReboot),
-    step('start a second guest', 12, targets, startSecondGuest),
+    step('one second guest', 6, targets, (spot, site) => startSecondGuests([spot], site)),
+    step('many second guests', 8, targets, (_, site) => startSecondGuests(targetsOfAll(site), site)),
+    { ...SLOW_WRITES, weight: 5 },
     ...STEPS.filter(({ name }) => ALLOWED.includes(name)),
   ];
 }

@@ -151,6 +151,48 @@ function restoreAndRestart(spot: Spot, site: Site): Part[] {
   ];
 }
 
+/** A start fails after the hooks, while the service is unreachable and the agent is not following libvirt, or has just crashed. */
+function failUnwatched(spot: Spot, site: Site): Action | undefined {
+  const { stage } = site;
+  const { machine, domain } = spot;
+  const { link, libvirt } = machine;
+  if (link.weather !== 'fine') return undefined;
+  const disconnect = () => {
+    link.weather = 'refusing';
+    if (stage.chance(0.5)) libvirt.crash();
+    else stage.time.after(stage.repairs, stage.between(1, 300), () => machine.crashAgent());
+    libvirt.start();
+    return launch(site, spot, lifecycle.failToStart).run();
+  };
+  const canStart = () => isIdle(spot) && isStartable(domain) && !domain.managed;
+  const parts: Part[] = [
+    ['stop', () => stop(spot)],
+    ['wait', () => ({ text: 'for the event', run: () => stage.wait(1000) })],
+    ['start with a failing qemu', () => canStart() && { text: describe(spot), run: disconnect }],
+    ['start the agent', () => ({ text: machine.name, run: () => machine.startAgent() })],
+    ['start', () => start(site, spot)],
+  ];
+  const run = async () => {
+    const outcome = await inOrder(site, parts);
+    link.weather = 'fine';
+    machine.startAgent();
+    return outcome;
+  };
+  return { text: describe(spot), run: () => stage.alone(run) };
+}
+
+/** Starts every VM that runs nowhere, each on one of the hosts that can start it. */
+function startMany(_: Spot, site: Site): Action {
+  const { stage, profile, spots } = site;
+  const chosen = profile.vms.flatMap((vm) => {
+    if (spots.some(({ domain }) => domain.vm === vm && domain.qemu)) return [];
+    return stage.any(stopped(site).filter(({ domain }) => domain.vm === vm && isStartable(domain))) ?? [];
+  });
+  const run = () =>
+    Promise.all(chosen.map((spot) => perform(site, 'step', 'start', launch(site, spot, lifecycle.start))));
+  return { text: chosen.map(describe).join(', '), run };
+}
+
 const running = ({ guests }: Site) => guests.filter(({ machine, domain }) => !machine.isClone && domain.persistent);
 const stopped = ({ spots }: Site) =>
   spots.filter((spot) => !spot.machine.isClone && isIdle(spot) && !spot.domain.qemu && !spot.domain.managed);
@@ -164,6 +206,8 @@ function newVms(site: Site): Spot[] {
 export const SEQUENCES: readonly Step[] = [
   step('fail over by force', 1, stopped, failOverByForce),
   step('force a start that the agent misses', 0.7, stopped, forceUnheard),
+  step('fail a start unwatched', 1, running, failUnwatched),
+  step('start many', 1.5, stopped, startMany),
   step('dispute an address', 2, newVms, dispute),
   step('restore an older token', 0.7, running, loseToken),
   step('restore older hardware', 0.5, running, loseReplacement),
