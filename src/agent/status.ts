@@ -109,12 +109,11 @@ export class StatusCollector {
     const problems = [
       ...book.segments.flatMap(({ reportedProblems }) => reportedProblems),
       ...records.problems,
-      ...reconciler.problems,
-      ...forced.problems,
       ...guests.portProblems,
     ];
+    const ofVms = [...reconciler.problems, ...forced.problems];
     return {
-      problems: [...problems, ...records.lost.problems(MAX_REPORTED_PROBLEMS - problems.length)],
+      problems: [...problems, ...records.lost.problems(MAX_REPORTED_PROBLEMS - problems.length, ofVms)],
       addresses: this.ownAddresses(),
       subnets: book.segments.flatMap(({ vrf, coverage }) => coverage.map((each) => ({ vrf, ...each }))),
       kept: records.all.flatMap((record) => this.#keptOf(record)),

@@ -27,13 +27,16 @@ describe('ippool status', () => {
 
   it('ippool status lists what needs attention, and still succeeds', async () => {
     for (const [name, cidr, count] of [
-      ['full', '10.1.0.0/29', '6'],
-      ['tight', '10.2.0.0/29', '5'],
+      ['full', '10.1.0.0/28', '14'],
+      ['tight', '10.2.0.0/28', '12'],
     ] as const) {
       await output('network', 'add', cidr, '--name', name);
       await output('allocate', '-n', name, '-k', count);
     }
-    assert.match(await output('status'), /Needs attention:\n +Full networks: 1\n +→ ippool stats .*\n.* 80% full: 1\n/);
+    assert.match(
+      await output('status'),
+      /Needs attention:\n +Network full \(10\.1\.0\.0\/28\) is full: .*\n +→ .*network resize .*\n.* 80% full: 1, namely tight /,
+    );
     const status = await json<Status>('status');
     assert.deepEqual(
       [status.server, status.ready, status.summary?.networks, status.attention.map(({ kind }) => kind)],
@@ -68,7 +71,7 @@ describe('ippool status', () => {
       const secret = await output('token', 'create', name, ...flags, '-q', '--token', admin);
       return output('status', '--token', secret.trim());
     };
-    assert.match(await statusWith('one', '--role', 'viewer', '-n', 'tight'), /Networks: +1\n[^]*\(tight\), 83\.3%/);
+    assert.match(await statusWith('one', '--role', 'viewer', '-n', 'tight'), /Networks: +1\n[^]*\(tight\), 85\.7%/);
     const hidden = /^ippool is ready[^]*Networks: +not shown \(this token may not .*\n$/;
     assert.match(await statusWith('hv-1', '--role', 'allocator', '--own'), hidden);
     assert.match(await statusWith('auditor', '--role', 'auditor'), hidden);

@@ -90,9 +90,9 @@ async function unknownHosts(client: Client, hosts: readonly Host[]): Promise<Str
     return addresses.some(({ network_id }) => served.has(network_id));
   };
   const found: StrandedHost[] = [];
-  for (const { name, in_served_network } of served.size > 0 ? await hostsWithoutAgent(client) : []) {
+  for (const { name, in_served_network, has_script_vms } of served.size > 0 ? await hostsWithoutAgent(client) : []) {
     // An older service does not send this field.
-    if (in_served_network ?? (await hasServedVm(name))) found.push({ name, isDead: false });
+    if (in_served_network ?? (await hasServedVm(name))) found.push({ name, isDead: false, hasScripts: has_script_vms });
   }
   return found;
 }
