@@ -34,8 +34,11 @@ export interface Command {
   readonly examples?: readonly string[];
   /** Set if the command does not get {@link CONNECTION_FLAGS}, because it calls no service or makes its own connection. */
   readonly isLocal?: true;
-  /** Set if the command falls back to the service that this host's agent uses. Never set it for a command that changes something. */
-  readonly usesAgentSettings?: true;
+  /**
+   * Set if the command falls back to the service that this host's agent uses: `always` without a login, or only `unless-local`, if no
+   * service answers on this machine. Never set it for a command that changes something, or whose result must be complete.
+   */
+  readonly usesAgentSettings?: 'always' | 'unless-local';
   /** Set if the operand or `--vm` is always the ID of a VM. Other commands also accept a host name. A function decides by the flags. */
   readonly takesOnlyVmIds?: true | ((input: Input) => boolean);
   /**

@@ -36,7 +36,9 @@ export async function runCommand(
     const isUnchanged = command.missingFolder === 'create' && input.on('dry-run');
     const missingFolder = isUnchanged ? 'empty' : command.missingFolder;
     if (connection) return connection.client;
-    const flags = command.usesAgentSettings ? await withAgentSettings(input.flags, io.env, out) : input.flags;
+    const { flags, notice } = await withAgentSettings(command, input.flags, io.env);
+    // Cron mails whatever `status --check` prints.
+    if (notice !== undefined && !input.on('check')) out.note(out.isJson ? JSON.stringify({ warning: notice }) : notice);
     connection = await connect(flags, io, { missingFolder, fatal, onWarning });
     await checkProviders(connection.client, command.flags, input, onWarning);
     return connection.client;

@@ -44,8 +44,8 @@ describe('the file of a login', () => {
 });
 
 describe("the agent's settings", () => {
-  it('only the read-only commands "ippool status" and "ippool why" may use the local agent\'s settings to connect to the service', () => {
+  it("only commands that show something may use the local agent's settings, and export and backup never do", () => {
     const users = COMMANDS.filter(({ usesAgentSettings }) => usesAgentSettings).map(({ words }) => words);
-    assert.deepEqual(users.sort(), ['status', 'why']);
+    assert.deepEqual(users.sort(), ['allocation show', 'status', 'vm list', 'vm show', 'why']);
   });
 });

@@ -1,3 +1,4 @@
+import { shellWord } from '../../base/shell-quote.ts';
 import type { NetworkAllocation, Vm } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
 import { isSameHost } from '../../pool/owner/normalize.ts';
@@ -23,6 +24,7 @@ export const allocationShow: Command = {
   help: 'Show an allocation, or a VM by its name',
   flags: PLACE_FLAGS,
   examples: ['allocation show 192.168.1.7', 'show web1'],
+  usesAgentSettings: 'unless-local',
   missingFolder: 'empty',
   run: async (context) => {
     const { input, out, client } = context;
@@ -62,7 +64,7 @@ export const allocationEdit: Command = {
       ...metadataIn(input),
     });
     if (Object.keys(change).length === 0) {
-      throw missingInputError('what to change', `allocation edit ${input.operand ?? ''} --hostname web-1`);
+      throw missingInputError('what to change', `allocation edit ${shellWord(input.operand ?? '')} --hostname web-1`);
     }
     const { id } = await resolve(context);
     const allocation = await (await client()).allocations.update(id, change);
@@ -117,7 +119,8 @@ export const allocationClaim: Command = {
   run: async (context) => {
     const { input, out, client } = context;
     const vm_id = input.text('vm');
-    if (vm_id === undefined) throw missingInputError('the VM', `allocation claim ${input.operand ?? ''} --vm vm-4711`);
+    if (vm_id === undefined)
+      throw missingInputError('the VM', `allocation claim ${shellWord(input.operand ?? '')} --vm vm-4711`);
     const change = { vm_id, ...defined({ nic: input.text('nic') }), ...(input.on('force') ? { force: true } : {}) };
     // A claim can take the address from its owner, so a name is not enough.
     const { id } = await findAllocation(await client(), input.operand ?? '', searchAreaOf(input));

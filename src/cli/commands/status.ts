@@ -14,7 +14,7 @@ export const status: Command = {
     { name: 'ignore', kind: 'text', help: 'With --check: codes to leave out, separated by commas' },
   ],
   examples: ['status', 'status --server https://ippool.example.com --json', 'status --check --ignore two_nodes'],
-  usesAgentSettings: true,
+  usesAgentSettings: 'always',
   run: async (context) => {
     if (context.input.on('check')) {
       const { checkStatus } = await import('../status/status-check.ts');

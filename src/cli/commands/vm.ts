@@ -221,6 +221,7 @@ const vmShow: Command = {
   help: 'Show a VM with its NICs and addresses, by ID or host name',
   flags: [VRF_FLAG],
   examples: ['vm show web1'],
+  usesAgentSettings: 'unless-local',
   run: async ({ input, out, client }) => {
     const [service, vrf] = [await client(), input.text('vrf')];
     const vm = await service.vms.get(await shownVmIdOf(service, input.operand ?? '', vrf), { vrf });
@@ -242,6 +243,7 @@ const vmList: Command = {
     ...viewFlags(sortColumnsOf(vmLayoutOf([]))),
   ],
   examples: ['vm list --host hv1'],
+  usesAgentSettings: 'unless-local',
   missingFolder: 'empty',
   run: async (context) => {
     const [network, host, hostname, vrf] = ['network', 'host', 'hostname', 'vrf'].map((name) =>

@@ -8,7 +8,7 @@ export const why: Command = {
   help: 'Explain why a VM has no working address; exit code 1 if a problem is found',
   flags: [{ name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' }],
   examples: ['why web1', 'why 10.1.0.5', 'why 52:54:00:12:34:56'],
-  usesAgentSettings: true,
+  usesAgentSettings: 'always',
   run: async ({ input, out, env, client }) => {
     const { findChain, findVm, withFirewall, withSilentAgent, withTakenAddresses } = await import('../why/chain.ts');
     const { checkHostOfVm } = await import('../doctor/vm-host.ts');

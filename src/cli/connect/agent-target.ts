@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { knownServers } from '../../agent/nodes.ts';
 import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings } from '../../agent/settings.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { bestNode } from '../../client/node-choice.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';
@@ -41,8 +42,12 @@ export async function agentTarget(agent: AgentSettings, given: Raw, env: NodeJS.
   const [first = ''] = nodes;
   const server =
     (nodes.length > 1 ? await bestNode(nodes, nodeFetch(undefined, clientTls(flags, env))) : undefined) ?? first;
-  const sentences = [`Not logged in: using ${server} from the agent's settings in ${DEFAULT_SETTINGS_FILE}.`];
-  if (token !== undefined) sentences.push("A host's token shows only the VMs of that host.");
+  const source = `${server} from the agent's settings in ${DEFAULT_SETTINGS_FILE}.`;
+  const sentences = [isUnset('token') ? `Not logged in: using ${source}` : `Using ${source}`];
+  if (token !== undefined)
+    sentences.push(
+      `This host's token shows only the VMs of ${agent.host}; for all, run ippool login ${shellWord(server)}`,
+    );
   else if (tokenFile !== undefined) sentences.push(`Cannot read ${tokenFile}: run this command as root, or log in.`);
   return { flags: { ...flags, server }, notice: sentences.join(' ') };
 }

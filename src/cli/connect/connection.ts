@@ -17,7 +17,7 @@ import { PoolError } from '../../errors.ts';
 import { clientTls } from './client-tls.ts';
 import type { Command } from '../command.ts';
 import type { Io } from '../io.ts';
-import type { Output, OutputStream } from '../output/output.ts';
+import type { OutputStream } from '../output/output.ts';
 import { chosenBy, ignoredUrlWarning, targetOf } from './target.ts';
 
 export interface ClientConnection {
@@ -82,17 +82,24 @@ export async function connect(
   };
 }
 
-/** Adds the settings of this host's agent to the flags, and says so, unless a flag, a variable, or a login chooses the service. */
-export async function withAgentSettings(flags: Raw, env: NodeJS.ProcessEnv, out: Output): Promise<Raw> {
+/** Adds the settings of this host's agent to the flags of a command that uses them, unless a flag, a variable, or a login chooses the service. */
+export async function withAgentSettings(
+  { usesAgentSettings }: Command,
+  flags: Raw,
+  env: NodeJS.ProcessEnv,
+): Promise<{ readonly flags: Raw; readonly notice?: string }> {
+  if (!usesAgentSettings) return { flags };
   const { server, login } = targetOf(flags, env);
-  if (login || chosenBy(flags, env) !== undefined) return flags;
+  if (login || chosenBy(flags, env) !== undefined) return { flags };
+  // Most machines have no agent, and reading its settings loads the schema library.
+  if (!existsSync((await import('../setup/files.ts')).SETTINGS_FOLDER)) return { flags };
   const { agentTarget, localAgent } = await import('./agent-target.ts');
   const agent = localAgent();
   // No notice is needed if the agent uses the default address without a token, as it does after a first setup.
-  if (!agent || (agent.server === server && agent.token_file === undefined)) return flags;
-  const { flags: completed, notice } = await agentTarget(agent, flags, env);
-  out.note(out.isJson ? JSON.stringify({ warning: notice }) : notice);
-  return completed;
+  if (!agent || (agent.server === server && agent.token_file === undefined)) return { flags };
+  if (usesAgentSettings === 'unless-local' && (await (await import('./identify.ts')).mayBeService(server)))
+    return { flags };
+  return agentTarget(agent, flags, env);
 }
 
 /** Calls `open`. If that takes long, tells the user at a terminal that it is waiting for another process to release the folder. */

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { HealthReport } from '../../api/schema.ts';
-import { ApiError, type Client } from '../../client/client.ts';
+import { ApiError, Client } from '../../client/client.ts';
 
 const CONNECT_MS = 3000;
 
@@ -17,6 +17,11 @@ export async function isOtherProgram(client: Client): Promise<boolean> {
   } catch (error) {
     return error instanceof ApiError && error.status === 404;
   }
+}
+
+/** Whether something listens at a URL, and is not known to be another program. No token is sent. */
+export async function mayBeService(server: string): Promise<boolean> {
+  return (await acceptsConnections(server)) && !(await isOtherProgram(new Client({ server, timeout: CONNECT_MS })));
 }
 
 /** Whether anything listens at a URL or at `unix:PATH`. Nothing is sent. */
