@@ -1,6 +1,9 @@
 import { existsSync } from 'node:fs';
+import { shellWord } from '../../base/shell-quote.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
 import { BACKUP_FOLDER, seriesIn } from '../backup/series.ts';
+import { Programs } from '../setup/programs.ts';
+import { hasSystemd } from '../setup/systemd.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 /** The age above which the newest backup causes a warning: one day, plus a margin. */
@@ -13,11 +16,15 @@ const TIMER = [
 ] as const;
 
 /** Checks the backups of setup's timer. Returns nothing on a machine without that timer. */
-export async function checkNightlyBackups(now: number): Promise<Diagnosis[]> {
+export async function checkNightlyBackups(now: number, env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   if (!TIMER.some((path) => existsSync(path))) return [];
   try {
-    const found = await checkBackups(BACKUP_FOLDER, now);
     const remedy = 'find the cause with journalctl -u ippool-backup, and then run systemctl start ippool-backup';
+    const found = await checkBackups(BACKUP_FOLDER, now);
+    if (hasSystemd() && (await new Programs(env).attempt('systemctl', 'is-failed', 'ippool-backup')).isSuccess) {
+      const level = found.level === 'problem' ? found.level : 'warning';
+      return [{ ...found, level, what: `the last backup has failed; ${found.what}`, remedy }];
+    }
     return [found.level === 'ok' ? found : { ...found, remedy }];
   } catch (error) {
     return [unknown('Backups', (error as Error).message, 'run this command as root')];
@@ -30,7 +37,7 @@ export async function checkBackups(folder: string, now: number): Promise<Diagnos
   const remedy = `see why ippool backup ${folder} failed, or run it each day`;
   const all = await seriesIn(folder);
   const newest = all.at(-1);
-  if (!newest) return problem(about, `${folder} has none`, `ippool backup ${folder} --every 1d --keep 7`);
+  if (!newest) return problem(about, `${folder} has none`, `ippool backup ${shellWord(folder)} --every 1d --keep 7`);
   const hours = Math.floor((now - newest.time) / HOUR_MS);
   const text = `${all.length} in ${folder}, the newest ${hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} days`} old`;
   return now - newest.time > OLD_MS ? warning(about, text, remedy) : ok(about, text);

@@ -1,4 +1,6 @@
+import { reportedProblem } from '../../base/remedy.ts';
 import type { Config } from '../../config/config.ts';
+import { PoolError } from '../../errors.ts';
 import { SPACE_ADVICE } from '../../etcd-member/space-watch.ts';
 import { sizeText } from '../output/size.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
@@ -26,8 +28,11 @@ export async function checkDatabase(config: Config, now: () => number): Promise<
           return warning(about, `${address} has ${size} of ${sizeText(quota)}`, `defragment it; ${SPACE_ADVICE}`);
         return ok(about, `${address}, version ${version}, ${size}${isLearner ? ', catching up' : ''}`);
       });
+      // A member that is cut off still lists the nodes and their clocks as they were at that time.
+      if (members.some(({ state }) => state && state.leader === undefined)) return findings;
       const nodes = await membership.nodes();
-      const late = nodes.filter(({ clock }) => Math.abs(clock - now()) > CLOCK_MS);
+      const own = config.member && String(config.member.file.node_id);
+      const late = nodes.filter(({ node, clock }) => node !== own && Math.abs(clock - now()) > CLOCK_MS);
       const clocks = late.map(({ node, clock }) => {
         const seconds = Math.round((clock - now()) / 1000);
         return warning(
@@ -40,6 +45,10 @@ export async function checkDatabase(config: Config, now: () => number): Promise<
       return [...findings, ok('Nodes', nodes.length === 0 ? 'none runs' : names), ...clocks];
     });
   } catch (error) {
+    if (error instanceof PoolError && error.code === 'member_ended') {
+      const { cause, remedy = 'see its log' } = reportedProblem(error.message);
+      return [problem(about, cause, remedy)];
+    }
     return [
       problem(
         about,

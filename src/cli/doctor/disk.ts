@@ -1,6 +1,7 @@
-import { constants, existsSync } from 'node:fs';
+import { constants, existsSync, type StatsFs } from 'node:fs';
 import { open, readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { AgentSettings } from '../../agent/settings.ts';
 import type { Config } from '../../config/config.ts';
 import { sizeText } from '../output/size.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
@@ -14,36 +15,62 @@ const BYTES = 4096;
 /** The median sync time above which doctor warns. An SSD needs 0.1 ms with a capacitor and 1 to 5 ms without, and a hard disk 10 ms. */
 const SLOW_MS = 15;
 
-/** Checks the space in the folder of a server's journal, or of a node's etcd member. Returns nothing if the data is elsewhere. */
-export async function checkDataSpace({ member, memory, etcd, postgres, data }: Config): Promise<Diagnosis[]> {
-  const dir = member?.file.data_dir ?? (memory || (etcd ?? postgres) !== undefined ? undefined : data);
-  return dir !== undefined && existsSync(dir) ? checkSpace(dir, member !== undefined) : [];
+/** Checks each file system that has a server's journal, a node's etcd member, or the files of an agent. */
+export async function checkDisks(config: Config, agent: AgentSettings | undefined): Promise<Diagnosis[]> {
+  const { member, memory, etcd, postgres, data } = config;
+  const dataDir = member?.file.data_dir ?? (memory || (etcd ?? postgres) !== undefined ? undefined : data);
+  const agentDirs = agent ? [agent.state_dir, ...agent.bindings.map(({ dnsmasq }) => dnsmasq)] : [];
+  const devices = new Set<number>();
+  const findings: Diagnosis[] = [];
+  for (const dir of [dataDir, ...agentDirs]) {
+    if (dir === undefined || !existsSync(dir)) continue;
+    const { dev } = await stat(dir);
+    if (devices.has(dev)) continue;
+    devices.add(dev);
+    findings.push(...(await (dir === dataDir ? checkSpace(dir, member !== undefined) : checkAgentSpace(dir))));
+  }
+  return findings;
+}
+
+/** An agent's files are small, so a small file system is in order until it is nearly full. */
+async function checkAgentSpace(dir: string): Promise<Diagnosis[]> {
+  const stats = await statfs(dir);
+  const [free, total] = [stats.bavail * stats.bsize, stats.blocks * stats.bsize];
+  if (total === 0) return [];
+  const text = `${sizeText(free)} free (${Math.floor((100 * free) / total)} %) for ${dir}`;
+  const remedy = 'free space, or enlarge the volume: without space, no new VM can start on this host';
+  return [
+    free < Math.min(GB / 10, total / 50)
+      ? problem('Free space', text, remedy)
+      : free < Math.min(GB / 2, total / 10)
+        ? warning('Free space', text, remedy)
+        : ok('Free space', text),
+    ...checkInodes(stats),
+  ];
 }
 
 /** Checks that there is enough free space for the next compaction, and enough free inodes. */
 export async function checkSpace(dir: string, hasSubfolders = false): Promise<Diagnosis[]> {
-  const { bsize, bavail, blocks, files, ffree } = await statfs(dir);
-  const [free, total] = [bavail * bsize, blocks * bsize];
+  const stats = await statfs(dir);
+  const [free, total] = [stats.bavail * stats.bsize, stats.blocks * stats.bsize];
   const used = await sizeOf(dir, hasSubfolders);
   const text = `${sizeText(free)} free (${Math.floor((100 * free) / total)} %), ${sizeText(used)} used by ippool`;
   const remedy = 'free space, or enlarge the volume: without space, ippool refuses all changes';
-  const findings = [
+  return [
     // Require room for a second copy of the data, because a compaction writes a new generation before it deletes the oldest.
     free < used + GB / 10
       ? problem('Free space', text, remedy)
       : free < 3 * used + GB / 2
         ? warning('Free space', text, remedy)
         : ok('Free space', text),
+    ...checkInodes(stats),
   ];
-  if (files > 0 && ffree < SCARCE_INODES)
-    findings.push(
-      problem(
-        'Inodes',
-        `${ffree} free of ${files}`,
-        'delete unneeded files: without free inodes, no file can be created',
-      ),
-    );
-  return findings;
+}
+
+function checkInodes({ files, ffree }: StatsFs): Diagnosis[] {
+  if (files === 0 || ffree >= SCARCE_INODES) return [];
+  const remedy = 'delete unneeded files: without free inodes, no file can be created';
+  return [problem('Inodes', `${ffree} free of ${files}`, remedy)];
 }
 
 async function sizeOf(dir: string, recursive: boolean): Promise<number> {

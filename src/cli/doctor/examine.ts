@@ -21,6 +21,7 @@ import { setIn } from '../../config/environment.ts';
 import { loadConfig, type Raw } from '../../config/load.ts';
 import { findLostQuorum } from '../../etcd-member/bootstrap.ts';
 import { oldestNode } from '../../process/version.ts';
+import { localAgent } from '../connect/agent-target.ts';
 import { clientTls } from '../connect/client-tls.ts';
 import { defined } from '../parse/input.ts';
 import { serveFlags } from '../flags/serve-flags.ts';
@@ -31,7 +32,7 @@ import { targetOf } from '../connect/target.ts';
 import { checkBackups, checkNightlyBackups } from './backups.ts';
 import { checkCertificates, checkServed, servedCertificate } from './certificates.ts';
 import { checkDatabase } from './database.ts';
-import { checkDataSpace, checkSync } from './disk.ts';
+import { checkDisks, checkSync } from './disk.ts';
 import { type Diagnosis, NOT_SET_UP } from './diagnosis.ts';
 import { checkFolder } from './folder.ts';
 import { checkClock, checkVersions } from './machine.ts';
@@ -83,7 +84,7 @@ export async function examine(
     checkClock(now()),
     ...findings,
     ...(config.memory || isShared || (isHypervisor && !hasOwnService) ? [] : await checkFolder(config.data)),
-    ...(await checkDataSpace(config)),
+    ...(await checkDisks(config, localAgent())),
     ...(dir === undefined ? [] : [await checkSync(dir, () => Number(process.hrtime.bigint()) / 1e6)]),
     ...(hasDatabase ? await checkDatabase(config, now) : []),
     ...(await checkSecrets(config, ownEnv)),
@@ -96,7 +97,7 @@ export async function examine(
     ...service,
     ...(service[0]?.level === 'ok' ? await checkSiteDns(client, config.siteDns !== undefined) : []),
     ...(typeof backups === 'string' ? [await checkBackups(backups, now())] : []),
-    ...(backups === undefined && findings.length > 0 ? (await checkNightlyBackups(now())).map(asHint) : []),
+    ...(backups === undefined && findings.length > 0 ? (await checkNightlyBackups(now(), ownEnv)).map(asHint) : []),
     ...(isHypervisor ? await (await import('./hypervisor.ts')).checkHypervisor(ownEnv) : []),
     ...(service[0]?.level === 'ok' ? await checkSite(client, env) : []),
     ...(isUnused ? [NOT_SET_UP] : []),

@@ -51,7 +51,7 @@ async function checkPlace(path: string, { mode }: BigIntStats): Promise<Diagnosi
   const parent = dirname(path);
   const above = await stat(parent, { bigint: true }).catch(() => undefined);
   if (above && (above.mode & OTHERS_WRITE) > 0n && (above.mode & STICKY) === 0n) {
-    const remedy = `chmod go-w ${parent}, or move the data`;
+    const remedy = `chmod go-w ${shellWord(parent)}, or move the data`;
     findings.push(problem(ABOUT, `other users can replace ${path}, because they can change ${parent}`, remedy));
   }
   return findings;

@@ -1,7 +1,8 @@
 import { knownServers } from '../../agent/nodes.ts';
 import { type AgentSettings, type Binding, hypervisorOf, readSettings } from '../../agent/settings.ts';
-import { clientOfNode } from '../../agent/connect.ts';
+import { clientOf, clientOfNode } from '../../agent/connect.ts';
 import { restartDnsmasqCommand } from '../../agent/commands.ts';
+import { remedyText } from '../../base/remedy.ts';
 import { ApiError, type Client, type Network } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';
 import { readableCount } from '../output/count.ts';
@@ -17,9 +18,11 @@ import { repairOf } from './chain.ts';
 import { AGENT_TO_SERVICE, type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosis.ts';
 import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
+import { checkGateway } from './gateway.ts';
 import { checkChecksums, checkConfinement, checkOffer, diagnosePorts } from './guests.ts';
 import { checkKeepDhcp } from './keep-dhcp.ts';
 import { checkLibvirt } from './libvirt.ts';
+import { agentLogAdvice, checkWatch, silentAgentProblem } from './local-agent.ts';
 import { checkOtherServers } from './other-dhcp.ts';
 import { checkProxmox } from './proxmox.ts';
 import { checkResolver } from './resolver.ts';
@@ -41,12 +44,22 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
     return [problem('Agent', (error as Error).message, 'correct the file')];
   }
   const programs = new Programs(env);
-  // These two take seconds if no server answers, so they run in parallel with the other checks.
+  // This check and that of names take seconds if no server answers, so they run in parallel with the other checks.
   const otherServers = Promise.all(settings.bindings.map((binding) => checkOtherServers(binding, settings)));
   const repair = repairOf(settings);
-  const names = Promise.all(segments.map((segment) => checkResolver(segment, programs, repair)));
   const status = await readAgentStatus(settings.socket);
   const service = await checkNodes(settings);
+  const isServiceFine = service.every(({ level }) => level !== 'problem');
+  const all = isServiceFine
+    ? await clientOf(settings)
+        .networks.list()
+        .catch(() => [])
+    : [];
+  const networksOf = ({ networks = [], vrf = 'default' }: Binding) =>
+    networks.flatMap((cidr) => findNetwork(all, currentCidrOf(all, cidr, vrf), vrf) ?? []);
+  const names = Promise.all(
+    segments.map((segment) => checkResolver(segment, programs, repair, networksOf(bindingOf(segment)))),
+  );
   const dnsmasqs = await checkConfinement(programs, repair);
   for (const binding of settings.bindings) {
     const { libvirt_network, bridge } = binding;
@@ -72,7 +85,8 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
     }
   }
   for (const segment of segments) dnsmasqs.push(...(await checkChecksums(segment, programs, repair)));
-  const isServiceFine = service.every(({ level }) => level !== 'problem');
+  for (const binding of settings.bindings)
+    for (const network of networksOf(binding)) dnsmasqs.push(...(await checkGateway(binding, network, programs)));
   return [
     ...(await (settings.hypervisor === 'proxmox' ? checkProxmox : checkLibvirt)(settings, programs)),
     checkAgent(settings, status, isServiceFine),
@@ -92,26 +106,18 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
  */
 function checkAgent(settings: AgentSettings, status: AgentSocketStatus | undefined, isServiceFine: boolean): Diagnosis {
   const about = 'Agent';
-  const { socket, host } = settings;
-  const [start, log] = hasSystemd()
-    ? ['systemctl start ippool-agent', 'see: journalctl -u ippool-agent']
-    : ['run ippool agent', 'see its log'];
-  if (!status) return problem(about, `nothing answers at ${socket}, so its VMs cannot start`, start);
-  const hypervisor = hypervisorOf(settings);
-  const { agent, [hypervisor]: watch } = status;
+  const log = agentLogAdvice();
+  if (!status) return silentAgentProblem(settings);
+  const { agent, [hypervisorOf(settings)]: watch } = status;
   if (!watch) return problem(about, 'it runs with older settings', repairOf(settings));
   if (isOtherRelease(status))
     return warning(about, 'it still runs another release than the installed one', repairOf(settings));
   if (isServiceFine && agent.problems.length > 0) return problem(about, agent.problems.join('; '), log);
   if (isServiceFine && !agent.is_connected) return problem(about, `it is not connected to ${agent.server}`, log);
-  if (!watch.watching)
-    return warning(
-      about,
-      `it does not follow ${hypervisor}, so deleted VMs keep their addresses: ${watch.error ?? ''}`,
-      log,
-    );
+  const unwatched = checkWatch(settings, status);
+  if (unwatched) return unwatched;
   if (watch.error) return warning(about, watch.error, log);
-  return ok(about, `running as the host ${host}; VMs: ${agent.vms}`);
+  return ok(about, `running as the host ${settings.host}; VMs: ${agent.vms}`);
 }
 
 /** Checks each node of a cluster. While one works, the failure of another is only a warning. */
@@ -218,6 +224,10 @@ async function checkNetwork(client: Client, name: string, vrf: string, repair: s
         `${name} is full: new VMs cannot start`,
         `delete VMs, or allow more addresses: ${update} --range`,
       );
+    // Pools, pins, or a cool-down can keep the free addresses from new VMs.
+    const full = (await ifPermitted(client.summary({ vrf })))?.shortages?.full_networks.first;
+    const shortage = full?.find(({ network_id }) => network_id === id);
+    if (shortage) return problem(about, shortage.problem, remedyText(shortage) ?? 'ippool status');
     return ok(about, `${name} has ${readableCount(free)} free`);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;

@@ -1,3 +1,4 @@
+import { shellWord } from '../../base/shell-quote.ts';
 import { type AgentSettings, type Binding, isHooked } from '../../agent/settings.ts';
 import { HOOK_PATHS, isCurrentHook, oldHooks } from '../setup/libvirt/hooks.ts';
 import { Libvirtd, type LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
@@ -54,7 +55,8 @@ function checkNetwork(
     if (networks.some((cidr) => cidr.includes(':')) && !options.includes(ANNOUNCE_DHCPV6))
       return problem(about, `${when}${label} does not tell guests to ask DHCP for their IPv6 addresses`, REPAIR);
   }
-  if (!network.isAutostarted) return warning(about, `${label} does not start at boot`, `virsh net-autostart ${name}`);
+  if (!network.isAutostarted)
+    return warning(about, `${label} does not start at boot`, `virsh net-autostart ${shellWord(name)}`);
   return ok(about, `${label} is active and bound to ippool`);
 }
 

@@ -1,8 +1,8 @@
 // Checks that a node's etcd member still has its program and its address. A member that is already running can hide the loss of either.
 import { isIP, SocketAddress } from 'node:net';
 import { parseHostPort } from '../../config/cluster-file.ts';
-import { machineAddresses } from '../../config/machine-names.ts';
 import type { MemberSettings } from '../../config/member-settings.ts';
+import { readOwnAddresses } from '../../linux/own-addresses.ts';
 import { etcdVersionOf, SERVICE_PATH } from '../setup/server/node/etcd.ts';
 import { type Diagnosis, warning } from './diagnosis.ts';
 
@@ -22,12 +22,12 @@ async function checkProgram(binary: string, { PATH }: NodeJS.ProcessEnv): Promis
 function checkAddress(host: string): Diagnosis[] {
   if (isIP(host) === 0) return [];
   const { address } = new SocketAddress({ address: host, family: isIP(host) === 6 ? 'ipv6' : 'ipv4' });
-  if (/^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address) || machineAddresses().includes(address)) return [];
+  if (/^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address) || readOwnAddresses().some(({ ip }) => ip === address)) return [];
   return [
     warning(
       'This node',
       `the cluster knows it by the address ${host}, which this machine does not have`,
-      `give the machine ${host} again. To change the address, take the node out and let it join again; see docs/guides/cluster.md`,
+      `give the machine ${host} again. To change the address, take the node out and let it join again; see docs/guides/changed-addresses.md`,
     ),
   ];
 }

@@ -1,4 +1,5 @@
 // Checks whether programs on this host can use the names of VMs. That is optional, so no finding changes doctor's exit code.
+import type { Network } from '../../client/client.ts';
 import { isLeaseLabel } from '../../dnsmasq/lease-labels.ts';
 import { isInRanges } from '../../net/range.ts';
 import { runProgram } from '../../linux/program.ts';
@@ -12,6 +13,7 @@ import { servedLines } from './served-lines.ts';
 
 const ABOUT = 'Names';
 const LOOKUP_MS = 5000;
+const MAX_SAMPLES = 100;
 const DOMAIN_OPTION = /^(?:tag:[^,]+,)+option:domain-name,(.+)$/;
 
 interface NamedVm {
@@ -19,15 +21,35 @@ interface NamedVm {
   readonly name: string;
 }
 
-/** Looks up one VM of a segment as ssh would. @param repair the advice to run setup, to which flags can be added */
-export async function checkResolver(segment: SetupSegment, programs: Programs, repair: string): Promise<Diagnosis[]> {
+/**
+ * Looks up one VM of a segment as ssh would.
+ *
+ * @param repair the advice to run setup, to which flags can be added
+ * @param networks the segment's networks, if the service has listed them
+ */
+export async function checkResolver(
+  segment: SetupSegment,
+  programs: Programs,
+  repair: string,
+  networks: readonly Network[] = [],
+): Promise<Diagnosis[]> {
   const { libvirt_network, bridge, dedicated_domain } = segment;
-  const vm = sampleVmOf(segment);
+  const isOurs = ({ ip }: NamedVm) =>
+    !networks.some(({ cidr, ranges = [] }) => isInRanges([cidr], ip) && ranges.length > 0 && !isInRanges(ranges, ip));
+  const vms = namedVmsOf(segment);
+  const vm =
+    libvirt_network === undefined
+      ? ((await leastKnownOf(vms.filter(isOurs), programs)) ?? vms[0])
+      : leasedVmOf(segment, vms);
   if (!vm) return [];
   const { ip, name } = vm;
   const [short = name] = name.split('.');
-  const [byShort, byName] = await Promise.all([lookUp(short, programs), lookUp(name, programs)]);
+  const [byShort, byName] = await Promise.all([lookUp([short], programs), lookUp([name], programs)]);
   const subject = `${libvirt_network ?? bridge}: this host`;
+  if (libvirt_network === undefined && !isOurs(vm) && [...byShort, ...byName].includes(ip)) {
+    const what = `${subject} resolves ${short}, but the router may know that name without ippool`;
+    return [unknown(ABOUT, what, 'start a new VM, and run ippool doctor again')];
+  }
   if (byShort.includes(ip)) return [ok(ABOUT, `${subject} resolves ${short} to ${ip}`)];
   if (byName.includes(ip)) {
     const what = `${subject} resolves ${name} to ${ip}`;
@@ -41,23 +63,40 @@ export async function checkResolver(segment: SetupSegment, programs: Programs, r
   return [dedicated_domain === undefined ? offer(ABOUT, what, remedy) : unknown(ABOUT, what, remedy)];
 }
 
-/** Prefers a VM with a lease, because libnss-libvirt knows no other. */
-function sampleVmOf(segment: SetupSegment): NamedVm | undefined {
-  const { dnsmasq, leases_file, networks = [] } = bindingOf(segment);
+/** Returns the VMs that have a name, those with an IPv4 address if there are any. */
+function namedVmsOf(segment: SetupSegment): NamedVm[] {
+  const { dnsmasq, networks = [] } = bindingOf(segment);
   const vms = servedLines(dnsmasq, 'hosts').flatMap((line) => {
     const [ip = '', name = ''] = line.split(' ');
     // A resolver takes a number, such as a Proxmox VM ID, for an address.
     return isInRanges(networks, ip) && !isLeaseLabel(name) && !/^\d+(?:\.|$)/.test(name) ? [{ ip, name }] : [];
   });
-  const leases = (leases_file && readTextIfExists(leases_file)) ?? '';
   const preferred = vms.filter(({ ip }) => !ip.includes(':'));
-  return preferred.find(({ ip }) => leases.includes(`"${ip}"`)) ?? preferred[0] ?? vms[0];
+  return preferred.length > 0 ? preferred : vms;
 }
 
-/** Returns the addresses of a name. It runs getent, because a lookup in this process could not be cancelled. */
-async function lookUp(name: string, { environment }: Programs): Promise<string[]> {
+/** Prefers a VM with a lease, because libnss-libvirt knows no other. */
+function leasedVmOf(segment: SetupSegment, vms: readonly NamedVm[]): NamedVm | undefined {
+  const { leases_file } = bindingOf(segment);
+  const leases = (leases_file && readTextIfExists(leases_file)) ?? '';
+  return vms.find(({ ip }) => leases.includes(`"${ip}"`)) ?? vms[0];
+}
+
+/** Prefers a VM that this host does not resolve, because a router may know the guests that it served before ippool. */
+async function leastKnownOf(vms: readonly NamedVm[], programs: Programs): Promise<NamedVm | undefined> {
+  if (vms.length < 2) return vms[0];
+  const samples = vms.filter((_, index) => index % Math.ceil(vms.length / MAX_SAMPLES) === 0);
+  const found = await lookUp(
+    samples.map(({ name }) => name),
+    programs,
+  );
+  return samples.find(({ ip }) => !found.includes(ip)) ?? vms[0];
+}
+
+/** Returns the addresses of some names. It runs getent, because a lookup in this process could not be cancelled. */
+async function lookUp(names: readonly string[], { environment }: Programs): Promise<string[]> {
   const signal = AbortSignal.timeout(LOOKUP_MS);
-  const run = runProgram({ program: 'getent', args: ['ahosts', name], package: 'libc-bin', environment, signal });
+  const run = runProgram({ program: 'getent', args: ['ahosts', ...names], package: 'libc-bin', environment, signal });
   const { stdout } = await run.catch(() => ({ stdout: '' }));
   return stdout.match(/^\S+/gm) ?? [];
 }

@@ -1,14 +1,17 @@
-// The checks of what runs out on a machine over time. `status --check` runs them unattended, so they are quick and write nothing.
+// The checks of this machine that `status --check` runs. They run unattended, so they are quick and write nothing.
 import type { Config } from '../../config/config.ts';
 import { loadConfig } from '../../config/load.ts';
+import { localAgent } from '../connect/agent-target.ts';
 import { serveFlags } from '../flags/serve-flags.ts';
 import { checkNightlyBackups } from './backups.ts';
 import { checkCertificates, checkServed, servedCertificate } from './certificates.ts';
 import { type Diagnosis, unknown } from './diagnosis.ts';
-import { checkDataSpace } from './disk.ts';
+import { checkDisks } from './disk.ts';
+import { checkRunningAgent } from './local-agent.ts';
+import { checkOwnMember } from './member.ts';
 import { withServiceSettings } from './settings-file.ts';
 
-export const UPKEEP_KINDS = ['disk_space', 'certificate', 'backup'] as const;
+export const UPKEEP_KINDS = ['disk_space', 'certificate', 'backup', 'node', 'agent'] as const;
 type UpkeepKind = (typeof UPKEEP_KINDS)[number];
 
 const HANDSHAKE_MS = 5000;
@@ -19,9 +22,9 @@ export async function checkUpkeep(
   env: NodeJS.ProcessEnv,
   ignored: readonly string[],
 ): Promise<(Diagnosis & { readonly kind: UpkeepKind })[]> {
-  const now = Date.now();
+  const [now, agent] = [Date.now(), localAgent()];
   const checks: Record<UpkeepKind, () => Promise<Diagnosis[]>> = {
-    disk_space: () => checkDataSpace(serviceConfigOf(env)),
+    disk_space: () => checkDisks(serviceConfigOf(env), agent),
     certificate: async () => {
       const config = serviceConfigOf(env);
       return [
@@ -29,7 +32,12 @@ export async function checkUpkeep(
         ...checkServed(await servedCertificate(server, HANDSHAKE_MS), config, now),
       ];
     },
-    backup: () => checkNightlyBackups(now),
+    backup: () => checkNightlyBackups(now, env),
+    node: async () => {
+      const { member } = serviceConfigOf(env);
+      return member ? checkOwnMember(member, env) : [];
+    },
+    agent: async () => (agent ? checkRunningAgent(agent) : []),
   };
   const run = async (kind: UpkeepKind) => {
     try {
@@ -38,7 +46,9 @@ export async function checkUpkeep(
       return [{ ...unknown('Not checked', (error as Error).message, 'run ippool doctor as root'), kind }];
     }
   };
-  return (await Promise.all(UPKEEP_KINDS.filter((kind) => !ignored.includes(kind)).map(run))).flat();
+  const all = (await Promise.all(UPKEEP_KINDS.filter((kind) => !ignored.includes(kind)).map(run))).flat();
+  // Settings that cannot be read stop several checks.
+  return all.filter(({ what }, index) => all.findIndex((each) => each.what === what) === index);
 }
 
 function serviceConfigOf(ownEnv: NodeJS.ProcessEnv): Config {
