@@ -1,63 +1,83 @@
 // `ippool status --check`, which is silent unless a person must act, so that cron can mail its output.
 import { ATTENTION_SEVERITIES } from '../../client/attention.ts';
-import { remedyText, type WithRemedy } from '../../base/remedy.ts';
+import { remedyText } from '../../base/remedy.ts';
+import { sleep } from '../../timing/retry.ts';
 import type { Context } from '../command.ts';
+import { localAgent } from '../connect/agent-target.ts';
 import { targetOf } from '../connect/target.ts';
 import { checkUpkeep, UPKEEP_KINDS } from '../doctor/upkeep.ts';
 import { EXIT_TRY_AGAIN } from '../exit.ts';
 import { wrap } from '../help/wrap.ts';
 import { printable } from '../output/printable.ts';
 import { flagError } from '../parse/input.ts';
+import type { Alarm } from './alarm.ts';
+import { isBooting } from './boot.ts';
+import { readHostAlarms } from './own-host.ts';
 import { alarmsOf, readSite } from './site-state.ts';
 
-interface Alarm extends WithRemedy {
-  readonly kind: string;
-  readonly severity: string;
-  readonly problem: string;
+interface CheckResult {
+  readonly alarms: readonly Alarm[];
+  /** Why the service could not be asked. */
+  readonly error?: unknown;
 }
 
 /** A row names at most this many hosts. */
 const MAX_NAMED = 10;
+/** The pause between two checks while the machine boots; milliseconds. */
+const AGAIN_MS = 3000;
 
 /** @throws Unreachable; ApiError if the token may not read the list. The problems of this machine are printed first. */
 export async function checkStatus(context: Context): Promise<number> {
-  const { input, env, client } = context;
-  const ignored = input.list('ignore') ?? [];
+  const ignored = context.input.list('ignore') ?? [];
   const kinds = [...Object.keys(ATTENTION_SEVERITIES), ...UPKEEP_KINDS];
   const unknown = ignored.find((kind) => !kinds.includes(kind));
   if (unknown !== undefined) throw flagError('ignore', `has no code ${unknown}; the codes are ${kinds.join(', ')}`);
-  const service = await client();
-  const alarms: Alarm[] = [];
-  for (const { kind, level, about, what, remedy } of await checkUpkeep(service.server, env, ignored))
-    if (level !== 'ok')
-      alarms.push({ kind, severity: level === 'problem' ? 'error' : 'warning', problem: `${about}: ${what}`, remedy });
-  try {
-    const reading = await readSite(service, env, targetOf(input.flags, env).db === undefined);
-    const { status, reason = status } = reading.health;
-    if (status !== 'healthy') {
-      alarms.unshift({
-        kind: 'not_ready',
-        severity: 'error',
-        problem: `ippool is not ready: ${reason}`,
-        command: 'ippool doctor',
-      });
-      return EXIT_TRY_AGAIN;
-    }
-    if (reading.refusal) throw reading.refusal;
-    for (const { kind, severity, problem, remedy, command, count, subjects = [] } of alarmsOf(reading, ignored)) {
-      const names = count === subjects.length && count <= MAX_NAMED ? ` (${subjects.join(', ')})` : '';
-      alarms.push({
-        kind,
-        severity,
-        problem: problem + names,
-        remedy,
-        command,
-      });
-    }
-    return alarms.length === 0 ? 0 : 1;
-  } finally {
-    await print(context, alarms);
+  let result = await checkOnce(context, ignored);
+  while (('error' in result || result.alarms.length > 0) && (await isBooting(context.env))) {
+    await sleep(AGAIN_MS);
+    result = await checkOnce(context, ignored);
   }
+  const { alarms } = result;
+  await print(context, alarms);
+  if ('error' in result) throw result.error;
+  if (alarms.some(({ kind }) => kind === 'not_ready')) return EXIT_TRY_AGAIN;
+  return alarms.length === 0 ? 0 : 1;
+}
+
+async function checkOnce(context: Context, ignored: readonly string[]): Promise<CheckResult> {
+  const findings = await checkUpkeep((await context.client()).server, context.env, ignored);
+  const local = findings.flatMap(({ kind, level, about, what, remedy }): Alarm[] =>
+    level === 'ok'
+      ? []
+      : [{ kind, severity: level === 'problem' ? 'error' : 'warning', problem: `${about}: ${what}`, remedy }],
+  );
+  try {
+    const others = await askService(context, ignored);
+    return { alarms: others[0]?.kind === 'not_ready' ? [...others, ...local] : [...local, ...others] };
+  } catch (error) {
+    return { alarms: local, error };
+  }
+}
+
+/** Returns the alarms of the site or, with the token of this host's agent, those of this host. */
+async function askService({ input, env, client }: Context, ignored: readonly string[]): Promise<Alarm[]> {
+  const service = await client();
+  const reading = await readSite(service, env, targetOf(input.flags, env).db === undefined);
+  const { health, refusal } = reading;
+  if (health.status !== 'healthy') {
+    const problem = `ippool is not ready: ${health.reason ?? health.status}`;
+    return [{ kind: 'not_ready', severity: 'error', problem, command: 'ippool doctor' }];
+  }
+  if (refusal) {
+    const agent = refusal.code === 'forbidden' ? localAgent() : undefined;
+    const own = agent && (await readHostAlarms(service, agent.host));
+    if (!own) throw refusal;
+    return own.filter(({ kind }) => !ignored.includes(kind));
+  }
+  return alarmsOf(reading, ignored).map(({ kind, severity, problem, remedy, command, count, subjects = [] }) => {
+    const names = count === subjects.length && count <= MAX_NAMED ? ` (${subjects.join(', ')})` : '';
+    return { kind, severity, problem: problem + names, remedy, command };
+  });
 }
 
 async function print({ out }: Context, alarms: readonly Alarm[]): Promise<void> {
