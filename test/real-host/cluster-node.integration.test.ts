@@ -17,6 +17,12 @@ const SHOW_ETCD = 'rm -r /run/systemd/system/ippool.service.d; systemctl daemon-
 /** Joins the wrapped lines of a command's output. */
 const flat = (text: string) => text.replaceAll(/\s+/g, ' ');
 
+/** Empties a node's data folder, and sees its next start fail. */
+async function loseData(host: RealHost): Promise<void> {
+  await host.run('systemctl stop ippool; rm -r /var/lib/ippool/*');
+  await failure(host, 'systemctl start ippool');
+}
+
 const skip = missingRealHost() || missingProgram(() => cached('real-host-etcd'));
 describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
   let hv1: RealHost;
@@ -123,6 +129,9 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     await hv1.run('systemctl is-active ippool | grep -x active; systemctl is-active ippool-agent | grep -x active');
     assert.match(await failure(hv1, READY), /503/);
     assert.match(flat(await failure(hv1, 'ippool setup server --undo')), /not ready.*--force/);
+    // A recovery must not take this node for the old service while its link has no carrier.
+    await hv1.run(`ip link add unplugged up type veth; ip address add 10.1.0.11/24 dev unplugged
+      ippool setup server --restore /var/lib/ippool-backups --dry-run; ip link delete unplugged`);
     await hv1.run('ip link add br0 up type bridge; ip address add 10.1.0.11/24 dev br0; virsh start --paused vm1');
 
     hv1.connect(hv2);
@@ -150,5 +159,31 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     await hv1.run('virsh start --paused vm4');
     assert.match(await hv2.run('systemctl start ippool-backup; ippool setup server'), /^Nothing to do/);
     assert.doesNotMatch(await complaints(hv2), /another user|etcd/);
+  });
+
+  it('a first node that has lost its data folder founds no cluster and creates no CA, and can be recovered from copies', async () => {
+    await hv2.run(`ippool setup server --cluster; systemctl start ippool-backup
+      mkdir /root/copies; cp -r /var/lib/ippool-backups/* /var/lib/ippool/tls /root/copies`);
+    await loseData(hv2);
+    assert.match(flat(await failure(hv2, 'ippool setup server')), /not mounted.*remove-node hv2/);
+    assert.equal(await hv2.run('ls -A /var/lib/ippool/'), '');
+    await hv2.run('ippool setup server --restore /root/copies');
+    assert.match(await hv2.run('ippool list'), /vm4/);
+  });
+
+  it('a first node that has lost its data folder can join its cluster again, and a joined one can leave by force', async () => {
+    const join = async (host: RealHost, name: string, inviter: RealHost) =>
+      host.run(`ippool setup server --join ${await inviter.run(`ippool cluster invite ${name} --quiet`)}`);
+    await hv2.run('ippool setup server --cluster');
+    await join(hv1, 'hv1', hv2);
+    // Of two nodes, one can be removed only while it runs.
+    await hv1.run('ippool cluster remove-node hv2');
+    await loseData(hv2);
+    await join(hv2, 'hv2', hv1);
+    assert.match(await hv2.run('ippool list'), /vm4/);
+
+    await loseData(hv2);
+    assert.equal(await hv2.run('ls -A /var/lib/ippool/'), '');
+    assert.match(await hv2.run('ippool setup server --undo --force'), /no longer a node/);
   });
 });
