@@ -47,8 +47,8 @@ describe('an address conflict', () => {
     assert.ok((await run('why vm1')).stdout.includes(remedies[0] ?? assert.fail(shown)));
   });
 
-  it('drift ignore makes the lists and the summary show the conflict as accepted, until it expires', async (t) => {
-    const { run, id, admin, app, hv1, hv2 } = await start(t);
+  it('drift ignore makes every view show the conflict as accepted, until it expires', async (t) => {
+    const { run, id, check, admin, app, hv1, hv2 } = await start(t);
     const states = async () => {
       const lists = await Promise.all(['vm list', 'list'].map((line) => run(line, 120)));
       const { address_conflicts = [], accepted_conflicts = [] } = await admin.summary({});
@@ -61,7 +61,9 @@ describe('an address conflict', () => {
     const until = new Date(app.clock.now + DAY_MS / 2).toISOString();
     await admin.drift.ignore(id, { reason: 'a test of failover', until });
     assert.deepEqual(await states(), ['accepted', 'accepted', 0, 1]);
-    assert.match((await run('show 10.9.0.2')).stdout, /an accepted conflict/);
+    for (const line of ['show 10.9.0.2', 'status', 'why vm1'])
+      assert.match((await run(line)).stdout, /accepted/i, line);
+    assert.equal(await check(), 0);
     app.pass(DAY_MS / 2);
     await Promise.all([hv1.report(), hv2.report()]);
     assert.deepEqual(await states(), ['conflict', 'conflict', 1, 0]);
