@@ -6,7 +6,7 @@
 #   ippool show DOMAIN                           prints the addresses and settings of a domain as shell variables
 #   ippool force DOMAIN                          lets the next start succeed, even while the service or the agent is down
 #   ippool forget UUID                           releases the addresses of a domain that libvirt no longer has
-#   ippool register NETWORK                      tells systemd-resolved about a network's DNS domain, as each start of the network does
+#   ippool register NETWORK                      tells systemd-resolved about a network's DNS domain, as each start and stop of a guest does
 #
 # libvirt passes almost no environment to a hook, so the settings are in /etc/ippool/hook.conf:
 #
@@ -217,11 +217,48 @@ force() {
   permit "$uuid" "$1"
 }
 
-# register NETWORK: the first call keeps systemd-resolved from sending the host's other queries to the network's dnsmasq.
-register() {
-  IFS=' ' read -r bridge address domain <"${settings%/*}/resolved-$1.conf" &&
-    resolvectl default-route "$bridge" false && resolvectl domain "$bridge" "$domain" && resolvectl dns "$bridge" "$address"
+# `operstate` rises when systemd-resolved is told of the carrier, and `carrier` falls before it is told of the loss.
+has_carrier() {
+  read -r carrier <"/sys/class/net/$bridge/carrier" && read -r operstate <"/sys/class/net/$bridge/operstate" &&
+    [ "$carrier" = 1 ] && [ "$operstate" != down ]
+} 2>/dev/null
+
+# tell_resolved FILE: `default-route` keeps systemd-resolved from sending the host's other queries to the network's dnsmasq. It ignores
+# that setting for a bridge without a carrier, and lists the server in the resolv.conf that Docker copies into containers, whose queries
+# dnsmasq drops. So the bridge has a server only while it has a carrier.
+tell_resolved() {
+  IFS=' ' read -r bridge address domain <"$1" && resolvectl default-route "$bridge" false && resolvectl domain "$bridge" "$domain" || return
+  told=nothing
+  # Another guest may start or stop meanwhile, and its hook may be faster.
+  while :; do
+    if has_carrier; then server=$address; else server=''; fi
+    [ "$server" != "$told" ] || return 0
+    resolvectl dns "$bridge" "$server" || return
+    told=$server
+  done
 }
+
+# register FILE [OPERATION]: a bridge gets its carrier after `port-created`, and with STP up to 30 seconds after its first port.
+register() {
+  tell_resolved "$1" || return
+  [ -z "$told" ] && { [ "${2:-}" = port-created ] || [ -n "$(ls "/sys/class/net/$bridge/brif")" ]; } || return 0
+  (
+    exec </dev/null >/dev/null 2>&1
+    for _ in $(seq 40); do
+      sleep 1
+      if has_carrier; then tell_resolved "$1" && exit; fi
+    done &
+  )
+}
+
+# register_all OPERATION: libvirt waits until the hook's output is closed, so the background jobs must not inherit it.
+register_all() (
+  exec </dev/null >/dev/null 2>&1
+  set +f
+  for file in "${settings%/*}"/resolved-*.conf; do
+    if [ -f "$file" ]; then register "$file" "$1" & fi
+  done
+)
 
 # Whether $input, the XML of a domain or of a network's port, names a bound network or bridge.
 is_bound() {
@@ -241,7 +278,7 @@ case $#:${1:-} in
     exit
     ;;
   2:register)
-    register "$2" || exit 1
+    register "${settings%/*}/resolved-$2.conf" || exit 1
     exit
     ;;
   2:show | 2:forget)
@@ -254,17 +291,15 @@ case $#:${1:-} in
   *) fail "usage: $0 show|force|forget DOMAIN" 2 ;;
 esac
 
+# A guest that names a network's bridge instead of the network causes no `port-` operation.
+case $2 in started | release | port-created | port-deleted) ! command -v resolvectl >/dev/null || register_all "$2" ;; esac
+
 # `reconnect` must never fail, because libvirt would kill the guest.
 case $2 in
   prepare | restore | migrate | release | port-created | updated) ;;
   start) has_filter || exit 0 ;;
   started)
     end_start
-    # libvirt waits until the hook's output is closed, so the background job must not inherit it.
-    if [ -f "${settings%/*}/resolved-$1.conf" ]; then (
-      exec </dev/null >/dev/null 2>&1
-      register "$1" &
-    ); fi
     [ -d "$permits" ] || exit 0
     ;;
   *) exit 0 ;;

@@ -1,10 +1,11 @@
 // Makes the names of a libvirt network with a dedicated domain resolve on its host. systemd-resolved forgets a bridge's settings when the
-// network stops, so config/libvirt/hook.sh repeats them at each start, from a file that setup writes for the network.
+// network stops, and the bridge may have a DNS server only while it has a carrier. So config/libvirt/hook.sh renews the settings
+// whenever a network or a guest starts or stops, from a file that setup writes for the network.
 import { join } from 'node:path';
 import { formatAddress } from '../../../net/address.ts';
 import { firstHost, parseCidr } from '../../../net/cidr.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
-import { removeSteps, SETTINGS_FOLDER, writeSteps } from '../files.ts';
+import { readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSteps } from '../files.ts';
 import type { Programs } from '../programs.ts';
 import type { SetupSegment } from '../record.ts';
 import type { SetupStep } from '../steps.ts';
@@ -52,7 +53,7 @@ export async function resolvedNotes(segment: SetupSegment, programs: Programs, i
   if (name === undefined || domain === undefined) return [];
   if (!(await hasResolved(programs)))
     return isAskedFor ? [`systemd-resolved is not running. To reach VMs by name from this host, ${NSS_ADVICE}.`] : [];
-  if (await isKnownToResolved(segment, programs))
+  if (await hasSetting(segment, 'domain', domain, programs))
     return isAskedFor ? [`On this host, VMs resolve as NAME and as NAME.${domain}.`] : [];
   return [
     `systemd-resolved has not accepted ${domain}. To see why, run: ${NETWORK_HOOK_PATH} register ${shellWord(name)}`,
@@ -63,11 +64,22 @@ export async function hasResolved(programs: Programs): Promise<boolean> {
   return programs.find('resolvectl') !== undefined && (await programs.attempt('resolvectl', 'dns')).isSuccess;
 }
 
-/** Whether systemd-resolved sends the queries for a segment's dedicated domain to its dnsmasq. */
+/** Whether systemd-resolved has the settings that the hook would give it now. */
 export async function isKnownToResolved(segment: SetupSegment, programs: Programs): Promise<boolean> {
-  const has = async (setting: string, value = '') =>
-    (await programs.attempt('resolvectl', setting, segment.bridge)).stdout.split(/\s+/).includes(value);
-  return (await has('domain', segment.dedicated_domain)) && has('dns', ownAddressOf(segment));
+  const hasCarrier = readTextIfExists(`/sys/class/net/${segment.bridge}/operstate`)?.trim() !== 'down';
+  return (
+    (await hasSetting(segment, 'domain', segment.dedicated_domain ?? '', programs)) &&
+    (await hasSetting(segment, 'dns', ownAddressOf(segment), programs)) === hasCarrier
+  );
+}
+
+async function hasSetting(
+  { bridge }: SetupSegment,
+  setting: string,
+  value: string,
+  programs: Programs,
+): Promise<boolean> {
+  return (await programs.attempt('resolvectl', setting, bridge)).stdout.split(/\s+/).includes(value);
 }
 
 function pathOf(network: string): string {
