@@ -96,7 +96,10 @@ function rivalLink(sources: SeenSources, subject: WhySubject): LinkFinding | und
   const remedy = isGuest
     ? (findWrongLease(hosts, network, mac, ip)?.remedy ?? conflictRemedyOf(ip, 'guest'))
     : conflictRemedyOf(ip, 'device');
-  return { ...conflictLink(sources, subject, sighting, text, remedy), ip };
+  const finding = conflictLink(sources, subject, sighting, text, remedy);
+  const device = describeDevice(subject, mac).replace('Another', 'another');
+  const headline = `Address conflict: ${ip} is used by ${device}, but is allocated to ${describeVm(allocation)}`;
+  return { ...finding, ip, ...(finding.kind === 'conflict' && { headline }) };
 }
 
 /** Finds sightings of the guest at an address that belongs to another owner. */
@@ -149,7 +152,7 @@ function conflictLink(
     ({ ip, mac, past }) => ip === resource.ip && mac === resource.mac && !past,
   );
   // Only a later report of the same host can show that the conflict has ended.
-  const { status, lastSeen } = witness ? statuses.statusOf(scope, witness) : { status: 'dead', lastSeen: now };
+  const { status, lastSeen } = witness ? statuses.statusOf(scope, witness, false) : { status: 'dead', lastSeen: now };
   if (!isStopped && (isCaught || lastSeen - seen_at < conflictRenewalMs(sighting) + REPORT_MS))
     return {
       ...brokenLink(
@@ -192,7 +195,7 @@ export function secondGuestLink({ hosts, statuses }: Sources, subject: WhySubjec
     const isRunning =
       kept.some((each) => each.id === hold?.id && each.by === 'running') ||
       problems.some((text) => vmNamedIn(text) === id && isAboutSecondGuest(text));
-    if (!isRunning || statuses.statusOf(scope, other).status !== 'online') continue;
+    if (!isRunning || statuses.statusOf(scope, other, false).status !== 'online') continue;
     const move = command('vm move', vm.id, '--to', name, '--force', '--from', host);
     if (isLimited(scope)) return brokenLink('second_guest', 'The VM also runs on another host', ASK_OPERATOR);
     const remedy = `If it runs on both hosts, stop one guest. To keep the one on ${name}, also run ${move}`;

@@ -102,7 +102,7 @@ function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Ho
     const remedy = isLimited(scope) ? ASK_OPERATOR : lacking.remedy;
     return { host: brokenLink('missing_from_hypervisor', `The hypervisor on ${name} no longer has this VM`, remedy) };
   }
-  const agent = agentLink(statuses.statusOf(scope, host), now);
+  const agent = agentLink(statuses.statusOf(scope, host, false), now);
   if (agent.status !== 'ok') return { agent };
   if (!reports_guests) {
     const remedy = `Upgrade the agent on ${name} and all nodes of the service, or see the log of the agent`;

@@ -47,7 +47,7 @@ export async function filterLinks(sources: Sources & DeletionSource, scope: Scop
   for (const host of hosts.all.values()) {
     const findings =
       host.report.filter?.filter((finding) => isSender(finding) || isOwner(finding, host.report.name)) ?? [];
-    if (findings.length === 0 || statuses.statusOf(scope, host).status !== 'online') continue;
+    if (findings.length === 0 || statuses.statusOf(scope, host, false).status !== 'online') continue;
     for (const finding of findings) {
       const [hasSent, networks] = [isSender(finding), boundNetworksOf(visibility, scope, host)];
       const { vrf, mac, ip = '', blocked, past } = finding;
