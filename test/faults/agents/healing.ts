@@ -32,7 +32,8 @@ export async function heal(site: Site): Promise<void> {
   await startFromCache(site, 'foreign');
   await reconnect(site);
   await endAlarms(site);
-  await changeHarmlessly(site);
+  // A guest with an address on its disk misbehaves after almost any change.
+  if (site.disks.size === 0) await changeHarmlessly(site);
 }
 
 async function repair(site: Site): Promise<void> {

@@ -4,7 +4,7 @@ import { ippool } from './cli.ts';
 import { runHook } from './host/hook.ts';
 import type { Machine } from './host/machine.ts';
 import * as lifecycle from './libvirt/lifecycle.ts';
-import type { Vm } from './profile.ts';
+import { enteredIdOf, type Vm } from './profile.ts';
 import type { Site, Spot } from './site.ts';
 import { replaceToken } from './steps/faults.ts';
 import { force } from './steps/force.ts';
@@ -89,17 +89,22 @@ export async function attendToHosts(site: Site): Promise<void> {
 /** Follows the advice of `ippool status --check`. */
 export async function attendToAlarms(site: Site, alarms: readonly Attention[]): Promise<void> {
   await attendToHosts(site);
-  for (const { kind, command: advised, remedy = '' } of alarms) {
-    const living = site.machines.find(({ isGone }) => !isGone)!;
-    const renaming = /ippool (allocation edit \S+ --hostname) NAME/.exec(remedy)?.[1];
-    const line =
-      kind === 'vms_on_dead_host'
-        ? advised.replace('ippool ', '').replace('HOST', living.host)
-        : kind === 'duplicate_name' && renaming && `${renaming} renamed${site.stage.between(1, 1e6)}`;
-    if (!line) continue;
-    site.stage.count(`remedy: ${kind}`);
-    await perform(site, 'step', `healing, ${kind}`, command(site, line));
+  for (const alarm of alarms) {
+    const action = actionFor(site, alarm);
+    if (!action) continue;
+    site.stage.count(`remedy: ${alarm.kind}`);
+    await perform(site, 'step', `healing, ${alarm.kind}`, action);
   }
+}
+
+function actionFor(site: Site, { kind, command: advised, remedy = '', subjects = [] }: Attention): Action | undefined {
+  const living = site.machines.find(({ isGone }) => !isGone)!;
+  if (kind === 'vms_on_dead_host') return command(site, advised.replace('ippool ', '').replace('HOST', living.host));
+  const renaming = /ippool (allocation edit \S+ --hostname) NAME/.exec(remedy)?.[1];
+  if (renaming !== undefined) return command(site, `${renaming} renamed${site.stage.between(1, 1e6)}`);
+  const vm = site.profile.vms.find((each) => subjects[0] === each.uuid || subjects[0] === enteredIdOf(each));
+  if (!vm || !/Remove (?:that address|it) in the guest/.test(remedy)) return undefined;
+  return { text: vm.name, run: () => vm.nics.map((nic) => site.disks.delete(nic)) };
 }
 
 /** @param machine the one that the message is about */

@@ -5,7 +5,7 @@ import type { Guest } from './guest.ts';
 import { SERVER } from './host/agent-run.ts';
 import { Machine } from './host/machine.ts';
 import type { Domain } from './libvirt/domain.ts';
-import { drawProfile, enteredIdOf, type Profile, type Vm } from './profile.ts';
+import { drawProfile, enteredIdOf, type Nic, type Profile, type Vm } from './profile.ts';
 import { Judge } from './refusals/judge.ts';
 import { Link } from './service/link.ts';
 import type { Routes } from './service/routes.ts';
@@ -31,6 +31,8 @@ export class Site {
   readonly spots: Spot[] = [];
   /** The users of addresses that have no agent, by address. */
   readonly outsiders = new Map<string, string>();
+  /** The address that a static guest has written to its disk, and uses after every boot. Only seeds with a port filter have any. */
+  readonly disks = new Map<Nic, string>();
   /** The operator's client. */
   admin: Client;
   backup: Backup | undefined;

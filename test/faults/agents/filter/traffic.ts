@@ -12,7 +12,6 @@ const BLOCK_MS = 45_000;
  */
 export class Traffic {
   readonly #site: Site;
-  readonly #disks = new Map<Nic, string>();
   /** Since when the filter has dropped each right use, or passed each wrong one although the agent could know better; milliseconds. */
   #wrongSince = new Map<string, number>();
   readonly #counted = new Set<string>();
@@ -28,8 +27,8 @@ export class Traffic {
       this.#wrongSince = new Map();
       for (const spot of this.#site.guests)
         for (const [nic, lease] of spot.guest.leases) {
-          if (lease && spot.domain.vm.isStatic && !this.#disks.has(nic)) this.#disks.set(nic, lease.ip);
-          for (const ip of new Set([lease?.ip, this.#disks.get(nic)])) if (ip) this.#send(spot, nic, ip, before);
+          if (lease && spot.domain.vm.isStatic && !this.#site.disks.has(nic)) this.#site.disks.set(nic, lease.ip);
+          for (const ip of new Set([lease?.ip, this.#site.disks.get(nic)])) if (ip) this.#send(spot, nic, ip, before);
         }
     }
   }
