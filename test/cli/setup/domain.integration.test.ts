@@ -219,4 +219,16 @@ describe('the repair of a DNS domain', () => {
       const [{ remedy }] = await checkResolver(bridge(undefined, { networks: [{ cidr }] }), programs, 'run: setup');
       assert.equal(remedy.split('run: ')[1], `setup --bridge br0${flags} --dedicated-domain`);
     });
+
+  it('ippool doctor does not call the names ok if it can test only a guest outside the ranges, which the router may know', async (t) => {
+    const cidr = '127.0.0.0/24';
+    useHostFiles(t, { [`${FOLDER}/hosts/vm`]: '127.0.0.1 localhost' });
+    const levelWith = async (range: string) => {
+      const segment = bridge(undefined, { networks: [{ cidr }] });
+      const programs = { environment: { PATH: process.env.PATH } };
+      return (await checkResolver(segment, programs, 'run: setup', [{ cidr, ranges: [range] }]))[0]?.level;
+    };
+    assert.equal(await levelWith('127.0.0.1-127.0.0.99'), 'ok');
+    assert.equal(await levelWith('127.0.0.100-127.0.0.199'), 'unknown');
+  });
 });
