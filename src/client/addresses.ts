@@ -1,5 +1,5 @@
 import type { AllocateRequest, Allocation, Released, Stats } from '../api/schema.ts';
-import { type IfExists, unlessGone } from './if-exists.ts';
+import { type IfExists, ignoringNotFound } from './if-exists.ts';
 import type { Transport } from './transport.ts';
 
 /** Selects a network by id, name, or CIDR. The default is the network `default`, or for `releaseByIp`, the address's network. */
@@ -47,7 +47,7 @@ export class Addresses {
       query: { network, ip, host, if_lifetime },
       isRepeatable: true,
     });
-    return ifExists ? unlessGone(released) : released;
+    return ifExists ? ignoringNotFound(released) : released;
   }
 
   releaseByIp(ip: string, { network }: InNetwork = {}): Promise<Released> {

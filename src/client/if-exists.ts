@@ -6,7 +6,7 @@ export interface IfExists {
 }
 
 /** Turns "not found" into undefined, unless the VM still has addresses in other networks or on other NICs. */
-export async function unlessGone<T>(release: Promise<T>): Promise<T | undefined> {
+export async function ignoringNotFound<T>(release: Promise<T>): Promise<T | undefined> {
   try {
     return await release;
   } catch (error) {

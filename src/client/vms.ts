@@ -13,7 +13,7 @@ import type {
 } from '../api/schemas/vms.ts';
 import type { Chain } from '../api/schemas/why.ts';
 import { ApiError } from './errors.ts';
-import { type IfExists, unlessGone } from './if-exists.ts';
+import { type IfExists, ignoringNotFound } from './if-exists.ts';
 import type { Page, Transport } from './transport.ts';
 
 interface VmFilter {
@@ -180,6 +180,6 @@ export class VmsClient {
   delete(vmId: string, { ifExists, ...query }: DeleteOptions & Partial<IfExists> = {}): Promise<DeletedVm | undefined> {
     const call = { params: { vm_id: vmId }, query, isRepeatable: true };
     const deleted = this.#transport.json('DELETE /api/v1/vms/{vm_id}', call);
-    return ifExists ? unlessGone(deleted) : deleted;
+    return ifExists ? ignoringNotFound(deleted) : deleted;
   }
 }
