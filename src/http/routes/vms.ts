@@ -5,7 +5,7 @@ import { withDefaultResolvers } from '../../guest/resolvers.ts';
 import { parseListPosition } from '../../service/allocations/list-position.ts';
 import { parseSortKey } from '../../service/core/sorted-list.ts';
 import type { UseCases } from '../../service/use-cases.ts';
-import { keptMacWarnings } from '../../service/vms/replacer.ts';
+import { keptMacWarnings, unmetPinWarnings } from '../../service/vms/replacer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { HttpLog } from '../error-handler.ts';
@@ -84,7 +84,12 @@ export function vmHandlers(
       // The warning names the other VM, which a host's token may not see.
       if (!dry_run && scope.host === undefined) new SameMacs(log).add(declared).report(ctx);
       warnOfStrangers(ctx, strangers, declared);
-      addWarnings(ctx, ...keptMacWarnings(vm, released), ...chains.warningsOf(scope, vm));
+      addWarnings(
+        ctx,
+        ...keptMacWarnings(vm, released),
+        ...unmetPinWarnings(strangers.pins, vm),
+        ...chains.warningsOf(scope, vm),
+      );
       const response: DeclaredVm = { ...view.vm(vm), released: released.map(view.released), dry_run };
       respondJson(ctx, created && !dry_run ? 201 : 200, response);
     },
@@ -102,7 +107,12 @@ export function vmHandlers(
       const scope = scopeOf(ctx);
       const { vm, declared, released } = await readdressing.replace(scope, request, { dryRun: dry_run });
       warnOfStrangers(ctx, strangers, declared);
-      addWarnings(ctx, ...keptMacWarnings(vm, released), ...chains.warningsOf(scope, vm));
+      addWarnings(
+        ctx,
+        ...keptMacWarnings(vm, released),
+        ...unmetPinWarnings(strangers.pins, vm),
+        ...chains.warningsOf(scope, vm),
+      );
       respondJson(ctx, 200, { ...view.vm(vm), released: released.map(view.released), dry_run } satisfies DeclaredVm);
     },
 

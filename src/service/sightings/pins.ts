@@ -6,6 +6,9 @@ import type { Pin, Pins } from '../../pool/network/pins.ts';
 import { type Edit, forget } from './edits.ts';
 import type { SightingOptions } from './options.ts';
 
+/** The most pins that count in one report. Further ones are ignored, because a refused report would keep the host's VMs from starting. */
+const MAX_HOST_PINS = 16_384;
+
 /** All pins of one dnsmasq, and the networks that it serves. */
 export interface ReportedPins {
   readonly networks: readonly Network[];
@@ -15,14 +18,17 @@ export interface ReportedPins {
 /** Returns the edits that replace a host's pins in the reported networks. @param now milliseconds since 1970 */
 export function pinEditsOf(index: PinIndex, host: string, reports: readonly ReportedPins[], now: number): Edit[] {
   const edits = new Map<string, Edit>();
+  let room = MAX_HOST_PINS;
   for (const { networks, addresses } of reports) {
-    for (const { ip, mac } of addresses) {
+    const counted = addresses.slice(0, room);
+    room -= counted.length;
+    for (const { ip, mac } of counted) {
       const vrf = networks.find((network) => network.offsetOf(ip) !== undefined)?.vrf;
       const resource = pinnedAddress(host, ip, mac);
       if (vrf !== undefined) edits.set(`${vrf} ${resource.id}`, { type: 'resources_observed', vrf, resource });
     }
   }
-  const reported = reports.flatMap(({ networks }) => networks);
+  const reported = [...new Set(reports.flatMap(({ networks }) => networks))];
   for (const pin of index.ofHost(host)) {
     if (reported.every((network) => offsetIn(network, pin) === undefined)) continue;
     const { region: vrf, resource, seen_at } = pin;

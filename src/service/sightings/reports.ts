@@ -67,13 +67,16 @@ export class SightingReports {
   /** Replaces a host's pins in the reported networks. The caller has checked that the scope may act for the host. */
   async recordPins(scope: Scope, host: string, reports: readonly ReportedPins[]): Promise<void> {
     const { observed, changes, now } = this.#options;
-    const edits = () => pinEditsOf(observed.pins, host, reports, now());
+    // The edits stay valid if the pins change meanwhile, because forgetting or renewing an unknown pin does nothing.
+    const edits = pinEditsOf(observed.pins, host, reports, now());
     try {
-      for (let left = edits().length; left > 0; left -= BATCH)
+      for (let first = 0; first < edits.length; first += BATCH) {
+        if (first > 0) await nextSlice();
         await changes.run(scope, (origin) => [
           ...decideSetProvider(observed, SPEC, origin),
-          ...listingEventsOf(edits().slice(0, BATCH), origin.at),
+          ...listingEventsOf(edits.slice(first, first + BATCH), origin.at),
         ]);
+      }
     } catch (error) {
       // A lack of room must not fail the host's report, on which all its starts depend. The next report tries again.
       if (!(error instanceof PoolError) || !['storage_full', 'provider_conflict'].includes(error.code)) throw error;

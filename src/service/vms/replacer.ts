@@ -12,6 +12,7 @@ import type { Origin, Owner, PoolEvent, ReservationAdded } from '../../pool/even
 import { guestIdOf } from '../../pool/owner/link.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
+import type { Pin, Pins } from '../../pool/network/pins.ts';
 import { REASONS } from '../../pool/reservation/reservation-kind.ts';
 import type { AllocationResult } from '../allocations/request-types.ts';
 import { userReservationAt } from '../holds/held-addresses.ts';
@@ -155,6 +156,20 @@ export function keptMacWarnings({ nics }: Vm, released: readonly GivenUpAddress[
     if (mac === undefined || !nics.some((nic) => nic.mac === mac)) return [];
     return `The VM keeps the MAC ${mac}, which is fixed to ${network.ipAt(offset)}, so no other VM can get that address: give the NIC another MAC`;
   });
+}
+
+/** Warns of each NIC that a static host of dnsmasq pins to an address which it does not have, because its agent then refuses the start. */
+export function unmetPinWarnings(pins: Pins, { host, nics }: Vm): string[] {
+  return nics.flatMap(({ mac, addresses }) =>
+    [...new Set(addresses.map(({ network }) => network))].flatMap((network) => {
+      const isMet = ({ offset }: Pin) =>
+        addresses.some((each) => each.network === network && each.allocation.offset === offset);
+      const own = mac === undefined ? [] : pins.of(network, mac);
+      const pin = own.find((each) => (host === undefined || each.host === host) && !isMet(each));
+      if (!pin) return [];
+      return `The VM cannot start while dnsmasq has the static host ${mac ?? ''},${pin.ip}. Remove that entry, for example with virsh net-update, or give the VM ${pin.ip}`;
+    }),
+  );
 }
 
 /**
