@@ -21,6 +21,8 @@ export interface MacConflict {
   readonly displaced: readonly string[];
   /** The cause and the remedy. */
   readonly text: string;
+  /** The end of `text` that is the remedy. */
+  readonly remedy: string;
 }
 
 interface Claim extends DnsmasqEntry {
@@ -141,22 +143,23 @@ function conflictsOf(claims: readonly Claim[], served: readonly Claim[]): MacCon
   const conflicts = served.flatMap((winner) => {
     const others = claims.filter((claim) => claim.vm !== winner.vm && sharesBridge(claim, winner));
     if (others.length === 0) return [];
-    const text =
+    const cause =
       `VMs on one bridge share the MAC ${winner.mac ?? ''}: ${listOf([winner, ...others])}. ` +
-      `DHCP gives ${winner.ip} to all of them. Give each VM its own MAC`;
-    return [conflictOf([winner, ...others], others, text)];
+      `DHCP gives ${winner.ip} to all of them`;
+    return [conflictOf([winner, ...others], others, cause, 'Give each VM its own MAC')];
   });
   // dnsmasq finds an IPv4 lease by the MAC alone (`lease_find_by_client`), and an IPv6 lease by its address too.
   const rivals = served.filter(({ devices, subnet }) => devices.length > 0 && subnet.cidr.family === 4);
   if (rivals.length < 2) return conflicts;
-  const text =
+  const cause =
     `The MAC ${rivals[0]?.mac ?? ''} is on several bridges of one dnsmasq: ${listOf(rivals)}. ` +
-    'dnsmasq keeps one lease for a MAC, so it refuses their renewals. Give each NIC its own MAC, or each bridge its own dnsmasq';
-  return [...conflicts, conflictOf(rivals, [], text)];
+    'dnsmasq keeps one lease for a MAC, so it refuses their renewals';
+  return [...conflicts, conflictOf(rivals, [], cause, 'Give each NIC its own MAC, or each bridge its own dnsmasq')];
 }
 
-function conflictOf(claims: readonly Claim[], displaced: readonly Claim[], text: string): MacConflict {
-  return { cidrs: claims.map(({ subnet }) => formatCidr(subnet.cidr)), displaced: displaced.map(({ ip }) => ip), text };
+function conflictOf(claims: readonly Claim[], displaced: readonly Claim[], cause: string, remedy: string): MacConflict {
+  const cidrs = claims.map(({ subnet }) => formatCidr(subnet.cidr));
+  return { cidrs, displaced: displaced.map(({ ip }) => ip), text: `${cause}. ${remedy}`, remedy };
 }
 
 function sharesBridge(a: Claim, b: Claim): boolean {

@@ -1,8 +1,11 @@
+import { shellWord } from '../base/shell-quote.ts';
 import { type Address, formatAddress, parseAddress } from '../net/address.ts';
 import { contains, formatCidr } from '../net/cidr.ts';
 import { parseMac } from '../net/mac.ts';
 import type { DnsmasqEntry } from './entry.ts';
 import type { MacClaims, MacConflict } from './mac-claims.ts';
+
+const REMOVAL = 'Remove that host from dnsmasq, or with virsh net-update from its libvirt network';
 
 /** An address of a static host. It has no MAC if the host is identified in another way, such as by name. */
 export interface DnsmasqPin {
@@ -29,15 +32,16 @@ export function pinsOf(hosts: readonly string[]): DnsmasqPin[] {
 export function staticHostConflicts(hosts: readonly string[], claims: MacClaims): MacConflict[] {
   return hosts.flatMap((host) => {
     const { macs, addresses } = parseHost(host);
-    return addresses
-      .flatMap((address) => {
-        const ip = formatAddress(address.family, address.value);
-        const holder = claims.servedAt(ip);
-        if (holder?.mac !== undefined && macs.includes(holder.mac)) return [];
-        const moved = macs.flatMap((mac) => claims.entriesOf(mac, address.family));
-        return [...(holder ? [holder] : []), ...moved.filter(({ subnet }) => contains(subnet.cidr, address))];
-      })
-      .map((entry) => conflictOf(host, entry));
+    return addresses.flatMap((address) => {
+      const ip = formatAddress(address.family, address.value);
+      const holder = claims.servedAt(ip);
+      if (holder?.mac !== undefined && macs.includes(holder.mac)) return [];
+      const moved = macs
+        .flatMap((mac) => claims.entriesOf(mac, address.family))
+        .filter(({ subnet }) => contains(subnet.cidr, address))
+        .map((entry) => movedConflict(host, entry, ip, !holder));
+      return holder ? [takenConflict(host, holder), ...moved] : moved;
+    });
   });
 }
 
@@ -49,9 +53,20 @@ function parseHost(host: string): { macs: string[]; addresses: Address[] } {
   };
 }
 
-function conflictOf(host: string, { ip, mac = '', subnet }: DnsmasqEntry): MacConflict {
-  const text =
-    `dnsmasq has the static host ${host}, but ippool gives ${ip} to ${mac}. ` +
-    'Remove that host from dnsmasq, or with virsh net-update from its libvirt network';
-  return { cidrs: [formatCidr(subnet.cidr)], displaced: [ip], text };
+/** dnsmasq reads foreign static hosts first, and ignores a later line for the same address. */
+function takenConflict(host: string, entry: DnsmasqEntry): MacConflict {
+  return conflictOf(host, entry, ', which therefore gets no DHCP lease and cannot renew one', REMOVAL);
+}
+
+/** @param isFree whether no other entry has the pinned address */
+function movedConflict(host: string, entry: DnsmasqEntry, pinned: string, isFree: boolean): MacConflict {
+  const { vm } = entry;
+  const replace = vm && isFree && `ippool vm set ${shellWord(vm)} --ip ${pinned} --replace`;
+  const adoption = replace ? `. Or give the VM that address: ${replace}` : '';
+  return conflictOf(host, entry, '', `${REMOVAL}${adoption}`);
+}
+
+function conflictOf(host: string, { ip, mac = '', subnet }: DnsmasqEntry, effect: string, remedy: string): MacConflict {
+  const text = `dnsmasq has the static host ${host}, but ippool gives ${ip} to ${mac}${effect}. ${remedy}`;
+  return { cidrs: [formatCidr(subnet.cidr)], displaced: [ip], text, remedy };
 }
