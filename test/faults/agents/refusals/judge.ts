@@ -1,6 +1,7 @@
 import { describe } from '../checks.ts';
 import { entryAt } from '../guest.ts';
 import { Refused } from '../libvirt/libvirt.ts';
+import { UNBOUND } from '../profile.ts';
 import type { Site } from '../site.ts';
 import { CAUSES, type Start, YIELDING_TO_FORCE } from './causes.ts';
 import { Past } from './past.ts';
@@ -26,7 +27,8 @@ export class Judge {
   }
 
   /** @param work the job of libvirt, whose outcome or error is passed on */
-  async watch(start: Start, work: () => string | Promise<string>): Promise<string> {
+  async watch(whole: Start, work: () => string | Promise<string>): Promise<string> {
+    const start = { ...whole, nics: whole.nics.filter(({ network }) => network !== UNBOUND) };
     const evidence: Evidence = { causes: new Set(), lackedService: false, wasServed: false };
     this.#starts.set(start, evidence);
     this.#site.observe();
