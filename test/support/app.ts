@@ -65,6 +65,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly keepDeletedMs?: number;
   readonly checks?: UseCasesOptions['checks'];
   readonly system?: SystemState;
+  readonly siteDns?: UseCasesOptions['siteDns'];
   readonly localDhcp?: UseCasesOptions['localDhcp'];
   readonly schedules?: UseCasesOptions['schedules'];
   readonly providerAccess?: UseCasesOptions['providerAccess'];
@@ -145,6 +146,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     checks,
     schedules,
     localDhcp,
+    siteDns,
     system = new SystemState(),
     providerAccess,
     webhookAllow = [],
@@ -206,6 +208,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     checks,
     schedules,
     localDhcp,
+    siteDns,
     providerAccess,
   });
   const health = new Health(store, now);

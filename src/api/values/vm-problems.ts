@@ -18,7 +18,7 @@ export const VM_PROBLEM_SEVERITIES = {
   start_refused: 'warning',
   guest_silent: 'note',
 } as const satisfies Record<string, ProblemSeverity>;
-export type VmProblemCode = keyof typeof VM_PROBLEM_SEVERITIES;
+type VmProblemCode = keyof typeof VM_PROBLEM_SEVERITIES;
 
 /** The problems of a host, which affect all of its VMs. */
 export const HOST_PROBLEM_CODES = [

@@ -104,7 +104,7 @@ class ProblemList {
       code,
       severity,
       problem: headline,
-      remedy: finding.remedy,
+      remedy: finding.remedy?.replace(/\.$/, ''),
       command: finding.command ?? command('why', vm.id, ...vrfFlagOf(vrf)),
       vrf: vrf ?? first?.network.vrf,
       ip: finding.ip,

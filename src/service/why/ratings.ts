@@ -1,7 +1,7 @@
 import type { ProblemSeverity, RatedCode } from '../../api/values/vm-problems.ts';
 import type { RuleName } from '../../health-checks/finding.ts';
 
-export type Rating = readonly [code: RatedCode, severity: ProblemSeverity];
+type Rating = readonly [code: RatedCode, severity: ProblemSeverity];
 
 /**
  * How `ippool status` lists each kind of finding of `ippool why`, and each rule of `ippool check`. Null means that it is not listed. A new

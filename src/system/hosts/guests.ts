@@ -74,7 +74,7 @@ const DOUBTS = {
   misnamed: ({ name_fault }) => name_fault !== undefined,
   silent: ({ guest, lease, answer, external }) =>
     guest === 'running' && !external && (answer === null || (answer === undefined && lease === 'never')),
-} satisfies Record<string, (state: GuestAddressState) => boolean>;
+} as const satisfies Record<string, (state: GuestAddressState) => boolean>;
 export type Doubt = keyof typeof DOUBTS;
 
 /** What is known about the guests of one host. */
