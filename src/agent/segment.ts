@@ -101,6 +101,12 @@ export class Segment {
     return [...this.#unresolved, ...this.dnsmasqProblems];
   }
 
+  /** The remedy of the first conflict, unless there are other problems too. Setup repairs no conflict. */
+  get conflictRemedy(): string | undefined {
+    const { conflicts } = this.#dnsmasq;
+    return this.problems.length === conflicts.length ? conflicts[0]?.remedy : undefined;
+  }
+
   /** Waits until dnsmasq serves a NIC's entries. @returns why DHCP will not give the NIC its address, or undefined on success */
   async confirm(entries: readonly DhcpEntry[]): Promise<string | undefined> {
     if (entries.length > 0 && entries.every((entry) => this.isLeftToRouter(entries, entry))) return undefined;

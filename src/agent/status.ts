@@ -38,6 +38,8 @@ export interface AgentStatus {
     /** The CIDRs of the binding's networks. */
     readonly networks: readonly string[];
     readonly problem: string | null;
+    /** The part of `problem` that says what to do, if setup cannot repair it. */
+    readonly remedy?: string | undefined;
     /** Absent if the port filter is off. */
     readonly filter?: FilterStatus;
     /** Absent unless the binding has `keep_dhcp`. */
@@ -95,6 +97,7 @@ export class StatusCollector {
           bridge,
           networks: networks.map(({ cidr }) => cidr),
           problem: problems.length === 0 ? null : problems.join('. '),
+          ...(segment.conflictRemedy !== undefined && { remedy: segment.conflictRemedy }),
           ...(monitor && isFiltered(binding) && { filter: monitor.statusOf(segment) }),
           ...(replies && binding.keep_dhcp && { keep_dhcp: replies.statusOf(segment) }),
         };

@@ -3,6 +3,7 @@ import type { DeclaredVm } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
+import { confirmOmittedNics } from '../actions/declare-by-name.ts';
 import { confirmByName } from '../actions/release-by-name.ts';
 import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
@@ -95,6 +96,8 @@ async function declare(context: Context): Promise<DeclaredVm> {
   const id = request.replace ? await ownVmIdOf(service, operand, options.vrf) : operand;
   // Check that the VM exists. Otherwise, a misspelled name would create a second VM.
   if (request.replace) await service.vms.get(id, { vrf: options.vrf });
+  if (id !== operand && !options.dry_run)
+    await confirmOmittedNics(context, await service.vms.set(id, { ...request, nics }, { ...options, dry_run: true }));
   const vm = await service.vms.set(id, { ...request, nics }, options);
   const requested = nics.flatMap(({ ips }) => ips ?? []);
   const chosen = vm.nics.flatMap(({ addresses }) => addresses).filter(({ ip }) => !requested.includes(ip));

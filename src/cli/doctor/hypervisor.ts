@@ -254,7 +254,8 @@ function checkDnsmasq(binding: Binding, status: AgentSocketStatus | undefined, r
   if (!status) return unknown(about, `${name}: only the agent can check it`);
   const served = status.agent.bindings.find(({ dnsmasq }) => dnsmasq === folder);
   if (!served) return problem(about, `${name}: the agent runs with older settings`, repair);
-  if (served.problem !== null) return problem(about, `${name}: ${served.problem}`, repair);
+  const { remedy = repair } = served;
+  if (served.problem !== null) return problem(about, `${name}: ${served.problem.replace(`. ${remedy}`, '')}`, remedy);
   // Check the process too, because the agent notices a crash of dnsmasq only at its next change or repair.
   if (!isDnsmasqRunning(binding)) return problem(about, `${name}: it is not running`, repair);
   return ok(about, `${name}: it serves ${served.networks.join(' and ')}`);
