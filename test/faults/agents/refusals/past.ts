@@ -1,4 +1,5 @@
 import { entryAt } from '../guest.ts';
+import type { AgentRun } from '../host/agent-run.ts';
 import type { Cache } from '../host/cache.ts';
 import type { Domain } from '../libvirt/domain.ts';
 import { enteredIdOf, type Nic, type Vm } from '../profile.ts';
@@ -12,6 +13,8 @@ const ANNOUNCEMENT_MS = 30_000;
 interface Admission {
   readonly cache: Cache;
   readonly addresses: Map<Nic, string>;
+  /** The only run of the agent that knows it, because the disk was full. */
+  readonly onlyIn: AgentRun | undefined;
 }
 
 /** What has happened to the VMs, as far as it can justify a refusal. It never reads an agent's cache. Times are virtual milliseconds. */
@@ -63,7 +66,9 @@ export class Past {
     const addresses = new Map(
       nics.flatMap((nic) => grants.filter(({ mac }) => mac === nic.mac).map(({ ip }) => [nic, ip] as const)),
     );
-    this.#admissions.set(domain, { cache: machine.cache, addresses });
+    const isOnDisk = this.isKnown({ machine, domain }, nics) && !this.#admissions.get(domain)?.onlyIn;
+    const onlyIn = machine.cache.isFull && !isOnDisk ? machine.run : undefined;
+    this.#admissions.set(domain, { cache: machine.cache, addresses, onlyIn });
     this.#hosts.delete(domain.vm);
     this.update();
   }
@@ -101,7 +106,8 @@ export class Past {
     // An agent that has not seen why a guest stopped must assume that it has migrated.
     const isWatched = machine.run?.isDeaf === false && machine.libvirt.daemon?.isWatchedBy(machine.run.process);
     const isStopUnseen = !isWatched && this.#site.stage.time.now < domain.stoppedAt + 1000;
-    if (machine.cache !== admission.cache || !domain.isListed || isStopUnseen) this.#admissions.delete(domain);
+    const isForgotten = machine.cache !== admission.cache || (admission.onlyIn ?? machine.run) !== machine.run;
+    if (isForgotten || !domain.isListed || isStopUnseen) this.#admissions.delete(domain);
     for (const [nic, ip] of admission.addresses) {
       const { vmId, host, migratingTo } = this.#ledger.grants.get(ip) ?? {};
       const isOwn = vmId === vm.uuid && host === machine.host && migratingTo === undefined;
