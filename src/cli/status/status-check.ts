@@ -52,7 +52,7 @@ async function checkOnce(context: Context, ignored: readonly string[]): Promise<
       : [{ kind, severity: level === 'problem' ? 'error' : 'warning', problem: `${about}: ${what}`, remedy }],
   );
   try {
-    const others = await askService(context, ignored);
+    const others = await askService(context, ignored, local);
     return { alarms: others[0]?.kind === 'not_ready' ? [...others, ...local] : [...local, ...others] };
   } catch (error) {
     return { alarms: local, error };
@@ -60,7 +60,11 @@ async function checkOnce(context: Context, ignored: readonly string[]): Promise<
 }
 
 /** Returns the alarms of the site or, with the token of this host's agent, those of this host. */
-async function askService({ input, env, client }: Context, ignored: readonly string[]): Promise<Alarm[]> {
+async function askService(
+  { input, env, client }: Context,
+  ignored: readonly string[],
+  local: readonly Alarm[],
+): Promise<Alarm[]> {
   const service = await client();
   const reading = await readSite(service, env, targetOf(input.flags, env).db === undefined);
   const { health, refusal } = reading;
@@ -72,7 +76,8 @@ async function askService({ input, env, client }: Context, ignored: readonly str
     const agent = refusal.code === 'forbidden' ? localAgent() : undefined;
     const own = agent && (await readHostAlarms(service, agent.host));
     if (!own) throw refusal;
-    return own.filter(({ kind }) => !ignored.includes(kind));
+    const isAgentDown = local.some(({ kind, severity }) => kind === 'agent' && severity === 'error');
+    return own.filter(({ kind }) => !ignored.includes(kind) && !(isAgentDown && kind === 'hosts_offline'));
   }
   return alarmsOf(reading, ignored).map(({ kind, severity, problem, remedy, command, count, subjects = [] }) => {
     const names = count === subjects.length && count <= MAX_NAMED ? ` (${subjects.join(', ')})` : '';
