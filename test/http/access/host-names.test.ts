@@ -81,7 +81,7 @@ describe('the names of nodes and hosts', () => {
     let known: readonly KnownNode[] = mergeNodes([], await admin.cluster.nodes(), url);
     const urlsOf = () => new Set(known.flatMap(({ urls }) => urls));
     const before = urlsOf();
-    for (const _ of [1, 2]) known = mergeNodes(known, await tenant.cluster.nodes(), url);
+    for (let round = 0; round < 2; round++) known = mergeNodes(known, await tenant.cluster.nodes(), url);
     assert.deepEqual(urlsOf(), before);
     assert.deepEqual(withKnownNames({ reached: 1, total: 3 }, known, url), { reached: 1, total: 3 });
   });
