@@ -214,6 +214,7 @@ clean_up() {
 allocate() {
   # An earlier release would ignore take_over and lifetime, but it refuses this query.
   list --data-urlencode "vm_id=$id"
+  earlier=$body
   request ip/allocate --header 'Content-Type: application/json' --data-binary "{\"vm_id\":\"$id\",\"host\":\"$(json "$host")\",
     \"network\":\"$(json "$network")\",\"mac\":\"$(json "${IPPOOL_MAC:-auto}")\",\"lifetime\":\"$wanted\",\"take_over\":$take_over}"
   case $status:$(member code "$body") in
@@ -226,7 +227,8 @@ allocate() {
   VM_GATEWAY=$(member gateway "$body") VM_PREFIX_LENGTH=$(member prefix_length "$body") VM_MTU=$(member mtu "$body")
   subnet=$(member subnet "$body") lifetime=$(member lifetime "$body")
   case $VM_IP in '' | *[!0-9a-f.:]*) fail "the response from $url is not from ippool" ;; esac
-  if [ "$status" = 201 ]; then is_new=true; else is_new=false; fi
+  # If a response is lost, curl's next attempt gets 200 for a new allocation.
+  case $status:$lifetime:$take_over:$earlier in 201:* | 200:run:false:) is_new=true ;; *) is_new=false ;; esac
   if $is_new || [ "$lifetime" = run ]; then ip=$VM_IP; fi
   [ -n "$VM_MAC" ] || fail "ippool has stored no MAC for $id: check IPPOOL_MAC, and that the service is ippool 0.4.0 or later"
 }

@@ -451,6 +451,10 @@ describe('config/vm-run.sh', { skip }, () => {
     await run(line('router'));
     // A refused start must not make the address the last one of that VM.
     for (let attempt = 0; attempt < 2; attempt++) await assertRefused(line('a'), 125, /172\.17\.0\.2 is a next hop/);
+    // The response to the first attempt is lost, so the second finds an existing allocation.
+    const curl = await run('mkdir lossy; command -v curl');
+    write('lossy/curl', `#!/bin/sh\ncase $* in */allocate) ${curl} "$@" > /dev/null ;; esac\nexec ${curl} "$@"\n`);
+    await assertRefused(`chmod +x lossy/curl; PATH=$PWD/lossy:$PATH ${line('a')}`, 125, /172\.17\.0\.2 is a next hop/);
     // A reboot empties /run.
     await run(`rm -r /run/ippool-vm-run; ${line('router')}`);
     await assertNothingLeft();
