@@ -72,7 +72,7 @@ describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq:
     await host.run(`${remedy.replace('CIDR', '172.16.0.0/24')}; sh start-vm.sh web1; kill -9 $(cat vms/web1/pid)`);
   });
 
-  it("the sidecar guide's scripts work despite connection resets, an http_proxy variable, and a killed VM", async (t) => {
+  it("the sidecar guide's scripts work despite connection resets, an http_proxy variable, another working folder, and a killed VM", async (t) => {
     const host = await Host.make(['iptables']);
     t.after(() => host.machine.stop());
     await installQemu(host, '-S');
@@ -90,7 +90,12 @@ describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq:
     assert.match(refused.stderr, /vm_id is invalid/);
     assert.equal(refused.code, 1);
 
-    await host.run('kill -9 $(cat vms/web1/pid)');
+    // The clean-up must see a VM that was started from another folder.
+    await host.run('top=$PWD; mkdir other; cp vmlinuz initrd.cpio other; cd other; sh "$top/start-vm.sh" web3');
+    await followOn(host.machine, stepsFrom('clean-up.sh', 1));
+    assert.match(await host.run('sh clean-up.sh'), /"checked":2,"missing":\[\]/);
+
+    await host.run('kill -9 $(cat vms/web1/pid vms/web3/pid)');
     await followOn(host.machine, stepsFrom('pid=', 3));
   });
 });
