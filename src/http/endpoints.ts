@@ -124,7 +124,7 @@ function bodyOf(id: string, operation: Operation): ReadBody {
   if (!schema) {
     const [readStray, ignoredIn] = [strayReader(), strayMemberRule(id, operation)];
     return async (ctx, query, ignored) => {
-      if (hasBody(ctx)) ignored.push(...ignoredIn(await readStray(ctx), query));
+      if (hasBody(ctx)) ignored.push(...ignoredIn(await readStray(ctx)));
       return { query, body: undefined };
     };
   }

@@ -10,8 +10,8 @@ import { KnownNames } from './suggestion.ts';
 import { checker, type Validated } from '../validation/validate.ts';
 
 // Decides what happens to fields and query parameters that an endpoint does not declare. By default they are errors, because a request that
-// is only partly understood may not do what its sender wants. No endpoint ignores a request for a dry run, or a name that
-// would change which addresses it releases (see release-names.ts).
+// is only partly understood may not do what its sender wants. No endpoint ignores a request for a dry run, and the clean-up
+// ignores no name that would change which addresses it releases (see release-names.ts).
 //
 // Two kinds of calls are lenient. Frozen APIs, whose clients we cannot change, ignore unknown names with a warning, but refuse names that
 // resemble a known one. The lists and deletions of frozen APIs, and the other routes of our first release, ignore only names that would not
@@ -150,7 +150,7 @@ function ruleFor(id: string, all: Members | undefined, operation: Declared): Ste
       } else if (name !== 'warnings') {
         // Any response may have `warnings`, so that name is dropped silently.
         refuseDryRun(name, member, declared, path);
-        refuseMisnamed(id, { name, path, value: member, place: 'body' }, value);
+        refuseMisnamed(id, { name, path, value: member }, value);
         const isDefault = isEmpty(member) || (name === 'status' && member === 'active');
         const isReturned = returned.has(name) && (isSentBack || isDefault || !refusedMembers.includes(name));
         if (!isReturned) refuseUnless(isLenient, path, name, names, object);
@@ -228,7 +228,7 @@ export function parameterRule(
     if (members?.has(name) && isEstablished(name) && !toleratesMisplaced(operation, name))
       throw misplacedError(name, `write ${name} in the body, not in the URL`);
     refuseDryRun(name, text, operation);
-    refuseMisnamed(id, { name, value: text, place: 'URL' }, body ? {} : values);
+    refuseMisnamed(id, { name, value: text });
     const isIgnorable = isHarmless(name, text, purpose) && !(method === 'delete' && isDeletionGuard(name));
     refuseUnless(isLenient || ((isFrozen || isTolerant) && isIgnorable), name, name, names, values);
   };
@@ -244,17 +244,15 @@ export function parameterRule(
 export function strayMemberRule(
   id: string,
   operation: Omit<Declared, 'responses'>,
-): (object: object, query: object) => readonly Ignored[] {
+): (object: object) => readonly Ignored[] {
   const { parameters = [] } = operation;
   const known = queryNames(parameters).filter(establishedTest(id, operation));
-  return (object, query) => {
+  return (object) => {
     const names = Object.keys(object);
     for (const name of names) {
       if (known.includes(name) && !toleratesMisplaced(operation, name))
         throw misplacedError(name, `write ${name} in the URL, not in the body`);
-      const value: unknown = Reflect.get(object, name);
-      refuseDryRun(name, value, { parameters });
-      refuseMisnamed(id, { name, value, place: 'body' }, query);
+      refuseDryRun(name, Reflect.get(object, name), { parameters });
     }
     return names.map((path) => ({ path }));
   };

@@ -5,11 +5,11 @@ import { startSite, V1 } from '../../support/site.ts';
 
 async function start() {
   const site = await startSite();
-  const { id, ip } = await site.give({ network: 'default', vm_id: 'a', host: 'hv1' });
-  return { ...site, id, ip };
+  await site.give({ network: 'default', vm_id: 'a', host: 'hv1' });
+  return site;
 }
 
-describe('a misnamed field that decides what a call releases', () => {
+describe('a misnamed field that decides what a clean-up releases', () => {
   const list = { live: ['b'], force: true };
 
   it('POST /reconcile refuses a misnamed filter, grace period, or switch, names the right field, and marks nothing', async () => {
@@ -64,27 +64,18 @@ describe('a misnamed field that decides what a call releases', () => {
     }
   });
 
-  it('a release refuses a misnamed condition in its URL or its body, and releases nothing', async () => {
-    const { api, id, ip, ips } = await start();
-    const cases = [
-      ['delete', '/ip/release/a', { node: 'host', address: 'ip', lifetime: 'if_lifetime', subnet: 'network' }],
-      ['delete', `/ip/release-by-ip/${ip}`, { net: 'network' }],
-      ['post', `/allocations/${id}/release`, { hypervisor: 'host' }],
-      ['delete', '/vms/a', { node: 'host', instance_id: 'instance' }],
-    ] as const;
-    for (const [method, path, names] of cases) {
-      for (const [name, right] of Object.entries(names)) {
-        for (const request of [api[method](`${V1}${path}?${name}=x`), api[method](V1 + path).send({ [name]: 'x' })])
-          assert.equal(assertError(await request, 400, 'invalid_request', name).suggestion, right);
-      }
+  it('a release only warns about such a name, because programs send it to describe the VM', async () => {
+    const { api, give } = await start();
+    const path = `${V1}/ip/release/b`;
+    const releases = [
+      ...['node', 'address', 'subnet'].map((name) => () => api.delete(`${path}?${name}=x`)),
+      ...['node', 'ip_address', 'lifetime'].map((name) => () => api.delete(path).send({ [name]: 'x' })),
+    ];
+    for (const release of releases) {
+      await give({ network: 'default', vm_id: 'b' });
+      await release()
+        .expect(200)
+        .expect('Warning', /ignored/);
     }
-    const misplaced = await api.delete(`${V1}/ip/release/a`).send({ if_lifetime: 'run' });
-    assert.match(misplaced.body.error, /write if_lifetime in the URL/);
-    assert.deepEqual(await ips(''), [ip]);
-  });
-
-  it('a release only warns about such a name if it also has the right one', async () => {
-    const { api } = await start();
-    await api.delete(`${V1}/ip/release/a?host=hv1&node=n1`).send({ node: 'n1' }).expect(200).expect('Warning', /node/);
   });
 });
