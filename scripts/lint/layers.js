@@ -136,7 +136,7 @@ export const LAYERS = {
     node: true,
   },
   'webhooks/': {
-    imports: ['net/', 'api/', 'service/', 'errors.ts', 'timing/'],
+    imports: ['net/', 'api/', 'service/', 'errors.ts', 'timing/', 'linux/own-addresses.ts'],
     packages: ['async-mutex'],
     node: true,
   },

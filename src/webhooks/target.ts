@@ -2,6 +2,7 @@ import { lookup as lookUp } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { invalid } from '../api/validation/fields.ts';
+import { readOwnAddresses } from '../linux/own-addresses.ts';
 import { parseAddress } from '../net/address.ts';
 import { isInRanges, parseRange } from '../net/range.ts';
 
@@ -26,7 +27,9 @@ function isPublic(text: string): boolean {
  * does not protect a machine from its own connections.
  */
 function isOwn(address: string): boolean {
-  return Object.values(networkInterfaces()).some((own) => own?.some((each) => each.address === address));
+  // Node omits links without a carrier, and the second list needs Linux.
+  const isLive = Object.values(networkInterfaces()).some((own) => own?.some((each) => each.address === address));
+  return isLive || readOwnAddresses().some(({ ip }) => ip === address);
 }
 
 /** Validates and normalizes the URL of a webhook. @throws PoolError `invalid_request` */

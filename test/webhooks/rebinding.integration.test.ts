@@ -23,4 +23,17 @@ describe('a webhook', () => {
     assert.ok(refused > 10 && tried > 10, `${stdout}: the name had both addresses`);
     assert.equal(received, 0);
   });
+
+  it(
+    "a webhook may not reach this machine's public addresses on a link without a carrier",
+    { skip: !isRoot },
+    async () => {
+      const target = new URL('../../src/webhooks/target.ts', import.meta.url).href;
+      const script = `import { Targets } from '${target}';
+      for (const ip of ['11.0.0.2', '11.0.0.3']) console.log(new Targets([]).refusal(ip, ip));`;
+      const run = `ip link add idle up type veth peer name peer && ip addr add 11.0.0.2/24 dev idle && exec "$0" --import tsx --input-type=module -e "$1"`;
+      const { stdout } = await promisify(execFile)('unshare', ['--net', 'sh', '-c', run, process.execPath, script]);
+      assert.match(stdout, /^11\.0\.0\.2 is this machine.*\nundefined\n$/);
+    },
+  );
 });
