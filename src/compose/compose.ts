@@ -364,7 +364,7 @@ async function build(
     searchOrigin?.moveAll();
     clock.restart(pool.time);
     if (cluster) clock.follow(); // a cluster corrects no leases, so a record from 1970 must not hold its clock back
-    logClock(log, clock, pool.time);
+    logClock(log, clock, pool.time, config);
     if (origin) await openToCallers(config, { log, tokens, useCase: cases.tokens, isNew: applier.isEmpty });
     if (origin && !config.readsOnly)
       await defaultNetwork.bringUp(

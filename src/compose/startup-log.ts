@@ -23,10 +23,13 @@ const WORLD_WRITABLE = 0o002;
  * Warns if this machine's clock was never set, or is more than an hour earlier than the newest record. Lease times would then run ahead
  * of the system clock.
  */
-export function logClock(log: Logger, clock: Clock, latest: number): void {
+export function logClock(log: Logger, clock: Clock, latest: number, config: Config): void {
   const ahead = clock.ahead();
   if (clock.now() - ahead < FIRST_SET) {
-    log.warn('the system clock is not set; leases granted now start when the clock is set');
+    const effect = clusterBackend(config)
+      ? 'in a cluster, leases granted now end when the clocks are set'
+      : 'leases granted now start when the clock is set';
+    log.warn(`the system clock is not set; ${effect}`);
     return;
   }
   if (ahead <= HOUR_MS) return;
