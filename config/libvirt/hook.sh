@@ -302,6 +302,11 @@ case $2 in
     end_start
     [ -d "$permits" ] || exit 0
     ;;
+  # libvirtd may have crashed before it called `started` for a guest that runs.
+  reconnect)
+    end_start
+    exit 0
+    ;;
   *) exit 0 ;;
 esac
 [ -e "$settings" ] || exit 0
