@@ -66,11 +66,15 @@ export async function hasResolved(programs: Programs): Promise<boolean> {
 
 /** Whether systemd-resolved has the settings that the hook would give it now. */
 export async function isKnownToResolved(segment: SetupSegment, programs: Programs): Promise<boolean> {
-  const hasCarrier = readTextIfExists(`/sys/class/net/${segment.bridge}/operstate`)?.trim() !== 'down';
   return (
     (await hasSetting(segment, 'domain', segment.dedicated_domain ?? '', programs)) &&
-    (await hasSetting(segment, 'dns', ownAddressOf(segment), programs)) === hasCarrier
+    (await hasSetting(segment, 'dns', ownAddressOf(segment), programs)) === hasCarrier(segment)
   );
+}
+
+/** A libvirt network's bridge has a carrier only while a guest runs on it. */
+export function hasCarrier({ bridge }: SetupSegment): boolean {
+  return readTextIfExists(`/sys/class/net/${bridge}/operstate`)?.trim() !== 'down';
 }
 
 async function hasSetting(
