@@ -82,6 +82,16 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
         assert.equal(await piped(`list --vm id-${at} -o name`), '');
       });
 
+    it('given a name in a terminal, "ippool vm set --replace" asks before it releases the address of an omitted NIC', async () => {
+      await piped(
+        'vm set id-db --hostname db --nic eth0,network=acme,ip=10.73.0.80 --nic eth1,network=acme,ip=10.73.0.81',
+      );
+      const line = 'vm set db --network acme --ip 10.73.0.82 --replace';
+      assert.match(await typed(line), /omits 10\.73\.0\.81.*y\/N.*Nothing was changed.*exit 2/s);
+      assert.match(await typed(line, 'y'), /Released:.*10\.73\.0\.81.*exit 0/s);
+      await piped('vm delete id-db');
+    });
+
     it('"ippool release" with the host name of a floating address releases only that address, and not the VM\'s fixed address', async () => {
       await piped('allocate --vm lb1 -n acme --ip 10.73.0.70');
       await piped('allocate --vm lb1 -n acme --ip 10.73.0.71 --nic vip --floating --hostname www');

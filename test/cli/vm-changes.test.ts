@@ -24,6 +24,18 @@ describe('ippool vm set --replace', () => {
     assert.match(await output('vm set vm-1 --nic eth0 --ip 10.50.0.52 --replace'), /Replaced: +10\.50\.0\.51,/);
   });
 
+  it('without a terminal, "vm set --replace" with a name releases only the address that it replaces', async () => {
+    await output('network add 10.51.0.0/24 --name storage');
+    await output('vm set vm-db --hostname db --nic eth0,network=default --nic eth1,network=storage,ip=10.51.0.9');
+    const refused = await refusal('vm set db --network default --ip 10.50.0.77 --replace');
+    assert.match(refused, /omits 10\.51\.0\.9, which would be released/);
+    assert.doesNotMatch(await output('vm show db'), /10\.50\.0\.77/);
+    assert.match(await output('vm set db --network default --ip 10.50.0.77 --replace --dry-run'), /Released: +10\.51/);
+    assert.match(await output('vm set db --ip 10.50.0.76 --replace'), /10\.51\.0\.9/);
+    assert.match(await output(/run: ippool (.*)/.exec(refused)[1]), /Released: +10\.51\.0\.9/);
+    assert.match(await output('vm set db --network default --ip 10.50.0.78 --replace'), /Replaced: +10\.50\.0\.77/);
+  });
+
   it('"vm set --replace", which changes a VM\'s address, refuses an unknown VM and an incomplete set of flags', async () => {
     await output('vm set vm-2 -n default --hostname blog');
     for (const nics of ['', ' -n default'])

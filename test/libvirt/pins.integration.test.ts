@@ -75,6 +75,12 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
   it('if a static DHCP entry in libvirt gives VM A the address of VM B, A cannot start until B is deleted, and then gets that address', async () => {
     await host.run(`${pin(8, 5, 'delete')}; ${pin(1, 3, 'delete')}; ${pin(4, 3)}`);
     assert.match(await refusal(host, start(4)), /static host \S+04,10\.77\.0\.3, but/);
+    // dnsmasq ignores ippool's line for the same address.
+    assert.equal(await host.lease(bridge, mac(1), 1), undefined);
+    await host.machine.until(
+      "ippool host show hv1 --json | grep '10.77.0.3 to .*01, which therefore gets no DHCP lease'",
+    );
+    assert.match((await host.machine.run('ippool status --check 2>&1')).stdout, /error .*(hv1|vm1)/);
     await host.run('virsh destroy vm1; virsh undefine vm1');
     await host.run(start(4));
     assert.equal(await leaseOf(4), ip(3));
@@ -86,6 +92,33 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     assert.match((await brokenLinks(host)).join(), /static host/);
     await host.run(`${pin(2, 5, 'delete')}; ${start(2)}`);
     assert.equal(await leaseOf(2), ip(4));
+  });
+
+  it('a refusal and doctor name the command that gives a VM its pinned address, and "vm set" warns when it leaves a pin', async () => {
+    await host.run(`virsh destroy vm2; ${pin(2, 5)}`);
+    const command = /ippool vm set \S+ --ip \S+ --replace/.exec(await refusal(host, start(2)))![0];
+    const { findings } = JSON.parse((await host.machine.run('ippool doctor --json')).stdout);
+    assert.ok(findings.find(({ about, level }) => about === 'dnsmasq' && level === 'problem').remedy.endsWith(command));
+    await host.run(`${command}; ${start(2)}`);
+    assert.equal(await leaseOf(2), ip(5));
+    await host.run('virsh destroy vm2');
+    const warning = await host.run(`ippool vm set vm2 --ip ${ip(4)} --replace 2>&1`);
+    assert.match(warning, /Warning: The VM cannot start while dnsmasq has the static host \S+02,10\.77\.0\.5/);
+    await host.run(`${pin(2, 5, 'delete')}; ${start(2)}`);
+    assert.equal(await leaseOf(2), ip(4));
+  });
+
+  it('doctor warns of a static DHCP entry without a MAC, and its command adds the MAC', async () => {
+    const entry = `"<host name='birch' ip='${ip(5)}'/>" --live --config`;
+    await host.define({ name: 'birch', nics: nicXml('network', 'ippool', mac(5)) });
+    await host.run(`virsh net-update ippool add-last ip-dhcp-host ${entry}`);
+    const { findings } = JSON.parse((await host.machine.run('ippool doctor --json')).stdout);
+    const { what, remedy } = findings.find(({ about, level }) => about === 'Pins' && level === 'warning');
+    assert.match(what, /birch.*no MAC/);
+    await host.run(advisedIn(remedy));
+    await eventually(() => host.run('virsh start --paused birch'));
+    assert.equal(await leaseOf(5), ip(5));
+    await host.run(`virsh destroy birch; virsh undefine birch; ${pin(5, 5, 'delete').replace("name='vm5' ", '')}`);
   });
 
   it('an address in a static DHCP entry of libvirt stays unavailable after the service restarts while the agent is down', async () => {

@@ -205,6 +205,11 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     );
   });
 
+  it('the libvirt hook records the stop of a guest that libvirtd has found running after it crashed during the start', async () => {
+    for (const operation of ['prepare', 'reconnect', 'release']) await call(operation, BOUND);
+    assert.deepEqual(missedStopsIn(state).list(), [uuidOf(1)]);
+  });
+
   it('the libvirt hook does not record a failed start as a stop while the agent is down, unless the start was forced', async () => {
     for (const operation of ['prepare', 'release']) await call(operation, BOUND);
     assert.deepEqual(missedStopsIn(state).list(), []);
