@@ -34,6 +34,7 @@ export class Box {
   readonly #image: ImageConfig;
   readonly #runtime: ChildProcess;
   #log = '';
+  #commands = 0;
 
   /** Starts the image's entry point. */
   constructor(options: BoxOptions) {
@@ -53,7 +54,7 @@ export class Box {
 
   /** The host's ID of the latest command of {@link exec}. Throws until that command has started. */
   get execPid(): number {
-    return Number(readFileSync(this.#pidFile('exec'), 'utf8'));
+    return Number(readFileSync(this.#pidFile(`exec-${this.#commands}`), 'utf8'));
   }
 
   async untilReady(): Promise<void> {
@@ -65,8 +66,7 @@ export class Box {
 
   /** Runs a command as `docker exec` does. */
   exec(command: readonly string[]): Promise<Output> {
-    rmSync(this.#pidFile('exec'), { force: true });
-    return this.#runc(['exec', '--pid-file', this.#pidFile('exec'), this.#id, ...command]);
+    return this.#runc(['exec', '--pid-file', this.#pidFile(`exec-${++this.#commands}`), this.#id, ...command]);
   }
 
   /** Runs a program of the host in the container's network, and returns its output. It must succeed. */
