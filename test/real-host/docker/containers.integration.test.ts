@@ -241,6 +241,7 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
           `trap "kill $!" EXIT`,
           select(file),
           ...lines,
+          `timeout 60 sh -c 'until grep "ippool-3 health" ../events; do sleep 0.2; done'`,
         );
         assert.deepEqual(
           (await site.run('cat events')).match(/^ippool-.*/gm),
