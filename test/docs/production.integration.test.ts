@@ -29,9 +29,9 @@ function statusOn(host: Hypervisor, flags = ''): Promise<string> {
   );
 }
 
-/** Runs the page's line for mail (0) or for ntfy (1) with the shell and the variables of cron. Returns its output and its exit code. */
+/** Runs the manual's line for mail (0) or for ntfy (1) with the shell and the variables of cron. Returns its output and its exit code. */
 function runAsCron(host: Hypervisor, index: number): Promise<string> {
-  const [, line] = [...unwrappedText(PAGE).matchAll(/^0 \* \* \* \* root ([^%\n]*)$/gm)][index];
+  const [, line] = [...unwrappedText('docs/operate/monitoring.md').matchAll(/^0 \* \* \* \* root ([^%\n]*)$/gm)][index];
   const command = shellQuoted(line.replace('https://ntfy.example.com', 'http://127.0.0.1:8099'));
   return host.run(
     `cd; env -i HOME=$HOME LOGNAME=root PATH=/usr/bin:/bin /bin/sh -c ${command} 2>&1 && echo exit 0 || echo exit $?`,
