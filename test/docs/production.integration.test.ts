@@ -20,6 +20,8 @@ async function makeHost(t: TestContext): Promise<Hypervisor> {
   const host = await Hypervisor.makeBare('hv1', () => Promise.resolve(), ['groupadd']);
   t.after(() => host.stop());
   await host.run('echo 127.0.0.1 ippool.example.com >> /etc/hosts');
+  // cron's PATH lacks the folder of the stand-in.
+  await host.run('ln -s "$(readlink -f "$(command -v systemctl)")" /usr/bin/systemctl');
   return host;
 }
 
