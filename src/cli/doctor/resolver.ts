@@ -5,7 +5,7 @@ import { isInRanges } from '../../net/range.ts';
 import { runProgram } from '../../linux/program.ts';
 import { routerLinesOf } from '../setup/domain.ts';
 import { readTextIfExists } from '../setup/files.ts';
-import { hasResolved, isKnownToResolved, NSS_ADVICE } from '../setup/libvirt/resolved.ts';
+import { hasCarrier, hasResolved, isKnownToResolved, NSS_ADVICE } from '../setup/libvirt/resolved.ts';
 import type { Programs } from '../setup/programs.ts';
 import { bindingOf, selectorOf, type SetupSegment } from '../setup/record.ts';
 import { type Diagnosis, offer, ok, unknown } from './diagnosis.ts';
@@ -114,9 +114,10 @@ async function remedyFor(segment: SetupSegment, vm: NamedVm, programs: Programs,
     const [server = ''] = await routerLinesOf(segment, programs).catch(() => []);
     return `give your router the line ${server}, and let this host ask the router. For all lines, ${repair} --bridge ${bridge} --dedicated-domain`;
   }
-  return (await isKnownToResolved(segment, programs))
+  if (!(await isKnownToResolved(segment, programs))) return repair;
+  return hasCarrier(segment)
     ? 'let programs ask systemd-resolved: /etc/resolv.conf must be a link to /run/systemd/resolve/stub-resolv.conf'
-    : repair;
+    : 'start a VM on that network, and run ippool doctor again';
 }
 
 /**

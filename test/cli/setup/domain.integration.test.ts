@@ -13,6 +13,7 @@ import { Libvirtd } from '../../../src/cli/setup/libvirt/libvirtd.ts';
 import { newXml } from '../../../src/cli/setup/libvirt/network-xml.ts';
 import { newNetworkSegment } from '../../../src/cli/setup/libvirt/new-network.ts';
 import { resolvedNotes } from '../../../src/cli/setup/libvirt/resolved.ts';
+import { bindingOf } from '../../../src/cli/setup/record.ts';
 import { optionLines } from '../../../src/dnsmasq/options.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 
@@ -47,7 +48,7 @@ function useHostFiles(t: TestContext, files: Record<string, string>): void {
     fs.utimesSync(root + path, index + 1, index + 1);
   }
   const isMoved = (path: string) =>
-    /^\/(?:etc\/ippool|var\/lib\/ippool|run\/(?:systemd|libvirt)|proc\/42\/)/.test(path);
+    /^\/(?:etc\/ippool|var\/lib\/ippool|run\/(?:systemd|libvirt)|proc\/42\/|sys\/class\/net)/.test(path);
   for (const name of ['existsSync', 'readFileSync', 'readdirSync', 'statSync'] as const) {
     const real = fs[name];
     t.mock.method(fs, name, (path, ...rest) => real(isMoved(path) ? root + path : path, ...rest));
@@ -219,6 +220,19 @@ describe('the repair of a DNS domain', () => {
       const [{ remedy }] = await checkResolver(bridge(undefined, { networks: [{ cidr }] }), programs, 'run: setup');
       assert.equal(remedy.split('run: ')[1], `setup --bridge br0${flags} --dedicated-domain`);
     });
+
+  it('ippool doctor does not blame resolv.conf for a name that does not resolve because no VM runs', async (t) => {
+    const networks = [{ cidr: '10.1.0.0/24', gateway: 'first' }];
+    const segment = bridge('a.test', { libvirt_network: 'ippool', dedicated_domain: 'a.test', networks });
+    useHostFiles(t, {
+      [`${bindingOf(segment).dnsmasq}/hosts/vm`]: '10.1.0.2 db.a.test',
+      '/sys/class/net/br0/operstate': 'down\n',
+    });
+    const attempt = async () => ({ isSuccess: true, stdout: 'a.test' });
+    const programs = { environment: { PATH: '/nonexistent' }, find: String, attempt };
+    const [{ remedy }] = await checkResolver(segment, programs, 'run: setup');
+    assert.match(remedy, /^start a VM on that network/);
+  });
 
   it('ippool doctor does not call the names ok if it can test only a guest outside the ranges, which the router may know', async (t) => {
     const cidr = '127.0.0.0/24';
