@@ -26,7 +26,7 @@ import { nameLink } from './name.ts';
 import { withNamesake } from './namesakes.ts';
 import { withOtherAddress } from './other-address.ts';
 import { hostLink, macLink } from './placement.ts';
-import { type VmProblem, VmProblems } from './problems.ts';
+import { type VmProblem, ProblemFinder } from './problems.ts';
 import {
   type HostRefusal,
   latestRefusal,
@@ -73,12 +73,12 @@ export interface ChainsOptions extends Sources {
 export class Chains {
   readonly #options: ChainsOptions;
   readonly #names: SharedNames;
-  readonly #problems: VmProblems;
+  readonly #problems: ProblemFinder;
 
   constructor(options: ChainsOptions) {
     this.#options = options;
     this.#names = new SharedNames(options);
-    this.#problems = new VmProblems(options, this, this.#names);
+    this.#problems = new ProblemFinder(options, this, this.#names);
   }
 
   /** Checks the links of the chain for a VM. A VM that the scope may not see is reported as if it did not exist. */
@@ -87,7 +87,7 @@ export class Chains {
     return this.examine(scope, reference);
   }
 
-  /** See {@link VmProblems.of}. */
+  /** See {@link ProblemFinder.of}. */
   problems(scope: Scope): Promise<readonly VmProblem[]> {
     return this.#problems.of(scope);
   }
@@ -120,8 +120,11 @@ export class Chains {
     if (!isRunning) all.push(...leakLinks(subjects.slice(0, MAX_ADDRESSES)));
     // The refusal is past if the VM has started or moved since. The epoch is the time of the last start or move. A start from the agent's
     // cache has no epoch yet, so a guest that runs on the refusing host counts too.
+    // The refused domain may have started as a VM of its own, without being linked to this one.
+    const ofDomain = refusal ? finder.visible(scope, { vmId: refusal.vm_id }) : [];
     const isRefusalPast =
-      !!refusal && (refusal.at < highestEpochOf(allocations) || (isRunning && refusal.host === vm.host));
+      !!refusal &&
+      (refusal.at < highestEpochOf([...allocations, ...ofDomain]) || (isRunning && refusal.host === vm.host));
     const start = refusal && !isRefusalPast && !isRunning ? { start: refusedStart(refusal, now) } : {};
     return { vm, links: linksOf(all.map((findings) => ({ ...findings, ...start }))), refusal, isRefusalPast };
   }

@@ -38,7 +38,7 @@ export interface VmProblem {
   readonly ip: string | undefined;
 }
 
-export class VmProblems {
+export class ProblemFinder {
   readonly #options: ChainsOptions;
   readonly #chains: Pick<Chains, 'examine'>;
   readonly #names: SharedNames;

@@ -135,11 +135,17 @@ export class Suspects {
       yield* this.#someIn(network, ({ allocation: { attributes } }) => attributes.mac && isOnHost(attributes, name));
   }
 
-  *#refusedOn({ report: { name } }: Host): Found {
-    const { hosts, now } = this.#options;
+  *#refusedOn(host: Host): Found {
+    const { hosts, visibility, now } = this.#options;
+    const { name } = host.report;
     const since = now() - REFUSAL_MS;
     const recent = [...(hosts.guests.get(name)?.refusals.values() ?? [])].filter(({ at }) => at > since);
-    for (const { vm_id } of recent.reverse()) yield this.#named(vm_id, name);
+    for (const { vm_id, macs } of recent.reverse()) {
+      yield this.#named(vm_id, name);
+      // A VM that a user has entered under another ID is known only by the MAC of the refused domain.
+      for (const network of boundNetworksOf(visibility, this.#scope, host))
+        for (const allocation of macs.flatMap((mac) => network.byMac(mac))) yield this.#vmOf({ network, allocation });
+    }
   }
 
   *#someIn(network: Network, matches: (located: LocatedAllocation) => unknown, wanted = FEW): Found {

@@ -3,6 +3,7 @@ import { readSite } from '../../../src/cli/status/site-state.ts';
 import { type Attention, causesOf } from '../../../src/client/attention.ts';
 import { describe } from './checks.ts';
 import { enteredIdOf, type Vm } from './profile.ts';
+import type { Grant } from './service/ledger.ts';
 import type { Site } from './site.ts';
 
 /** What is not right yet: the kind of failure, its description, and what it is about. */
@@ -69,15 +70,21 @@ async function missedGuest(site: Site, rows: readonly Attention[]): Promise<Flaw
   return undefined;
 }
 
-function missedName({ service, stage }: Site, rows: readonly Attention[]): Flaw | undefined {
-  const named = [...service.ledger.grants.values()].filter(({ name }) => name !== undefined);
+/** Returns the host names that a VM shares with a namesake in one network. */
+export function sharedNamesIn({ service }: Site): string[] {
+  const all = [...service.ledger.grants.values()];
   const networkOf = (ip: string) => ip.replace(/\d+$/, '');
-  for (const { name, ip, vmId } of named) {
-    if (!named.some((each) => each.name === name && each.vmId !== vmId && networkOf(each.ip) === networkOf(ip)))
-      continue;
-    stage.count('status: a shared name');
-    if (!rows.some((row) => isAlarm(row) && row.problem.includes(name!)))
-      return ['status is silent', `Several VMs have the name ${name}`, name!];
+  const isShared = ({ name, ip, vmId }: Grant) =>
+    all.some((each) => each.name === name && each.vmId !== vmId && networkOf(each.ip) === networkOf(ip));
+  // An imported VM that is only partly linked has two IDs in the ledger, so two IDs alone do not prove two VMs.
+  return all.filter((grant) => grant.vmId.startsWith('copy-of-') && isShared(grant)).map(({ name }) => name!);
+}
+
+function missedName(site: Site, rows: readonly Attention[]): Flaw | undefined {
+  for (const name of sharedNamesIn(site)) {
+    site.stage.count('status: a shared name');
+    if (!rows.some((row) => isAlarm(row) && row.problem.includes(name)))
+      return ['status is silent', `Several VMs have the name ${name}`, name];
   }
   return undefined;
 }
