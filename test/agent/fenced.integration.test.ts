@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { eventually } from '../support/until.ts';
+import { eventually, until } from '../support/until.ts';
 import { startLan } from './service.ts';
 import { Hypervisor, macOf } from './site.ts';
 
@@ -58,6 +58,20 @@ describe('a start within a fenced group', () => {
     await assert.rejects(hv2.boot(1), isRunning);
     await hv1.stop();
     assert.equal(await hv2.boot(1), IP);
+  });
+
+  it('in a fenced failover group, a living host keeps a running VM that was deleted and has got its address back', async (t) => {
+    const { hv1, hv2, admin } = await start(t);
+    await hv1.agent.guests.reportNow();
+    await admin.vms.delete('vm1');
+    await until(() => hv1.agent.vms.get('vm1')?.isReleased);
+    // With the next report, the service forgets the guest at the released address.
+    await hv1.agent.vms.stopped('vm2');
+    await hv1.agent.guests.reportNow();
+    await hv2.agent.starts.receive(hv2.vm(1));
+    await hv2.agent.vms.stopped('vm1');
+    await eventually(async () => assert.equal((await admin.vms.get('vm1')).migrating_to, null));
+    await assert.rejects(hv2.boot(1), isRunning);
   });
 
   it('in a fenced failover group, a third host can start a VM whose source and target hosts both failed during its migration', async (t) => {

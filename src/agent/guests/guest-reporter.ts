@@ -16,7 +16,7 @@ import type { AddressBook } from '../address-book.ts';
 import type { Nft } from '../../linux/nft.ts';
 import { hasNic } from '../hooks/nics.ts';
 import { IdleRounds } from '../idle-rounds.ts';
-import { addressKeyOf, type ServedEntry, type VmRecord } from '../record.ts';
+import { addressKeyOf, isAllocated, type ServedEntry, type VmRecord } from '../record.ts';
 import type { Records } from '../records.ts';
 import type { RunningGuests } from '../running-guests.ts';
 import { usesNftables } from '../settings.ts';
@@ -172,7 +172,7 @@ export class GuestReporter {
     const ofDnsmasq = book.segments.flatMap(({ vrf, faults }) => faults.map((fault) => ({ vrf, ...fault })));
     const faults = reportedFaultsOf([...ofDnsmasq, ...this.#portFaults.lasting]).slice(0, GUEST_LIMITS.faults);
     const current = {
-      addresses: new Map(all.map((address) => [addressKeyOf(address), JSON.stringify(address)])),
+      addresses: new Map(all.map((address) => [addressKeyOf(address), signatureOf(book, address)])),
       faults: JSON.stringify(faults),
       at: sent?.at ?? now(),
     };
@@ -204,6 +204,15 @@ export class GuestReporter {
       await hosts.reportGuests(host, { ...report, addresses });
     }
   }
+}
+
+/**
+ * Changes whenever an address must be reported again. The service forgets the guest of an address that is released, so it must hear of the
+ * guest again if the VM gets the address back.
+ */
+function signatureOf(book: AddressBook, address: GuestAddress): string {
+  const record = book.userOf(address);
+  return JSON.stringify([address, record && [isAllocated(record.view, address), record.view.epoch]]);
 }
 
 /** Adds whether the address is left to another DHCP server, and any fault of its DNS names. */
