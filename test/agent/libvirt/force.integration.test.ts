@@ -379,7 +379,7 @@ describe('the report of a forced start', () => {
     assert.deepEqual([await hv2.start(2), await forceStart(hv1, 1)], [IP, IP]);
     await hv1.startAgent();
     await audited(`Forced the start of vm1 on host hv1; another owner has ${IP}`);
-    await reported('hv1', /started by force, but it may use 10\.9\.0\.2/);
+    await reported('hv1', /has lost the address 10\.9\.0\.2, .* its guest may still use it/);
     assert.equal((await admin.vms.get(uuidOf(2))).nics[0]?.addresses[0]?.ip, IP);
     await hv1.destroy(1);
     assert.equal(await hv1.start(1), '10.9.0.3');
