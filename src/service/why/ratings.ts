@@ -30,7 +30,7 @@ const RATINGS = {
   // A VM cannot start. Why a new VM got no address is a problem of its own, such as a full network.
   refused_start: ['start_refused', 'warning'],
   refused_first_start: ['start_refused', 'note'],
-  refused_copy: ['start_refused', 'note'],
+  refused_elsewhere: ['start_refused', 'note'],
   refused_long_ago: null,
 
   // Whoever serves the VM does not work.

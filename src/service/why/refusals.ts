@@ -18,8 +18,8 @@ export const REFUSAL_MS = DAY_MS;
 export interface HostRefusal extends ReportedRefusal {
   /** Undefined for a limited token. */
   readonly host: string | undefined;
-  /** Whether another domain was refused than the one that has run with the VM's addresses. */
-  readonly isOfCopy?: boolean;
+  /** Whether the VM is not assigned to that host, so that the refused domain is a copy, or has never run. */
+  readonly isElsewhere?: boolean;
 }
 
 /** Finds a VM's latest refused start. A domain that could not be linked to its VM has a different ID, and is recognized by its MAC. */
@@ -38,7 +38,7 @@ export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): HostRefus
     return hasId || hasMac();
   };
   const found = latest(hosts, matches, hasDomain || isLimited(scope) ? ids : undefined);
-  const refusal = found && { ...found, isOfCopy: hasDomain && vm.host !== undefined && found.host !== vm.host };
+  const refusal = found && { ...found, isElsewhere: found.host !== vm.host };
   return refusal && isLimited(scope) ? { ...refusal, host: undefined, text: ASK_OPERATOR } : refusal;
 }
 
@@ -55,7 +55,7 @@ export function refusalNamed(hosts: HostTable, scope: Scope, text: string): Host
 
 /** The finding for a stopped VM that has addresses. */
 export function refusedStart(refusal: HostRefusal, now: number): LinkFinding {
-  const kind = refusal.isOfCopy ? 'refused_copy' : 'refused_start';
+  const kind = refusal.isElsewhere ? 'refused_elsewhere' : 'refused_start';
   return refusedLink(now - refusal.at < REFUSAL_MS ? kind : 'refused_long_ago', 'The last start', refusal, now);
 }
 
