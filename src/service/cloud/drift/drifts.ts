@@ -1,9 +1,10 @@
 import { bisect } from '../../../collections/bisect.ts';
-import type { Drift } from '../../../drift/diff/drift.ts';
+import { blockKindOf, type Drift } from '../../../drift/diff/drift.ts';
 import { DRIFT_KINDS, DRIFT_SEVERITY_ORDER, type DriftKind, type DriftSeverity } from '../../../drift/kind.ts';
 import type { DriftIgnored } from '../../../drift/records/events.ts';
 import type { Observation } from '../../../drift/resource.ts';
 import { PoolError } from '../../../errors.ts';
+import { parseCidr } from '../../../net/cidr.ts';
 import { type AddressFilter, isAnyPlaced } from '../../../net/placement.ts';
 import { nextSlice, TimeSlicer } from '../../../timing/time-slicer.ts';
 import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../../core/network-filter.ts';
@@ -111,10 +112,19 @@ export class Drifts {
     return found;
   }
 
-  /** Whether a change in ippool has ended a drift since the diff: its network is gone, or its address has been recorded or given up. */
-  #isOutdated({ kind, block, subject, allocation, observation }: Drift): boolean {
-    const { pool, desired } = this.#options;
-    if (block && !desired.find(block.id)) return true;
+  /** Whether a change in ippool has ended a drift since the diff: its network or link has changed, or its address has been recorded or given up. */
+  #isOutdated({ kind, vrf, block, link, subject, allocation, observation }: Drift): boolean {
+    const { pool, desired, records } = this.#options;
+    const planned = block && desired.find(block.id);
+    if (block && !planned) return true;
+    if (planned && kind === 'cidr_mismatch') {
+      const isLinked = records.links.get(planned.id)?.some((each) => each.observation === link?.observation);
+      return !isLinked || planned.cidrText === subject;
+    }
+    if (planned && observation && kind === 'overlap') {
+      const [cidr, blockKind] = [parseCidr(subject), blockKindOf(observation)];
+      return !!cidr && (!!desired.findExact(blockKind, cidr, vrf) || !desired.findConflict(blockKind, cidr, vrf));
+    }
     const isOfAddress =
       kind === 'mac_mismatch' || (kind === 'in_use_but_free' && observation?.resource.kind === 'address');
     const network = block && isOfAddress ? pool.find(block.id) : undefined;

@@ -100,6 +100,40 @@ describe('the summary of the site', () => {
     await site.post(`/drift/items/${id}/ignore`, { reason: 'a printer', until: '2027-01-01' });
     assert.equal(await count(), 0);
   });
+
+  type Site = Awaited<ReturnType<typeof startDriftSite>>;
+  const criticalIn = async (site: Site) => (await site.get<Summary>('/summary')).body.critical_drift;
+
+  for (const [title, cure] of Object.entries({
+    'the VPC is mapped to another VRF': (site: Site) =>
+      site.post('/drift/vrfs', { observation: keyOf(vpc('')), vrf: 'blue' }),
+    'the network is moved to another VRF': (site: Site) => site.post('/networks/lab/move', { vrf: 'blue' }),
+    'the network gets the CIDR of the subnet': (site: Site) => site.patch('/networks/lab', { cidr: '10.0.8.0/23' }),
+  }))
+    it(`GET /summary stops counting an overlap as soon as ${title}`, async () => {
+      const site = await startDriftSite();
+      await site.post('/networks', { name: 'lab', cidr: '10.0.8.0/24' });
+      await site.see([vpc('10.0.0.0/16'), subnet('a', '10.0.8.0/23')]);
+      assert.deepEqual([await site.lines('?severity=critical'), await criticalIn(site)], [['overlap 10.0.8.0/23'], 1]);
+      const { status, text } = await cure(site);
+      assert.equal(status, 200, text);
+      assert.deepEqual([await criticalIn(site), await site.lines('?severity=critical')], [0, []]);
+    });
+
+  for (const [title, cure] of Object.entries({
+    'its link is removed': (site: Site) => site.remove('/drift/links/lab'),
+    'the network gets the CIDR of the subnet': (site: Site) => site.patch('/networks/lab', { cidr: '10.0.8.0/23' }),
+  }))
+    it(`GET /summary stops counting a different CIDR as soon as ${title}`, async () => {
+      const site = await startDriftSite();
+      const observed = subnet('a', title.includes('link') ? '10.0.20.0/24' : '10.0.8.0/23');
+      await site.post('/networks', { name: 'lab', cidr: '10.0.8.0/24' });
+      await site.see([vpc('10.0.0.0/16'), observed]);
+      await site.post('/drift/links', { observation: keyOf(observed), network: 'lab' });
+      assert.deepEqual([(await site.list('?kind=cidr_mismatch')).length, await criticalIn(site)], [1, 1]);
+      await cure(site);
+      assert.deepEqual([await criticalIn(site), await site.lines('?severity=critical')], [0, []]);
+    });
 });
 
 describe('mappings and rules', () => {
