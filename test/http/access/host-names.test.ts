@@ -63,6 +63,26 @@ describe('the names of nodes and hosts', () => {
     }
   });
 
+  it("a tenant who asks for a guest's static address learns neither that guest nor its host", async (t) => {
+    const { hv1, outputsOf } = await start(t);
+    const addresses = [{ vrf: 'default', ip: '10.9.0.3', mac: macOf(9) }];
+    await hv1.report({ inventory: [{ vm_id: 'g', vmid: '100', kind: 'VM', name: 'vault', host: 'hv1', addresses }] });
+    const [tenant, operator] = await outputsOf('allocate -n lan --vm CALLER --ip 10.9.0.3 --json');
+    assert.match(tenant, /address_reserved/);
+    assert.doesNotMatch(tenant, /hv1|vault/);
+    assert.match(operator, /vault.*hv1/);
+  });
+
+  it('a tenant who asks for an address that a host disputes after a restore does not learn that host', async (t) => {
+    const { hv1, restore, outputsOf } = await start(t);
+    const { recovered_from: restored_at } = restore();
+    await hv1.report({ disputed: { restored_at, addresses: [{ vm_id: 'lost', vrf: 'default', ip: '10.9.0.3' }] } });
+    const [tenant, operator] = await outputsOf('allocate -n lan --vm CALLER --ip 10.9.0.3 --json');
+    assert.match(tenant, /address_reserved/);
+    assert.doesNotMatch(tenant, /hv1/);
+    assert.match(operator, /hv1 disagree/);
+  });
+
   it('status tells a tenant that the quorum is lost, and only an operator which nodes are missing', async (t) => {
     const { app, outputsOf } = await start(t);
     const value = { reached: 1, total: 3, node: 'hv2', missing: ['hv1', 'hv3'] };
