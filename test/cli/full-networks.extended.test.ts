@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { networkAttention } from '../../src/client/network-attention.ts';
+import { exhaustionIn } from '../../src/pool/decide/choice/room.ts';
 import { macOf, startSite } from '../service/hosts/site.ts';
 import { ippool } from './in-process.ts';
 
@@ -179,6 +180,23 @@ describe('a full network', () => {
     assert.match(problem, /vms \(10\.1\.0\.0\/28\) outside its pools/);
   });
 
+  it('status --check names a full network only once', async (t) => {
+    const { must, run } = await start(t);
+    await must('allocate -n vms -k 14');
+    assert.match((await run('status --check')).stdout, /Network vms .* 14 of 14 addresses allocated$/m);
+  });
+
+  it('the search for room can pause after each address that it checks for a device', async (t) => {
+    const { app, id, lease } = await start(t);
+    await lease(ALL);
+    const findWithheld = t.mock.method(app.strangers, 'findWithheld');
+    const steps = exhaustionIn(app.pool, app.pool.find(id) ?? assert.fail(), app.strangers);
+    for (let isDone = false; !isDone; findWithheld.mock.resetCalls()) {
+      isDone = steps.next().done ?? false;
+      assert.ok(findWithheld.mock.callCount() <= 1, `${findWithheld.mock.callCount()} addresses in one step`);
+    }
+  });
+
   it('status names ten full networks, and counts the others', async (t) => {
     const { admin } = await start(t);
     for (let number = 0; number < 12; number++) {
@@ -209,6 +227,22 @@ describe('a full network', () => {
 });
 
 describe('ippool list --free', () => {
+  it('list --free and address offer nothing in a network whose tenant is at its quota', async (t) => {
+    const { must, free, run } = await start(t);
+    await must('tenant set acme --network vms --quota 1', 'allocate -n vms');
+    assert.deepEqual(await free(), []);
+    assert.match((await run('address 10.1.0.9')).stdout, /Available: +no/);
+    await must('tenant set acme --quota 2');
+    assert.deepEqual(await free(), ['10.1.0.2-10.1.0.14']);
+  });
+
+  it('the map does not show the addresses of unknown devices and pins as free', async (t) => {
+    const { pin, lease, admin } = await start(t);
+    await lease(['10.1.0.7']);
+    await pin(['10.1.0.9', '10.1.0.10']);
+    assert.equal((await admin.networks.map('vms')).marks, 'x......x.xx....x');
+  });
+
   it('list --free leaves out the addresses of unknown devices and pins, and a terminal says so', async (t) => {
     const { pin, lease, free, run } = await start(t);
     await lease(['10.1.0.7']);

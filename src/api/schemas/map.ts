@@ -28,7 +28,7 @@ export const NetworkMap = Type.Object({
   cell_prefix_length: Type.Integer({ description: 'the prefix length of each cell' }),
   marks: Type.String({
     description:
-      'one character per cell, in address order: . free, x reserved or excluded, c cooling, ' +
+      'one character per cell, in address order: . free, x reserved, excluded, or withheld, c cooling, ' +
       'and 1 (barely used) to 9 (full); with by, a letter replaces the digit, * means any other value, and - means no value',
   }),
   values: Type.Array(Type.String(), { description: 'what the letters A, B, … stand for' }),

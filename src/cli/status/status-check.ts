@@ -80,7 +80,8 @@ async function askService(
     return own.filter(({ kind }) => !ignored.includes(kind) && !(isAgentDown && kind === 'hosts_offline'));
   }
   return alarmsOf(reading, ignored).map(({ kind, severity, problem, remedy, command, count, subjects = [] }) => {
-    const names = count === subjects.length && count <= MAX_NAMED ? ` (${subjects.join(', ')})` : '';
+    const names =
+      kind.startsWith('hosts_') && count === subjects.length && count <= MAX_NAMED ? ` (${subjects.join(', ')})` : '';
     return { kind, severity, problem: problem + names, remedy, command };
   });
 }

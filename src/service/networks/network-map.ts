@@ -1,8 +1,10 @@
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
+import type { Steps } from '../../collections/steps.ts';
 import { BITS } from '../../net/address.ts';
 import { type Cidr, sizeOf } from '../../net/cidr.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
+import type { Strangers } from '../../pool/network/strangers.ts';
 import { DAY_MS, HOUR_MS } from '../../base/time-units.ts';
 
 /** For a network with more addresses than this, the map shows only the part that is in use. */
@@ -13,6 +15,8 @@ const SAMPLES = 4n;
 const LETTERS = 8;
 /** How many allocations are examined to find the keys of labels. */
 const LABELLED = 100;
+/** The cost of looking for a device at one address, in the units of {@link Steps}. */
+const LOOKUP = 8;
 const A = 'A'.charCodeAt(0);
 
 const AGES = [
@@ -77,6 +81,24 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkCell
   const values = by === 'age' ? AGES.map(([name]) => name) : commonValues(found);
   const marks = found.map((each) => (typeof each === 'string' ? each : letterOf(values, each.value)));
   return { prefix, cellLength, marks: marks.join(''), values: valueOf ? values : [] };
+}
+
+/** Returns a map's marks, in which a cell of one address is not free if a device, a pin, or a guest's configuration has that address. */
+export function* markWithheld(
+  network: Network,
+  { prefix, cellLength, marks }: NetworkCells,
+  strangers: Strangers,
+): Steps<string> {
+  if (strangers.isEmpty || cellLength < BITS[prefix.family]) return marks;
+  const start = prefix.base - network.origin;
+  const cells = marks.split('');
+  for (const [index, mark] of cells.entries()) {
+    if (mark !== '.') continue;
+    const at = start + BigInt(index);
+    if (strangers.findWithheld(network, { first: at, last: at }, undefined) !== undefined) cells[index] = 'x';
+    yield LOOKUP;
+  }
+  return cells.join('');
 }
 
 /** Returns the sorted label keys of a network's first allocations. These are the labels by which its map can be drawn. */

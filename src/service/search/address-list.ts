@@ -67,11 +67,13 @@ const DIGITS = 32;
 export class AddressLister {
   readonly #transactions: Transactions;
   readonly #strangers: Strangers;
+  readonly #quotas: Core['quotas'];
   /** Returns the offsets at which a device may be suspected, in order. A free address with a device gets an entry of its own. */
   readonly #strangersIn: (network: Network) => Steps<readonly bigint[]>;
 
-  constructor({ transactions, strangers }: Core, strangersIn: (network: Network) => Steps<readonly bigint[]>) {
+  constructor({ transactions, strangers, quotas }: Core, strangersIn: (network: Network) => Steps<readonly bigint[]>) {
     this.#strangers = strangers;
+    this.#quotas = quotas;
     this.#strangersIn = strangersIn;
     this.#transactions = transactions;
   }
@@ -94,6 +96,7 @@ export class AddressLister {
     const isSuspected = (at: bigint) => strangers?.findSuspected(network, { first: at, last: at }) !== undefined;
     const runsFrom = (first: bigint) =>
       ofVmsOnly(network, singlingOut(candidates, isSuspected, this.#find(scope, network, first, query.text)));
+    const isTenantAtQuota = this.#quotas.tenantsAtQuota()(network) !== undefined;
     const pool = this.#transactions.local();
     async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {
       refuseReplaced(pool, network);
@@ -101,7 +104,7 @@ export class AddressLister {
       for (const run of runsFrom(first)) {
         if (typeof run !== 'number' && (state ?? run.state) === run.state) {
           const id = (network.origin + run.last).toString(16).padStart(DIGITS, '0');
-          const withheld = run.state === 'free' ? whyWithheld(network, run, strangers) : undefined;
+          const withheld = run.state === 'free' ? whyWithheld(network, run, strangers, isTenantAtQuota) : undefined;
           slice.push({ key: [valueOf(run), id], entry: { network, run, withheld } });
         }
         if (!slicer.isDue(typeof run === 'number' ? run : RUN)) continue;

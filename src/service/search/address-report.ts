@@ -45,15 +45,16 @@ export function reportAddress(
   offset: bigint,
   strangers: Strangers | undefined,
   scope: Scope,
+  isTenantAtQuota = false,
 ): AddressDetails {
   const now = addressStateAt(network, offset);
-  const withheld = whyWithheld(network, { first: offset, last: offset }, strangers);
+  const withheld = whyWithheld(network, { first: offset, last: offset }, strangers, isTenantAtQuota);
   const reasons = {
     pin: `it is ${describePin(seesHosts(scope) ? strangers?.pins?.at(network, offset)[0] : undefined)}`,
     device: 'an unknown device uses it, so it is allocated only if requested explicitly',
     static_address: 'a guest has it as a static address',
     inactive: `the network is ${networkStatusOf(network.settings)} and allows no new allocations`,
-    quota: 'the network or its pool has reached its quota',
+    quota: `${isTenantAtQuota ? "the network's tenant" : 'the network or its pool'} has reached its quota`,
   };
   const reason = whyUnavailable(network, offset, now) ?? (withheld && reasons[withheld]);
   return {
@@ -65,7 +66,10 @@ export function reportAddress(
     reservation: now.kind === 'reserved' ? now.reservation : undefined,
     sticky: now.kind === 'sticky' ? now.released : undefined,
     reason,
-    alternatives: reason === undefined || network.settings.drain ? [] : alternativesTo(network, offset, strangers),
+    alternatives:
+      reason === undefined || network.settings.drain || isTenantAtQuota
+        ? []
+        : alternativesTo(network, offset, strangers),
   };
 }
 

@@ -16,7 +16,7 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import { isKnownAs, mayBeOtherName, stemOf } from '../core/known-names.ts';
 import { blockTest, mentions } from '../core/mentions.ts';
 import { readCidr, readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.ts';
-import { mapOf, type MapView, type NetworkCells } from '../networks/network-map.ts';
+import { mapOf, markWithheld, type MapView, type NetworkCells } from '../networks/network-map.ts';
 import { GLANCE, TimeSlicer } from '../../timing/time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -56,13 +56,15 @@ const [TRIES, GLANCES] = [2, 64] as const;
 export class SearchService {
   readonly #pool: AddressSpace;
   readonly #strangers: Strangers;
+  readonly #quotas: Core['quotas'];
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #ids = new AllocationIds();
 
-  constructor({ pool, strangers, transactions, visibility }: Core) {
+  constructor({ pool, strangers, quotas, transactions, visibility }: Core) {
     this.#pool = pool;
     this.#strangers = strangers;
+    this.#quotas = quotas;
     this.#transactions = transactions;
     this.#visibility = visibility;
   }
@@ -98,7 +100,8 @@ export class SearchService {
     const network = this.#visibility.resolveNetwork(scope, text, vrf);
     const offset = network.offsetOf(ip);
     if (offset === undefined) throw invalidAddressError(ip, network);
-    return reportAddress(network, offset, this.#strangers, scope);
+    const isTenantAtQuota = this.#quotas.tenantsAtQuota()(network) !== undefined;
+    return reportAddress(network, offset, this.#strangers, scope, isTenantAtQuota);
   }
 
   /**
@@ -114,7 +117,9 @@ export class SearchService {
       const why = `${formatCidr(prefix)} is not in the network; use a prefix within ${network.cidrText}, or omit it`;
       throw new PoolError('invalid_request', `prefix is invalid: ${why}`, { field: 'prefix' });
     }
-    return { network, ...mapOf(network, view, this.#transactions.now()) };
+    const map = mapOf(network, view, this.#transactions.now());
+    const marks = await new TimeSlicer(scope.isAbandoned).run(markWithheld(network, map, this.#strangers));
+    return { network, ...map, marks };
   }
 
   /**

@@ -10,7 +10,7 @@ const USE = [
 const STATES = [
   ['.', 'free'],
   ['c', 'cooling'],
-  ['x', 'reserved'],
+  ['x', 'reserved or withheld'],
 ] as const;
 const OTHERS = [
   ['*', 'another value'],

@@ -40,7 +40,7 @@ export function findPlace(network: Network, need: Need, strategy: SearchStrategy
  * Chooses addresses at which no unknown device was seen. If none is free, it accepts an address whose sighting is
  * doubtful, or shows the MAC in the request. It never accepts an address with a credible sighting of another device.
  */
-export function unusedPlace(network: Network, need: Need, strategy: SearchStrategy): ChosenOffsets | undefined {
+function unusedPlace(network: Network, need: Need, strategy: SearchStrategy): ChosenOffsets | undefined {
   const { strangers, mac } = need;
   if (!strangers) return unusedAround(network, need, strategy);
   return (
@@ -49,7 +49,8 @@ export function unusedPlace(network: Network, need: Need, strategy: SearchStrate
   );
 }
 
-function unusedAround(
+/** Chooses addresses that are free or may be reused, except where `findStranger` finds something. */
+export function unusedAround(
   network: Network,
   need: Need,
   strategy: SearchStrategy,

@@ -5,12 +5,13 @@ import type { Network } from '../../network/network.ts';
 import type { Strangers } from '../../network/strangers.ts';
 import { isAddedRange } from '../../reservation/growth.ts';
 import { NetworkPool } from '../../space/network-pools.ts';
+import type { FindObstacle } from '../../space/skipping.ts';
 import { lowest } from '../../space/strategy.ts';
 import type { Amount } from '../../table/amount.ts';
 import { needOf } from '../allocate.ts';
 import { firstCooldownEnd, type Obstacle, obstacleTo } from './exhausted.ts';
 import { type Need, regionOf } from './need.ts';
-import { unusedPlace } from './place.ts';
+import { unusedAround } from './place.ts';
 
 /** Why a new VM gets no address. With `taken`, every address is allocated, reserved, or excluded. */
 export type Exhaustion =
@@ -37,7 +38,7 @@ export function* exhaustionIn(
 ): Steps<Exhaustion | undefined> {
   const need = needOf(space, network, pool === undefined ? NEW_OWNER : { ...NEW_OWNER, pool }, strangers, 1n);
   const region = regionOf(network, need);
-  if (!(yield* hasUnsuspected(network, need)) && !unusedPlace(network, need, lowest)) return causeIn(network, need);
+  if (!(yield* hasRoom(network, need))) return causeIn(network, need);
   if (isAtQuota(network)) return { cause: 'quota', pool: undefined };
   return region instanceof NetworkPool && isAtQuota(region)
     ? { cause: 'quota', pool: region.settings.name }
@@ -49,16 +50,29 @@ export function isAtQuota(part: { settings: { readonly max_addresses?: number };
   return part.amount.addresses >= (part.settings.max_addresses ?? Infinity);
 }
 
-/**
- * Looks for a free address that nothing stands against. This settles the usual case in steps, and without building the set of free
- * addresses of an unused network.
- */
-function* hasUnsuspected(network: Network, need: Need): Steps<boolean> {
+/** The allocator has the last word. It cannot pause, so the costly search for devices is done in steps first, and remembered. */
+function* hasRoom(network: Network, need: Need): Steps<boolean> {
+  const { strangers } = need;
+  const withheld = new Set<bigint>();
+  const findWithheld: FindObstacle = (span) => {
+    if (!withheld.has(span.first) && strangers?.findWithheld(network, span, undefined) === undefined) return undefined;
+    withheld.add(span.first);
+    return span.first;
+  };
+  return (
+    (yield* hasFree(network, need, (span) => strangers?.findSuspected(network, span))) ||
+    (yield* hasFree(network, need, findWithheld)) ||
+    unusedAround(network, need, lowest, findWithheld) !== undefined
+  );
+}
+
+/** Looks for a free address that nothing stands against, without building the set of free addresses of an unused network. */
+function* hasFree(network: Network, need: Need, findStranger: FindObstacle): Steps<boolean> {
   const { freeSpace, assignable } = network;
   for (const { first, last } of regionOf(network, need)?.spans ?? [assignable.space]) {
     for (let at = freeSpace.next(first); at !== undefined && at <= last;) {
       const span = { first: at, last: at };
-      const obstacle = need.macChoice?.findObstacle(span) ?? need.strangers?.findSuspected(network, span);
+      const obstacle = need.macChoice?.findObstacle(span) ?? findStranger(span);
       if (obstacle === undefined) return true;
       yield LOOKUP;
       at = freeSpace.next(obstacle + 1n);
