@@ -1,5 +1,6 @@
 // Judges `ippool status` by what the guests really have, and by `ippool why`.
 import { readSite } from '../../../src/cli/status/site-state.ts';
+import { findVm } from '../../../src/cli/why/chain.ts';
 import { type Attention, causesOf } from '../../../src/client/attention.ts';
 import { describe } from './checks.ts';
 import { enteredIdOf, type Vm } from './profile.ts';
@@ -39,7 +40,7 @@ function isAbout({ problem, subjects = [] }: Attention, vm: Vm): boolean {
 /** Returns the first way in which `status` is wrong. */
 export async function flawOfStatus(site: Site): Promise<Flaw | undefined> {
   const rows = await rowsOf(site);
-  const flaw = (await missedGuest(site, rows)) ?? missedName(site, rows);
+  const flaw = (await missedGuest(site, rows)) ?? (await missedName(site, rows));
   if (flaw) return flaw;
   for (const vm of site.profile.vms) {
     const problem = await disagreementAbout(site, vm, rows);
@@ -80,8 +81,15 @@ export function sharedNamesIn({ service }: Site): string[] {
   return all.filter((grant) => grant.vmId.startsWith('copy-of-') && isShared(grant)).map(({ name }) => name!);
 }
 
-function missedName(site: Site, rows: readonly Attention[]): Flaw | undefined {
+/** Whether all addresses of a VM have expired. The ledger has them until they are released, which may have to wait. */
+async function hasExpired({ admin, profile }: Site, id: string): Promise<boolean> {
+  return profile.ttl !== undefined && (await findVm(admin, id)) === undefined;
+}
+
+async function missedName(site: Site, rows: readonly Attention[]): Promise<Flaw | undefined> {
   for (const name of sharedNamesIn(site)) {
+    const holders = [...site.service.ledger.grants.values()].filter((grant) => grant.name === name);
+    if ((await Promise.all(holders.map(({ vmId }) => hasExpired(site, vmId)))).includes(true)) continue;
     site.stage.count('status: a shared name');
     if (!rows.some((row) => isAlarm(row) && row.problem.includes(name)))
       return ['status is silent', `Several VMs have the name ${name}`, name];
@@ -112,5 +120,6 @@ async function disagreementAbout(site: Site, vm: Vm, rows: readonly Attention[])
       domain.vm === vm && grants.some(({ vmId, host }) => vmId === vm.uuid && host === machine.host),
   );
   const first = chains[0].links.find(({ status }) => status === 'broken');
-  return isServed && first && own.length + ofHost.length === 0 ? `status lacks "${first.text}"` : undefined;
+  const isMissed = isServed && first && own.length + ofHost.length === 0;
+  return isMissed && !(await hasExpired(site, vm.uuid)) ? `status lacks "${first.text}"` : undefined;
 }
