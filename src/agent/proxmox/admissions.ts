@@ -61,12 +61,17 @@ export class Admissions {
     for (const nic of guest.nics)
       if (this.#agent.isConnected && leavesWantedAddress(hooks.guests, guest, nic))
         await this.#agent.vms.removeNic(guest.id, nic.mac);
-    if (need === 'start')
-      await withStaticAddresses(hooks.guests, guest, (wanted) => hooks.start(wanted, cluster, { isUnseen: true }));
-    else
-      await withStaticAddresses(hooks.guests, { ...guest, nics: this.#newNicsOf(guest) }, (wanted) =>
-        this.#agent.starts.addNic(wanted),
-      );
+    const start = (wanted: ProxmoxGuest) => hooks.start(wanted, cluster, { isUnseen: true });
+    const attach = (wanted: ProxmoxGuest) =>
+      this.#agent.starts.addNic(wanted).catch((error: unknown) => {
+        // A clone may have got the MAC or the address of a declared VM just before its start. Only a start tells the service that the
+        // former NICs are gone, which lets that VM's addresses replace theirs.
+        const isTaken = error instanceof ApiError && ['mac_taken', 'address_taken'].includes(error.code);
+        if (!isTaken || wanted.nics.length < guest.nics.length) throw error;
+        return start(wanted);
+      });
+    if (need === 'start') await withStaticAddresses(hooks.guests, guest, start);
+    else await withStaticAddresses(hooks.guests, { ...guest, nics: this.#newNicsOf(guest) }, attach);
   }
 
   #needOfRunning(guest: ProxmoxGuest): Need | undefined {

@@ -8,6 +8,7 @@ interface OwnedMac {
   readonly vm_id: string;
   readonly mac?: string | undefined;
   readonly floating?: boolean | undefined;
+  readonly linked_uuid?: string | undefined;
 }
 
 /**
@@ -21,17 +22,18 @@ export function findSameMac(network: Network, { vm_id, mac }: OwnedMac): Allocat
 
 /**
  * Like {@link findSameMac}, but ignores `moving`, the allocation that is being transferred to the VM. Floating addresses may also share a
- * MAC, because the addresses of a VRRP group have the same MAC and fail over one at a time.
+ * MAC, because the addresses of a VRRP group have the same MAC and fail over one at a time. The addresses that a linked domain has under
+ * its UUID do not conflict either, because they are the same guest's.
  */
 export function findConflictingMac(
   network: Network,
-  { vm_id, mac, floating }: OwnedMac,
+  { vm_id, mac, floating, linked_uuid = vm_id }: OwnedMac,
   moving?: Allocation,
 ): Allocation | undefined {
   if (mac === undefined || vm_id === '') return undefined;
   return network.byMac(mac).find((other) => {
     if (other.offset === moving?.offset || (floating && other.attributes.floating)) return false;
-    return other.vm_id !== '' && !isSameVm(other.vm_id, vm_id);
+    return other.vm_id !== '' && !isSameVm(other.vm_id, vm_id) && !isSameVm(other.vm_id, linked_uuid);
   });
 }
 

@@ -23,7 +23,8 @@ export function decideUpdate(
   const merged = merge(before, spec);
   const after = merged.mac === before.mac ? merged : attributesOf(withFixedMac(network, allocation, merged));
   if (JSON.stringify(after) === JSON.stringify(before)) return [];
-  if (after.mac !== before.mac) refuseSameMac(network, { vm_id: allocation.vm_id, mac: after.mac });
+  const { mac, linked_uuid } = after;
+  if (mac !== before.mac) refuseSameMac(network, { vm_id: allocation.vm_id, mac, linked_uuid });
   return [updateOf(network, allocation, after, origin)];
 }
 

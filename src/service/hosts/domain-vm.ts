@@ -8,6 +8,7 @@ import { foldVm } from '../../pool/owner/uuid.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { isLinked } from '../vms/vm.ts';
+import { linkCandidatesOf } from './clones.ts';
 import { networksOfNics, type ReportedDomain } from './domain.ts';
 import { allocationsToLink, type MacMatch, matchesOf, refuseOtherHost } from './linking.ts';
 import { addressesToClaim, vmIdFor } from './unowned.ts';
@@ -20,6 +21,8 @@ export interface DomainVm {
   readonly allocations: readonly LocatedAllocation[];
   /** The allocations that this request links to the domain. */
   readonly joining: readonly LocatedAllocation[];
+  /** The domain's allocations that this request releases, because the link replaces them; see clones.ts. */
+  readonly superseded: readonly LocatedAllocation[];
   /** The addresses without an owner that this request gives to the VM. */
   readonly claims: readonly MacMatch[];
   /** For a linked VM, all allocations under the ID that the user entered, including those of NICs that the domain has lost. */
@@ -28,17 +31,20 @@ export interface DomainVm {
 
 /** @throws PoolError `host_mismatch`, `mac_taken` */
 export function vmOf(options: HostOptions, scope: Scope, domain: ReportedDomain): DomainVm {
-  const own = ownAllocationsOf(options, scope, domain);
-  const joining = allocationsToLink(options, scope, domain, own);
+  const former = ownAllocationsOf(options, scope, domain);
+  const { matches, superseded } = linkCandidatesOf(options, scope, domain, former);
+  const own = former.filter((each) => !superseded.includes(each));
+  const joining = allocationsToLink(options, scope, domain, own, matches);
   const allocations = [...own, ...joining];
   const claims = addressesToClaim(domain);
   if (!domain.isRestored) refuseOtherHost(options, domain, claims, claims);
   const vmId =
     (joining[0] ?? own.find(isLinked))?.allocation.vm_id ?? (claims[0] && vmIdFor(options, scope, claims[0]));
-  if (vmId === undefined) return { subject: { vmId: domain.id }, allocations, joining, claims, entered: [] };
+  const found = { allocations, joining, superseded, claims };
+  if (vmId === undefined) return { subject: { vmId: domain.id }, ...found, entered: [] };
   const entered = inRealmsOf(options, domain, options.finder.onAnyHost(scope, { vmId }));
   refuseNamesake(options, own.length > 0 ? own : joining, entered);
-  return { subject: { vmId, link: { uuid: foldVm(domain.id), allocations } }, allocations, joining, claims, entered };
+  return { subject: { vmId, link: { uuid: foldVm(domain.id), allocations, superseded } }, ...found, entered };
 }
 
 /** Filters `all` to the allocations that are in the same realm as one of the domain's NICs. */

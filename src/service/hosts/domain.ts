@@ -47,6 +47,8 @@ export interface ReportedDomain {
   readonly id: string;
   readonly local: LocalVms;
   readonly nics: readonly ResolvedNic[];
+  /** Whether the domain has no other NICs in the host's networks. Only a start shows that. */
+  readonly listsAllNics: boolean;
   readonly force: boolean;
   /** Whether the agent is registering the domain again after a restore. The backup may then place it on any host. */
   readonly isRestored: boolean;
@@ -85,7 +87,7 @@ export function domainOf(
     return { ...nic, vrf, networks, resolved: local.served.withSuccessors(named) };
   });
   const isRestored = request.reason === 'recover' && local.awaitedFor(request.vmId) === 'this_host';
-  return { id: request.vmId, local, nics, force: request.force, isRestored };
+  return { id: request.vmId, local, nics, listsAllNics: request.reason === 'start', force: request.force, isRestored };
 }
 
 export function networksOfNics(nics: readonly ResolvedNic[]): Network[] {

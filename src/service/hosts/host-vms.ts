@@ -75,7 +75,7 @@ export class HostVms {
 
   /**
    * Gives the NICs of a VM their addresses. It releases an address only if a static address in the configuration of a starting guest
-   * replaces it; see local-declaration.ts.
+   * replaces it, or a link does; see local-declaration.ts and clones.ts.
    *
    * @throws PoolError as {@link declarationFor} and `VmChanges.add`
    */

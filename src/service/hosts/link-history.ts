@@ -57,8 +57,8 @@ function candidatesOf(scope: Scope, domain: ReportedDomain): MacMatch[] {
 
 /**
  * Refuses a link if the MAC matches only because it was reused. A MAC that is derived from an address, or fixed to it, passes to the next
- * VM that gets the address, while the previous VM's domain may still exist with that MAC. Any other MAC was entered by a user, and is taken
- * to mean this domain.
+ * VM that gets the address, while the previous VM's domain may still exist with that MAC. A domain that had another MAC under its earlier
+ * VM ID, such as a fresh clone, was given this one on purpose. So was any MAC that is neither derived nor fixed.
  */
 async function refuseReusedMac({ history }: HostOptions, domain: ReportedDomain, match: MacMatch): Promise<void> {
   const { network, allocation, mac } = match;
@@ -71,7 +71,7 @@ async function refuseReusedMac({ history }: HostOptions, domain: ReportedDomain,
       const { vm_id = '' } = event;
       if ((event.linked_uuid ?? foldVm(vm_id)) !== uuid) continue;
       if (isSameVm(vm_id, allocation.vm_id)) return;
-      formerId ??= vm_id;
+      if ((event as Attributes).mac === mac) formerId ??= vm_id;
     }
   }
   if (formerId === undefined) return;

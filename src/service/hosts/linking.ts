@@ -13,7 +13,7 @@ import { isLinked, isSameAllocation } from '../vms/vm.ts';
 import type { ReportedDomain } from './domain.ts';
 import type { HostOptions } from './options.ts';
 
-/** An allocation that has one of a domain's MACs, but does not belong to that domain yet. */
+/** An allocation that has one of a domain's MACs or static addresses (see clones.ts), but does not belong to that domain yet. */
 export interface MacMatch extends LocatedAllocation {
   readonly mac: string;
   /**
@@ -45,9 +45,9 @@ export function matchesOf(scope: Scope, { id, local, nics }: ReportedDomain): Ma
 }
 
 /**
- * Returns the allocations that a link adds to a domain. The list is empty if none of the domain's MACs matches.
+ * Returns the allocations that a link adds to a domain. The list is empty if there are no matches.
  *
- * @param own the allocations that the domain already has
+ * @param own the allocations that the domain already has, and keeps
  *
  * @throws PoolError `mac_taken` if a MAC matches, but the VM must not be linked
  */
@@ -56,9 +56,9 @@ export function allocationsToLink(
   scope: Scope,
   domain: ReportedDomain,
   own: readonly LocatedAllocation[],
+  matches: readonly MacMatch[] = matchesOf(scope, domain),
 ): LocatedAllocation[] {
   const { finder, realms } = options;
-  const matches = matchesOf(scope, domain);
   const [match] = matches;
   if (!match) return [];
   const vmId = match.allocation.vm_id;

@@ -15,7 +15,8 @@ const USUAL_NAMES: readonly string[] = Array.from({ length: 16 }, (_, number) =>
 /**
  * Names the NICs that an agent reports. Each NIC gets the first of these names that applies:
  *
- * 1. The name that the pool has for its MAC. In a linked VM, this may even be empty, so that a repeated import finds the NIC.
+ * 1. The name that the pool has for its MAC, or for the static address that links it. In a linked VM, this may even be empty, so that a
+ *    repeated import finds the NIC.
  * 2. The name of a NIC in the same network that has no MAC, or whose MAC the VM has lost, unless an address was entered for this MAC.
  * 3. The requested name, or the name under which an address is held for its MAC. A held address returns to the NIC with that name.
  * 4. The name under which the VM had an address in the NIC's networks, while that address is sticky.
@@ -23,11 +24,10 @@ const USUAL_NAMES: readonly string[] = Array.from({ length: 16 }, (_, number) =>
  */
 export function nameNics(
   domain: ReportedDomain,
-  { allocations: all, claims, entered }: DomainVm,
+  { allocations: all, joining, claims, entered }: DomainVm,
   reason: LocalRequest['reason'],
 ): DeclaredNic[] {
-  // Only a start shows that the VM has no other NICs in these networks.
-  const isComplete = reason === 'start';
+  const isComplete = domain.listsAllNics;
   const nics = domain.nics.map((nic) => ({ ...nic, name: nic.name ?? heldNameOf(nic, domain.id) }));
   const stillUsed = reason === 'attach' ? heldNamesOf(domain) : [];
   const fixed = all.filter(({ allocation: { nic, size, attributes } }) => {
@@ -41,8 +41,13 @@ export function nameNics(
   };
   const kept = nics.map((nic) => enteredAs(nic, entered));
   for (const allocation of kept) if (allocation) used.add(allocation.nic);
+  const isRequested = ({ ips }: ResolvedNic, located: LocatedAllocation) =>
+    joining.includes(located) && ips?.includes(located.network.ipAt(located.allocation.offset)) === true;
   const byMac = nics.map(
-    ({ mac }, index) => kept[index] ?? take(({ allocation }) => allocation.attributes.mac === mac),
+    (nic, index) =>
+      kept[index] ??
+      take(({ allocation }) => allocation.attributes.mac === nic.mac) ??
+      take((located) => isRequested(nic, located)),
   );
   const isFree = (name: string) =>
     !used.has(name) && ![...all, ...entered].some(({ allocation }) => allocation.nic === name);

@@ -42,7 +42,7 @@ export function situationOf(
   const { hosts, agents } = options;
   const { id, local, nics } = domain;
   const vm = vmOf(options, scope, domain);
-  const existing = inRealmsOf(options, domain, vm.allocations);
+  const existing = inRealmsOf(options, domain, [...vm.allocations, ...vm.superseded]);
   const holders = existing.flatMap(({ allocation: { attributes } }) =>
     attributes.host === undefined || isOnHost(attributes, local.name) ? [] : [attributes.host],
   );

@@ -165,7 +165,8 @@ export class VmChanges {
     const slots = this.#matcher.match(scope, declaration, all);
     const own = realms.of(link && slots.length === 0 ? all : slots);
     const existing = all.filter(({ network }) => own.includes(realms.keyOf(network)));
-    return { ...affectedOf(link?.uuid ?? declaration.vmId, existing, slots), slots, existing, releasable: [] };
+    const locked = [...existing, ...(link?.superseded ?? [])];
+    return { ...affectedOf(link?.uuid ?? declaration.vmId, locked, slots), slots, existing, releasable: [] };
   }
 
   #replacing(scope: Scope, declaration: Declaration): Subject {
@@ -195,8 +196,10 @@ export class VmChanges {
   ): Decision<DeclarationResult> {
     const { finder, hosts } = this.#options;
     const { slots, existing, releasable } = subject;
-    const force = request.force === true || isStranded(hosts, existing, request.report);
-    const placement = placementOf(scope, { ...request, force }, existing);
+    const superseded = request.link?.superseded ?? [];
+    const placed = [...existing, ...superseded];
+    const force = request.force === true || isStranded(hosts, placed, request.report);
+    const placement = placementOf(scope, { ...request, force }, placed);
     const replace = (replacement: ReplacementAddress) => {
       refuseReplacementInMigration(request, existing);
       return this.#replacer.decide(scope, replacement, origin);
@@ -211,6 +214,7 @@ export class VmChanges {
       placement,
       slots,
     });
+    for (const located of superseded) draft.release(located);
     for (const located of existing) {
       if (slots.some(({ current }) => current && isSameAllocation(current, located))) continue;
       if (releasable.includes(located)) draft.release(located);

@@ -49,6 +49,8 @@ interface Link {
   readonly uuid: string;
   /** The allocations of the VM that belong to the domain from now on. The declaration concerns no others. */
   readonly allocations: readonly LocatedAllocation[];
+  /** The allocations that the domain has under its UUID, and that are released. */
+  readonly superseded: readonly LocatedAllocation[];
 }
 
 export interface DeclaredNic {

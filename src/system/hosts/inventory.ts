@@ -36,6 +36,7 @@ export class HostInventory {
   readonly guests: readonly InventoryGuest[];
   readonly uses: readonly StaticUse[];
   readonly #byValue = new SetMap<bigint, StaticUse>();
+  readonly #byId = new SetMap<string, InventoryGuest>();
 
   constructor(guests: readonly InventoryGuest[]) {
     this.guests = guests;
@@ -46,6 +47,13 @@ export class HostInventory {
       }),
     );
     for (const use of this.uses) this.#byValue.add(use.value, use);
+    for (const guest of guests) this.#byId.add(guest.vm_id, guest);
+  }
+
+  /** Returns the guest with an ID. Undefined if there is none, or if a copy has the same ID. */
+  guestWith(vmId: string): InventoryGuest | undefined {
+    const [only, copy] = this.#byId.get(vmId);
+    return copy ? undefined : only;
   }
 
   /** The static addresses between two values, in any VRF and family. */

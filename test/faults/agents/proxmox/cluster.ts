@@ -18,7 +18,7 @@ export interface Vm {
   readonly name: string;
   readonly vmid: string;
   readonly uuid: string;
-  readonly mac: string;
+  mac: string;
   readonly kind: 'VM' | 'container';
   readonly hasHook: boolean;
   /** Another object for each run of its guest; undefined while it is stopped. */

@@ -31,6 +31,7 @@ export async function playProxmox(stage: Stage, routes: Routes): Promise<void> {
   }
   await heal(cluster);
   await destroyUnanswered(cluster);
+  await configureClone(cluster);
   service.checkReplay();
 }
 
@@ -99,4 +100,35 @@ async function destroyUnanswered(cluster: Cluster): Promise<void> {
   node.link.unanswered = undefined;
   node.boot();
   if (!(await stage.until(() => !isStored(), STEADY_MS))) stage.fail('leaked address', `${vm.name} is gone`, vm.name);
+}
+
+/** A tool clones a guest, and gives it the MAC or the address of a declared VM, while the agent may crash or lose the service. */
+async function configureClone(cluster: Cluster): Promise<void> {
+  const { stage, service, admin, nodes, vms } = cluster;
+  const node = stage.random.pick(nodes.filter(({ isOn }) => isOn));
+  const [name, uuid, ip] = ['vm5', `${UUID_PREFIX}5`, '10.0.0.50'];
+  const { nics } = await admin.vms.set(name, { nics: [{ name: 'eth0', networks: ['lan'], mac: 'auto', ips: [ip] }] });
+  const vm: Vm = { name, vmid: '105', kind: 'VM', uuid, mac: '52:54:00:00:05:00', hasHook: !cluster.servesAll, node };
+  const addresses = () => service.ledger.grantsOf(uuid).map((grant) => grant.ip);
+  const pause = () => stage.wait(stage.between(1, stage.random.pick([30, 3000])));
+  vms.push(vm);
+  node.replica.write('105.ipconfig', `name: ${name}`);
+  cluster.move(vm, node);
+  await pause();
+  if (addresses().length > 0) stage.count('clone: served before its change');
+  if (stage.chance(0.3)) node.link.weather = 'flaky';
+  const hasStatic = stage.chance(0.5);
+  if (hasStatic) node.replica.write('105.ipconfig', `name: ${name}\nipconfig0: ip=${ip}/26`);
+  vm.mac = stage.random.pick(hasStatic ? [vm.mac, '52:54:00:00:05:01', nics[0].mac!] : [nics[0].mac!]);
+  await pause();
+  if (stage.chance(0.3)) node.crashAgent();
+  await pause();
+  node.link.weather = 'fine';
+  node.link.deliverStuck();
+  node.boot();
+  await stage.wait(2 * STEADY_MS);
+  await cluster.start(vm);
+  if (vm.ip !== ip) stage.fail('needless refusal', `${name} has ${vm.ip} instead of ${ip}`, name);
+  const left = () => [...addresses().filter((each) => each !== ip), ...service.ledger.holds.map((hold) => hold.ip)];
+  if (!(await stage.until(() => left().length === 0, STEADY_MS))) stage.fail('leaked address', left().join(), name);
 }

@@ -10,6 +10,7 @@ it(`in ${SEEDS} random simulations of Proxmox failovers, an address that an agen
   const counts = await assertSeedsPass(1, SEEDS, playProxmox);
   assert.ok(counts.has('start: taken over without the service'));
   assert.ok(counts.has('destroyed without an answer'));
+  assert.ok(counts.has('clone: served before its change'));
   assert.ok(counts.has('restore: done'));
   assert.ok(counts.has('lease without a hook or the service'));
 });

@@ -1,4 +1,4 @@
-import type { Draw } from '../draw.ts';
+import { type Draw, HOSTS as HOST_NAMES } from '../draw.ts';
 import type { Json } from '../node.ts';
 import { limitedToken } from './allocations.ts';
 import { api, type Operation, type Told } from './operation.ts';
@@ -133,6 +133,21 @@ function staticGuest(draw: Draw, host: string) {
   return { vm_id, vmid: `20${number}`, kind: 'container', name: `ct${number}`, host, addresses };
 }
 
+/** A Proxmox clone, and the MAC of the declared VM with its name. No other operation uses these IDs or MACs. */
+const CLONE = {
+  vm_id: 'c0000000-0000-4000-8000-000000000003',
+  vmid: '203',
+  kind: 'VM',
+  name: 'clone',
+  host: HOST_NAMES[0],
+};
+const [CLONE_MAC, DECLARED_MAC] = ['52:54:00:00:07:01', '52:54:00:00:07:02'];
+
+async function declaredIps(draw: Draw): Promise<string[]> {
+  const vm = await draw.read(`/api/v1/vms/${CLONE.name}`);
+  return vm?.nics[0].addresses.slice(0, 1).map(({ ip }: Json) => ip) ?? [];
+}
+
 /** What agents send. An agent has a token with the name of its host. */
 export const HOSTS: readonly Operation[] = [
   api('PUT /hosts/{host}', 4, async (draw) => {
@@ -190,6 +205,28 @@ export const HOSTS: readonly Operation[] = [
     const { vm_id, addresses } = staticGuest(draw, host);
     const nics = addresses.map(({ mac, ip }) => ({ mac, networks: [draw.world.networks[0]!.id], ips: [ip] }));
     const [headers, body] = [await headersOf(draw, host, vm_id), { reason: 'start', nics }];
+    return { path: [host, vm_id], token: host, headers, body, granted: ({ vm }) => addressesOf(vm) };
+  }),
+  api('PUT /vms/{vm_id}', 3, async (draw) => {
+    if ((await declaredIps(draw)).length > 0) return undefined;
+    const body = { nics: [{ name: 'eth0', mac: DECLARED_MAC, networks: [draw.world.networks[0]!.id] }] };
+    return { path: [CLONE.name], body, granted: addressesOf };
+  }),
+  // A node reports the clone with the declared address, before or after the clone's first start.
+  api('PUT /hosts/{host}', 3, async (draw) => {
+    const addresses = (await declaredIps(draw)).map((ip) => ({ vrf: 'default', ip, mac: CLONE_MAC }));
+    if (addresses.length === 0) return undefined;
+    const bindings = draw.world.networks.slice(0, 2).map(({ id }) => ({ networks: [id] }));
+    return { path: [CLONE.host], token: CLONE.host, body: { bindings, inventory: [{ ...CLONE, addresses }] } };
+  }),
+  // The clone starts as it was made, and then with the MAC or the address of the declared VM, which replaces its first address.
+  api('PUT /hosts/{host}/vms/{vm_id}', 5, async (draw) => {
+    const { host, vm_id } = CLONE;
+    const isServed = (await draw.read(`/api/v1/hosts/${host}/vms/${vm_id}`))?.vm.nics.length > 0;
+    const ips = await declaredIps(draw);
+    const nic = isServed && ips.length > 0 ? draw.pick([{ mac: DECLARED_MAC }, { ips }]) : {};
+    const body = { reason: 'start', nics: [{ mac: CLONE_MAC, networks: [draw.world.networks[0]!.id], ...nic }] };
+    const headers = await headersOf(draw, host, vm_id);
     return { path: [host, vm_id], token: host, headers, body, granted: ({ vm }) => addressesOf(vm) };
   }),
   api('PATCH /hosts/{host}/vms/{vm_id}', 3, async (draw) => {
