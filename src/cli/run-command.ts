@@ -65,7 +65,7 @@ export async function runCommand(
       const { withLocalNames } = await import('./connect/node-names.ts');
       throw new ApiError(bodyWithLostQuorum(error, withLocalNames(lost, connection.client.server, io.env)));
     }
-    throw await withIdHint(context, error);
+    throw await withIdHint(context, error, command.words);
   } finally {
     await connection?.close();
   }

@@ -136,7 +136,12 @@ async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
   const id = await ownVmIdOf(service, input.operand ?? '', options.vrf);
   const vm = await service.vms.update(id, { ...defined({ hostname }), ...names }, options).catch((error: unknown) => {
     if (hostname === undefined || !(error instanceof ApiError) || error.code !== 'allocation_not_found') throw error;
-    throw new PoolError('usage', `${error.message}. To create the VM, list its NICs with --network or --nic`);
+    throw new PoolError(
+      'usage',
+      `${error.message}. To create the VM, list its NICs with --network or --nic`,
+      {},
+      error,
+    );
   });
   if (hostname !== undefined && (vm.hostname ?? '').toLowerCase() !== hostname.toLowerCase())
     throw flagError('hostname', 'was ignored, because the service is too old to rename a VM: upgrade the service');
@@ -228,7 +233,7 @@ const vmShow: Command = {
   run: async ({ input, out, client }) => {
     const [service, vrf] = [await client(), input.text('vrf')];
     const vm = await service.vms.get(await shownVmIdOf(service, input.operand ?? '', vrf), { vrf });
-    await out.value(vm, `VM ${vm.vm_id}`, vmFactsOf(vm));
+    await out.value(vm, `VM ${vm.vm_id}`, [['VMID', out.stdout.isTTY ? vm.vmid : undefined], ...vmFactsOf(vm)]);
     return 0;
   },
 };

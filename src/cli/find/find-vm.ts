@@ -1,10 +1,12 @@
 // Finds the ID of a VM by its host name or its VMID in Proxmox, because the API accepts only IDs for changes.
 import { shellWord } from '../../base/shell-quote.ts';
-import type { Client } from '../../client/client.ts';
+import type { Client, Vm } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
 import { isSameHost } from '../../pool/owner/normalize.ts';
+import { commandLine } from '../advice/command-line.ts';
 import type { Context } from '../command.ts';
+import type { Input } from '../parse/input.ts';
 
 /** The maximum number of VMs that an error message lists. */
 const MAX_NAMED = 5;
@@ -131,12 +133,23 @@ export async function vmFilterOf(
   return text;
 }
 
-/** If the error is "VM not found" and the given ID is the host name of other VMs, appends their IDs to the message. */
-export async function withIdHint({ input, client }: Context, error: unknown): Promise<unknown> {
+/**
+ * If the error is "VM not found" and the given ID is the host name or the VMID of other VMs, names their IDs in the message.
+ *
+ * @param words the command, so that the message can repeat it with the ID
+ */
+export async function withIdHint({ input, client }: Context, error: unknown, words?: string): Promise<unknown> {
   if (!(error instanceof ApiError || error instanceof PoolError)) return error;
-  const { vm_id } = error.details;
-  if (error.code !== 'allocation_not_found' || typeof vm_id !== 'string') return error;
+  const { code, details } = error.code === 'usage' && error.cause instanceof ApiError ? error.cause : error;
+  const { vm_id } = details;
+  if (code !== 'allocation_not_found' || typeof vm_id !== 'string') return error;
   const [service, vrf] = [await client(), input.text('vrf')];
+  const guest = /^\d+$/.test(vm_id) ? await service.vms.getByVmid(vm_id, { vrf }).catch(() => undefined) : undefined;
+  if (guest && guest.vm_id !== vm_id) {
+    error.message = `${vm_id} is the VMID of ${guest.hostname ?? guest.vm_id}. ${vmidRemedy(input, vm_id, guest, words)}`;
+    return error;
+  }
+  if (code !== error.code) return error;
   const ids = await idsNamed(service, vm_id, vrf).catch((): string[] => []);
   const [id, second] = ids;
   if (id === undefined || ids.includes(vm_id)) return error;
@@ -145,6 +158,17 @@ export async function withIdHint({ input, client }: Context, error: unknown): Pr
     ? `. ${vm_id} names an address, and not all of VM ${id}: see ippool list --vm ${shellWord(id)}`
     : `. ${hintOf(vm_id, ids)}`;
   return error;
+}
+
+function vmidRemedy({ operands, flags }: Input, vmid: string, guest: Vm, words: string | undefined): string {
+  // Only a linked VM has a host name of its own.
+  if (words === 'vm set' && flags.hostname !== undefined && guest.linked_uuid === undefined)
+    return 'To rename it, change its name in Proxmox';
+  const line =
+    words !== undefined && operands.includes(vmid)
+      ? commandLine(words, { operands: operands.map((each) => (each === vmid ? guest.vm_id : each)), flags })
+      : undefined;
+  return `${line === undefined ? `Use the ID ${guest.vm_id}` : `Run ${line}`} instead, because Proxmox reuses VMIDs`;
 }
 
 async function idKnownAs(client: Client, name: string, vrf?: string): Promise<string> {

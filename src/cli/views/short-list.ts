@@ -9,6 +9,7 @@ type State = VmCondition | NetworkAllocation['status'];
 /** Reads the values of the columns from an allocation or a VM. */
 interface Readers<T> {
   readonly name: (item: T) => string;
+  readonly vmid: (item: T) => string | undefined;
   /** Returns addresses, ranges, or prefixes. */
   readonly addresses: (item: T) => readonly string[];
   readonly vrfs: (item: T) => readonly string[];
@@ -39,7 +40,7 @@ export const VM_WIDTH = 36;
 const ADDRESS_WIDTH = 39;
 
 /** Returns the columns. Their minimum widths let the name, host, state, and age fit beside any address in 80 columns. */
-export function shortColumnsOf<T>({ name, addresses, vrfs, host, state, since }: Readers<T>): OutputColumn<T>[] {
+export function shortColumnsOf<T>({ name, vmid, addresses, vrfs, host, state, since }: Readers<T>): OutputColumn<T>[] {
   const now = Date.now();
   const age = (item: T, format: (milliseconds: number) => string) => {
     const time = since(item);
@@ -47,6 +48,8 @@ export function shortColumnsOf<T>({ name, addresses, vrfs, host, state, since }:
   };
   return [
     { name: 'name', head: 'Name', rank: 2, shrinksTo: 10, growsTo: VM_WIDTH, cell: name },
+    // Only a site with Proxmox guests sees this column.
+    { name: 'vmid', head: 'VMID', rank: 4, cell: (item) => vmid(item) ?? '' },
     {
       name: 'address',
       head: 'Address',

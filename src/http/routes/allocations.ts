@@ -4,6 +4,7 @@ import type { InputOf } from '../../api/endpoints.ts';
 import type { ALLOCATION_OPERATIONS } from '../../api/operations/allocations.ts';
 import { mapStepwise } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type {
   RequestedAllocation,
   AllocationResult,
@@ -40,6 +41,7 @@ import { ignoredOf } from '../ignored-warnings.ts';
 import { respondEmpty, respondEntries, respondJson, respondParts } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { warnOfStrangers } from '../stranger-warning.ts';
+import type { VmDirectory } from '../../service/vms/directory.ts';
 import { scopeOf } from '../access.ts';
 import { requestKeyOf } from '../requests/idempotency-key.ts';
 import { type Serializable, Views } from '../views/view.ts';
@@ -53,6 +55,7 @@ interface Services extends Pick<SightingUseCases, 'sightings' | 'strangers'> {
   readonly history: HistoryService;
   readonly networkPicker: NetworkPicker;
   readonly waitQueue: AllocationWaitQueue;
+  readonly vmDirectory: VmDirectory;
 }
 
 /** The cost of converting a request, in the steps of a time slicer. */
@@ -106,9 +109,13 @@ export function allocationHandlers(
     statuses: ReadonlySet<string>,
   ): AsyncGenerator<Entry[]> {
     const { allocation } = scope.join ? viewForJoining : view;
+    const bodyOf = (located: LocatedAllocation) => {
+      const vmid = scope.join ? undefined : services.vmDirectory.vmidOf(located);
+      return vmid === undefined ? allocation(located) : { ...allocation(located), vmid };
+    };
     if (statuses.has('allocated') && cursor?.record === undefined) {
       for await (const slice of listing.list(scope, { ...filter, after: cursor?.allocation })) {
-        yield slice.map((located) => ({ body: allocation(located), position: formatListPosition(located) }));
+        yield slice.map((located) => ({ body: bodyOf(located), position: formatListPosition(located) }));
       }
     }
     if (!statuses.has('released') && !statuses.has('expired')) return;

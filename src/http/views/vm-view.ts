@@ -11,9 +11,10 @@ type AddressResponse = VmResponse['nics'][number]['addresses'][number];
 export class VmViews {
   readonly #ids = new AllocationIds();
 
-  readonly vm = ({ id, linkedUuid, hostname, aliases, ptr, host, migratingTo, nics }: Vm): VmResponse => ({
+  readonly vm = ({ id, linkedUuid, vmid, hostname, aliases, ptr, host, migratingTo, nics }: Vm): VmResponse => ({
     vm_id: id,
     ...(linkedUuid !== undefined && { linked_uuid: linkedUuid }),
+    ...(vmid !== undefined && { vmid }),
     hostname: hostname ?? null,
     ...(aliases && { aliases }),
     ...(ptr !== undefined && { ptr }),

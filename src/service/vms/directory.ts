@@ -7,6 +7,7 @@ import { TimeSlicer } from '../../timing/time-slicer.ts';
 import { formatListPosition } from '../allocations/list-position.ts';
 import { isPlacedIn } from '../allocations/list-span.ts';
 import type { AllocationListing } from '../allocations/listing.ts';
+import { guestIdOf } from '../../pool/owner/link.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isKnownAs, mayBeOtherName, stemOf } from '../core/known-names.ts';
@@ -91,7 +92,7 @@ export class VmDirectory {
     await this.#transactions.latest(scope);
     const allocations = this.#current(scope, reference);
     if (allocations.length === 0) throw vmNotFoundError(reference.vmId);
-    return this.#finder.assemble(reference.vmId, allocations);
+    return this.#assemble(reference.vmId, allocations);
   }
 
   /** Finds a guest of Proxmox by its VMID. @throws PoolError `allocation_not_found`, and as {@link onlyGuest} */
@@ -102,7 +103,7 @@ export class VmDirectory {
       findGuests(this.#hosts, ({ vmid, vm_id }) => vmid === number && allocationsOf(vm_id).length > 0),
     );
     if (!guest) throw vmNotFoundError(number);
-    return this.#finder.assemble(guest.vm_id, allocationsOf(guest.vm_id));
+    return this.#assemble(guest.vm_id, allocationsOf(guest.vm_id));
   }
 
   /**
@@ -114,7 +115,7 @@ export class VmDirectory {
   async *list(scope: Scope, filter: VmFilter): AsyncGenerator<ListedVm[]> {
     for await (const slice of this.#matching(scope, filter)) {
       yield slice.map(({ first, allocations }) => ({
-        vm: this.#finder.assemble(first.allocation.vm_id, allocations),
+        vm: this.#assemble(first.allocation.vm_id, allocations),
         position: formatListPosition(first),
       }));
     }
@@ -135,10 +136,22 @@ export class VmDirectory {
         : this.#fromWindows(scope, filter, order);
     for await (const found of slices) {
       yield found.map(({ key, entry: { first, allocations } }) => ({
-        vm: this.#finder.assemble(first.allocation.vm_id, allocations),
+        vm: this.#assemble(first.allocation.vm_id, allocations),
         position: formatSortKey(key),
       }));
     }
+  }
+
+  /** Returns the VMID of the Proxmox guest that has an allocation. */
+  vmidOf({ allocation }: LocatedAllocation): string | undefined {
+    const { host } = allocation.attributes;
+    return host === undefined ? undefined : this.#hosts.inventories.get(host)?.guestWith(guestIdOf(allocation))?.vmid;
+  }
+
+  #assemble(vmId: string, allocations: readonly LocatedAllocation[]): Vm {
+    const vm = this.#finder.assemble(vmId, allocations);
+    const [vmid] = allocations.flatMap((each) => this.vmidOf(each) ?? []);
+    return vmid === undefined ? vm : { ...vm, vmid };
   }
 
   async *#fromWindows(scope: Scope, filter: VmFilter, { sort, after }: VmOrder): AsyncGenerator<Keyed<Match>[]> {

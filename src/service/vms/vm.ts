@@ -27,6 +27,8 @@ export interface Vm extends VmNames {
   readonly id: string;
   /** The UUID of the domain to which it is linked. */
   readonly linkedUuid: string | undefined;
+  /** The number of its guest in Proxmox. Only directory.ts sets it. */
+  readonly vmid?: string | undefined;
   readonly hostname: string | undefined;
   readonly host: string | undefined;
   readonly migratingTo: string | undefined;
