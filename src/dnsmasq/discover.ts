@@ -4,8 +4,9 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { sleep, waitWhile } from '../timing/retry.ts';
 import { ipv4Message } from './leases.ts';
+import { type OfferOptions, OPTIONS_START, PARAMETER_REQUEST, readOfferOptions } from './offer-options.ts';
 
-export interface DhcpOffer {
+export interface DhcpOffer extends Omit<OfferOptions, 'serverId'> {
   /** The address of the DHCP server. */
   readonly server: string;
   readonly offered: string;
@@ -13,7 +14,6 @@ export interface DhcpOffer {
 
 const DISCOVER = 1;
 const [SERVER_PORT, CLIENT_PORT, BROADCAST] = [67, 68, '255.255.255.255'] as const;
-const [OPTIONS_START, SERVER_ID, PAD, END] = [240, 54, 0, 255] as const;
 const ANSWER_MS = 1500;
 const POLL_MS = 20;
 /** A locally administered MAC that no VM has. It is always the same, so that a server sets aside at most one address for it. */
@@ -58,7 +58,7 @@ export async function discoverServers(ownIp: string): Promise<DhcpOffer[]> {
 
 /** Sends from the first socket until any of them gets an offer, at most `attempts` times. Later offers are added to the returned list. */
 async function ask(sockets: readonly [Socket, ...Socket[]], mac: string, attempts: number): Promise<DhcpOffer[]> {
-  const [message, transaction] = [ipv4Message(DISCOVER, mac), randomBytes(4)];
+  const [message, transaction] = [ipv4Message(DISCOVER, mac, PARAMETER_REQUEST), randomBytes(4)];
   message.set(transaction, 4);
   message.set([0x80], 10); // asks for a broadcast, because the reply would otherwise go to the owner of the MAC
   const offers: DhcpOffer[] = [];
@@ -66,8 +66,9 @@ async function ask(sockets: readonly [Socket, ...Socket[]], mac: string, attempt
     socket.on('message', (reply, { address }) => {
       if (reply.length < OPTIONS_START || !reply.subarray(4, 8).equals(transaction)) return;
       const offered = reply.subarray(16, 20).join('.');
+      const { serverId, ...settings } = readOfferOptions(reply);
       // A proxy DHCP server offers only a boot file.
-      if (offered !== '0.0.0.0') offers.push({ server: serverIdIn(reply) ?? address, offered });
+      if (offered !== '0.0.0.0') offers.push({ server: serverId ?? address, offered, ...settings });
     });
   }
   for (let attempt = 0; attempt < attempts && offers.length === 0; attempt++) {
@@ -77,14 +78,4 @@ async function ask(sockets: readonly [Socket, ...Socket[]], mac: string, attempt
     await waitWhile(() => offers.length === 0, ANSWER_MS, POLL_MS);
   }
   return offers;
-}
-
-/** The sender of a reply may be a relay, so the server names itself in an option; RFC 2132, sections 2 and 9.7. */
-function serverIdIn(reply: Buffer): string | undefined {
-  for (let at = OPTIONS_START; at + 6 <= reply.length && reply[at] !== END;) {
-    const [code, length = 0] = reply.subarray(at, at + 2);
-    if (code === SERVER_ID && length === 4) return reply.subarray(at + 2, at + 6).join('.');
-    at += code === PAD ? 1 : 2 + length;
-  }
-  return undefined;
 }

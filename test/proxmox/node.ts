@@ -19,7 +19,7 @@ export function makeNode(name: string, peer?: Hypervisor, programs: readonly str
     const shared = `${(peer ?? node).machine.folder}/cluster`;
     node.write('bin/pvesm', '#!/bin/sh\n[ "$1" = path ] && echo "/var/lib/vz/${2#local:}"\n');
     await node.run(`chmod +x bin/pvesm; ln -s /usr/local/lib/node_modules/ippool/test/proxmox/qm.sh bin/qm
-    ln -s qm bin/pct; mount -t tmpfs cgroups /sys/fs/cgroup
+    ln -s qm bin/pct; cp -P bin/qm /usr/sbin; mount -t tmpfs cgroups /sys/fs/cgroup
     mkdir -p ${shared}/nodes/${name}/{qemu-server,lxc} pve /etc/pve
     ln -s ${shared}/nodes ${shared}/.vmlist nodes/${name}/{qemu-server,lxc} pve/
     echo '${members(name, ['pve1', 'pve2'])}' > pve/.members

@@ -60,7 +60,17 @@ case $verb in
   config) sed '/^\[/,$d' "$file" ;;
   # `guest cmd VMID network-get-interfaces` prints the answer that a test has left for it.
   guest) [ "$vmid $2" = 'cmd network-get-interfaces' ] && cat "/var/run/qemu-server/$1.interfaces" ;;
-  set) set_options "$@" ;;
+  # Only the agent and setup pass a digest, and it comes last. A test may leave the script `before-set`, which runs before the checks.
+  set)
+    if [ "${*: -2:1}" = --digest ]; then
+      [ ! -x "${0%/*}/before-set" ] || "${0%/*}/before-set" "$vmid"
+      [ "${*: -1}" = "$(busybox sha1sum <"$file" | cut -d' ' -f1)" ] ||
+        { echo 'checksum mismatch (file change by other user?)' >&2 && exit 255; }
+      [ -z "$(get lock)" ] || { echo "VM is locked ($(get lock))" >&2 && exit 255; }
+      set -- "${@:1:$#-2}"
+    fi
+    set_options "$@"
+    ;;
   create) write <<<'lock: create' && set_options --delete lock "${identity[@]}" "$@" ;;
   clone)
     source=$file file=/etc/pve/$kind/$1.conf lock=clone

@@ -1,6 +1,7 @@
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { createReadStream, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { parseConfig, type VmConfig } from './config.ts';
 import { ifPresent, ifPresentSync, readToEnd } from './reads.ts';
 import { SharedFiles } from './shared-files.ts';
@@ -81,6 +82,11 @@ export class ProxmoxFiles {
         throw new Error(text, { cause });
       }
     }
+  }
+
+  /** Reads the file of a VM as it is now. It uses a stream for the same reason as {@link readToEnd}. */
+  readVmFile({ node, vmid }: VmConfig): Promise<Buffer> {
+    return buffer(createReadStream(join(this.#root, `etc/pve/nodes/${node}/qemu-server/${vmid}.conf`)));
   }
 
   async membership(): Promise<ProxmoxMembership> {

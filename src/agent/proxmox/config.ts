@@ -75,13 +75,12 @@ export function isTemplate({ options }: VmConfig): boolean {
   return options.template === '1';
 }
 
-export function isIgnored({ options: { tags } }: VmConfig): boolean {
-  return (
-    tags
-      ?.toLowerCase()
-      .split(/[;,\s]/)
-      .includes(IGNORE_TAG) ?? false
-  );
+export function tagsOf({ options }: VmConfig): string[] {
+  return options.tags?.match(/[^;,\s]+/g) ?? [];
+}
+
+export function isIgnored(config: VmConfig): boolean {
+  return tagsOf(config).some((tag) => tag.toLowerCase() === IGNORE_TAG);
 }
 
 /** Whether every start of a guest waits for the agent. A container that reboots from inside calls no hook. */

@@ -4,19 +4,22 @@
  * Proxmox has no events, so `reconciler.ts` polls for all other changes, applies them with `guest-steps.ts`, and serves guests that have no
  * hookscript with `admissions.ts`.
  *
- * `takeovers.ts` lets a node start another node's guest while the service is unreachable.
+ * `takeovers.ts` lets a node start another node's guest while the service is unreachable. `tag-writer.ts` shows addresses as tags.
  */
 
 import { renderConfig } from '../../guest/render.ts';
 import { sleep } from '../../timing/retry.ts';
 import type { Agent } from '../agent.ts';
+import { hasNic } from '../hooks/nics.ts';
 import { type Handler, serveSocket } from '../hooks/socket.ts';
 import { findLocalVms } from '../vm-facts.ts';
 import { type ProxmoxCluster, ProxmoxFiles } from './cluster.ts';
-import { guestLabelOf, IGNORE_TAG, isIgnored } from './config.ts';
-import type { ProxmoxGuest } from './guests.ts';
+import { type BoundNic, guestLabelOf, IGNORE_TAG, isIgnored, isTemplate, type VmConfig } from './config.ts';
+import type { ProxmoxGuest, ProxmoxGuests } from './guests.ts';
 import { ProxmoxHookCalls } from './hook-calls.ts';
 import { ProxmoxReconciler } from './reconciler.ts';
+import { unallocatedIps } from './static-addresses.ts';
+import { TagWriter } from './tag-writer.ts';
 
 /** The agent polls, because Proxmox has no events, and inotify does not see what other nodes write. */
 const POLL_MS = 1000;
@@ -24,10 +27,11 @@ const POLL_MS = 1000;
 interface ProxmoxOptions {
   readonly agent: Agent;
   readonly log: { warn(text: string): void };
+  readonly PATH?: string | undefined;
 }
 
 /** Answers config/proxmox/hookscript.sh on the agent's socket, and follows the cluster. /etc/pve need not be mounted yet. */
-export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ close(): Promise<void> }> {
+export async function startProxmox({ agent, log, PATH }: ProxmoxOptions): Promise<{ close(): Promise<void> }> {
   const files = new ProxmoxFiles();
   const hooks = new ProxmoxHookCalls(agent, files);
   const reconciler = new ProxmoxReconciler(agent, hooks, files);
@@ -58,10 +62,7 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
   ): Handler => {
     return async (vmid, hookVersion) => {
       const { cluster, config, guest } = await find(vmid);
-      if (!guest && isIgnored(config))
-        throw new Error(`${guestLabelOf(config)} gets no address. Remove its tag ${IGNORE_TAG}`);
-      if (!guest)
-        throw new Error(`${guestLabelOf(config)} is a template, or has no NIC on a bridge or VLAN that ippool serves`);
+      if (!guest) throw new Error(`${guestLabelOf(config)} ${whyUnserved(config, hooks.guests)}`);
       if (config.node !== cluster.node) throw new Error(`${guestLabelOf(config)} is on ${config.node}. Run this there`);
       return run(guest, cluster, hookVersion);
     };
@@ -73,6 +74,9 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
       if (!guest) return '';
       // A new VM may need the address or the MAC of one that was destroyed a moment ago.
       if (!agent.vms.get(guest.id)) await reconcile(reconciler.pass());
+      // One pass replaces the first addresses of a clone, and another ends their holds. After the start, those would last until its stop.
+      for (let left = 2; left > 0 && isChangingAddresses(agent, hooks.guests, guest); left--)
+        await reconcile(reconciler.pass());
       if (isForced) hooks.force(guest);
       const nics = (await hooks.preStart(guest, cluster))?.vm.nics ?? [];
       const ips = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
@@ -106,17 +110,41 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
   });
 
   const stop = new AbortController();
-  const watch = async () => {
+  const tags = new TagWriter({ agent, hooks, files, log, PATH, signal: stop.signal });
+  const watch = async (poll: () => Promise<void>) => {
     while (!stop.signal.aborted) {
-      await reconcile(reconciler.poll());
+      await poll();
       await sleep(POLL_MS, stop.signal);
     }
   };
-  const watching = watch();
+  const watching = [
+    watch(() => reconcile(reconciler.poll())),
+    // The reconciler reports why /etc/pve cannot be read.
+    watch(() => tags.poll().catch(() => undefined)),
+  ];
   return {
     async close() {
       stop.abort();
-      await Promise.all([socket.close(), watching]);
+      await Promise.all([socket.close(), ...watching]);
     },
   };
+}
+
+/** Whether a stopped guest has just been given other MACs or static addresses, or has holds that no pass has checked yet. */
+function isChangingAddresses(agent: Agent, guests: ProxmoxGuests, guest: ProxmoxGuest): boolean {
+  const known = agent.vms.get(guest.id);
+  if (!agent.isConnected || known?.state !== 'stopped') return false;
+  if (known.needsCheck && agent.records.find(guest.id)?.view.held.length) return true;
+  const isChanged = (nic: BoundNic) => !hasNic(known.nics, nic) || unallocatedIps(guests, guest, nic).length > 0;
+  return agent.settings.all_guests === true && guest.nics.some(isChanged);
+}
+
+/** Says why a guest gets no address, and what to do. The text follows the guest's label. */
+function whyUnserved(config: VmConfig, guests: ProxmoxGuests): string {
+  if (isTemplate(config)) return 'is a template, and gets no address. Clone it first';
+  if (isIgnored(config)) return `gets no address. Remove its tag ${IGNORE_TAG}`;
+  const [nic] = guests.nicsOf(config.options);
+  if (!nic) return 'has no NIC on a bridge or VLAN that ippool serves';
+  const networks = guests.networksOf(nic.binding).join(' or ');
+  return `asks for no address that ippool serves. Give ${nic.device} ip=dhcp, or a free address${networks && ` in ${networks}`}`;
 }

@@ -26,6 +26,8 @@ export interface Hypervisor {
   /** Plans the installation of the hooks. They are installed after the agent and dnsmasq, so that a failed setup blocks no VM start. */
   planHooks(settings: AgentSettings): StepPlan;
   hookRemovalSteps(): SetupStep[];
+  /** Turns the tags with the VMs' addresses on or off. @param wanted the value of `--tags` @param isNew whether this is the first setup */
+  planTags?(wanted: boolean | undefined, isNew: boolean): Promise<StepPlan>;
   /** Removes what the agent has stored in the hypervisor's folders, after the agent has stopped. */
   stateRemovalSteps?(): SetupStep[];
 }

@@ -67,18 +67,28 @@ export async function overlap(
   };
 }
 
-/** Starts the search in the background while setup runs its steps. @returns a function that waits for the notes and the warnings */
+/** Returns a function that searches each segment only once, because a search can take seconds. */
+export function offerFinder(): (segment: SetupSegment) => Promise<readonly DhcpOffer[]> {
+  const searches = new Map<string, Promise<DhcpOffer[] | undefined>>();
+  return async (segment) => {
+    // Ignore a failure: setup does not need the result, and doctor reports why a search fails.
+    const search = searches.get(segment.bridge) ?? findOtherServers(bindingOf(segment)).catch(() => undefined);
+    searches.set(segment.bridge, search);
+    return (await search) ?? [];
+  };
+}
+
+/** @param search it may go on while setup runs its steps @returns a function that waits for the notes and the warnings */
 export function watchForOtherServers(
   segment: SetupSegment,
+  search: Promise<readonly DhcpOffer[]>,
   hypervisor: HypervisorName,
   client: Client,
 ): () => Promise<{ notes: string[]; warnings: string[] }> {
   const binding = bindingOf(segment);
-  // Ignore a failure: setup does not need the result, and doctor reports why a search fails.
-  const search = findOtherServers(binding).catch(() => undefined);
   const sentences = ({ what, remedy }: Advice) => `The ${what}. To fix that, ${remedy}`;
   return async () => {
-    const offers = (await search) ?? [];
+    const offers = await search;
     const overlaps = await Promise.all(offers.map((offer) => overlap(offer, binding, client, segment.networks)));
     const rivals = segment.keep_dhcp ? [] : offers.map((offer) => competition(offer, segment.bridge, hypervisor));
     const kept = segment.keep_dhcp ? offers : [];

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
 import { type Network, Unreachable } from '../../client/client.ts';
+import type { DhcpOffer } from '../../dnsmasq/discover.ts';
 import { PoolError } from '../../errors.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { flagError, type Input } from '../parse/input.ts';
@@ -23,6 +24,7 @@ import { isOurService, planServiceStart, planServiceUpkeep } from './local-servi
 import { networkSetupSteps, type NewSegment, placeSegment, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
 import { bindingLabelOf, bindingOf, readRecord, recordSteps, type SetupRecord, type SetupSegment } from './record.ts';
+import { withRouterSettings } from './router-settings.ts';
 import { CA_PATH, type Service } from './service.ts';
 import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from './steps.ts';
 import { joinSteps, planToken } from './token.ts';
@@ -37,6 +39,8 @@ export interface Setup {
   readonly adoption: Adoption;
   /** On Proxmox: whether guests without the hookscript are to be served. */
   readonly allGuests: boolean;
+  /** Returns the offers of the other DHCP servers on a segment. */
+  readonly findOffers: (segment: SetupSegment) => Promise<readonly DhcpOffer[]>;
   /** See {@link filterOf}. */
   readonly defaultFilters?: ReadonlyMap<string, Binding['filter']>;
 }
@@ -193,9 +197,15 @@ export async function planSegments(
   const rights = filterSteps(settings, agentUnit(programs), programs);
   const hooks = hypervisor.planHooks(settings);
   const access = [...secrets, ...rights, ...service.nodeSteps()];
+  const routed = await Promise.all(
+    record.segments.map((segment) => withRouterSettings(segment, site.networks, setup.findOffers)),
+  );
+  const tags = await hypervisor.planTags?.(setup.input.switch('tags'), former.bindings.length === 0);
+  notes.push(...routed.flatMap((each) => each.notes), ...(tags?.notes ?? []));
   const steps = [
-    ...record.segments.flatMap((segment) => networkSetupSteps(segment, site.networks, client)),
+    ...routed.flatMap(({ segment }) => networkSetupSteps(segment, site.networks, client)),
     ...recordSteps({ ...record, has_token: token?.isOurs === true }),
+    ...(tags?.steps ?? []),
     ...adoptions,
     ...access,
     ...(await agentSteps(settings, access.length > 0, programs)),

@@ -21,7 +21,7 @@ import { joinOf } from './join/flags.ts';
 import { inheritsAllGuests } from './join/inherit.ts';
 import { resolvedNotes } from './libvirt/resolved.ts';
 import { movedLoginSteps } from './moved-login.ts';
-import { watchForOtherServers } from './other-dhcp.ts';
+import { offerFinder, watchForOtherServers } from './other-dhcp.ts';
 import { planSetup, type Setup } from './plan.ts';
 import { Programs } from './programs.ts';
 import { SetupProgress } from './progress.ts';
@@ -51,7 +51,7 @@ export async function runSetup(
     inheritsAllGuests({ input, others: service.join?.others ?? [], former: service.settings });
   const hypervisor = await open(programs, allGuests);
   const adoption = Adoption.onThisHost(context, hypervisor, programs);
-  const setup = { input, selected, programs, service, hypervisor, adoption, allGuests };
+  const setup = { input, selected, programs, service, hypervisor, adoption, allGuests, findOffers: offerFinder() };
   for (const node of await setup.service.chooseNode())
     out.warn(`The node ${node} is unreachable or not ready: start it, or correct --server or --cacert`);
   const former = hypervisorOf(setup.service.settings);
@@ -102,7 +102,9 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
   if (plan.first.steps.length > 0 && !input.on('dry-run')) plan = await planSetup(setup);
   await progress.run(planOf(movedLoginSteps(setup.service, context.env)));
   const changed = plan.steps.length > 0 ? plan.segments : [];
-  const searches = changed.map((segment) => watchForOtherServers(segment, setup.hypervisor.name, setup.service.client));
+  const searches = changed.map((segment) =>
+    watchForOtherServers(segment, setup.findOffers(segment), setup.hypervisor.name, setup.service.client),
+  );
   await progress.run(plan);
   for (const { notes, warnings } of await Promise.all(searches.map((finish) => finish()))) {
     progress.note(notes);

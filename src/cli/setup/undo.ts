@@ -74,6 +74,7 @@ export async function planUndo(setup: Setup): Promise<StepPlan> {
           await planRevocation(record.has_token, service),
         );
   return joinPlans(
+    (await hypervisor.planTags?.(false, false)) ?? planOf([]),
     planOf(hypervisor.hookRemovalSteps()),
     ...disconnections,
     planOf(await agentRemovalSteps(setup)),

@@ -13,6 +13,7 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   filter: ['undo'],
   'keep-dhcp': ['name', 'cidr', 'adopt', 'undo'],
   'all-guests': ['undo'],
+  tags: ['undo'],
   domain: ['undo'],
   'dedicated-domain': ['undo'],
   'dns-servers': ['undo'],
@@ -137,6 +138,7 @@ export const setupProxmox: Command = {
   flags: [
     { name: 'bridge', kind: 'text', help: 'Bridge of the VMs, such as vmbr0; for a VLAN, its interface or SDN vnet' },
     { name: 'all-guests', kind: 'switch', help: 'Serve every VM and container, without a hookscript' },
+    { name: 'tags', kind: 'switch', help: "Show each VM's IPv4 addresses as tags; --no-tags removes them" },
     { name: 'range', kind: 'list', help: 'Addresses a-b that no other DHCP server or host uses' },
     KEEP_DHCP_FLAG,
     { name: 'gateway', kind: 'list', help: "The router (default: that of the bridge's default route)" },

@@ -17,6 +17,7 @@ import { bindingLabelOf, bindingOf, type SetupSegment } from '../record.ts';
 import { PROXMOX_HOOK } from '../shipped.ts';
 import { setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
 import { switchVlanOf } from '../switch-port.ts';
+import { planAddressTags } from './address-tags.ts';
 import { existingProxmoxVms } from './existing-vms.ts';
 import { vlanOf } from './links.ts';
 
@@ -121,6 +122,10 @@ export class Proxmox implements Hypervisor {
       ...(this.hasCurrentHook ? [] : [install]),
     ];
     return { steps, notes: [] };
+  }
+
+  planTags(wanted: boolean | undefined, isNew: boolean): Promise<StepPlan> {
+    return planAddressTags(this.cluster, this.#programs, { wanted, isNew });
   }
 
   stateRemovalSteps(): SetupStep[] {
