@@ -3,7 +3,7 @@
  * no longer knows those addresses, so only the agent can tell the operator. No decision depends on this list.
  */
 import { Mutex } from 'async-mutex';
-import { furtherLossesText, isAboutLoss, lossText, STILL_IN_USE, vmNamedIn } from '../guest/lost-address-words.ts';
+import { furtherLossesText, isAboutLoss, lossText, STILL_IN_USE, vmNamedIn } from '../api/values/lost-address-words.ts';
 import type { DhcpEntry } from '../api/schemas/hosts.ts';
 import type { TextLog } from '../base/text-log.ts';
 import { DAY_MS } from '../base/time-units.ts';

@@ -1,5 +1,5 @@
 import type { DhcpEntry, RegisteredHost, ServedNetwork } from '../api/schemas/hosts.ts';
-import { whileStarting } from '../api/wording/starting-host.ts';
+import { whileStarting } from '../api/values/starting-host.ts';
 import { isIn } from '../dnsmasq/datagrams.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { DnsmasqEntry, DnsmasqSubnet } from '../dnsmasq/entry.ts';

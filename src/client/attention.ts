@@ -5,8 +5,8 @@ import {
   VM_PROBLEM_SEVERITIES,
   type RatedCode,
 } from '../api/values/vm-problems.ts';
-import { isStarting } from '../api/wording/starting-host.ts';
-import { isAboutFurtherLosses, vmNamedIn } from '../guest/lost-address-words.ts';
+import { isStarting } from '../api/values/starting-host.ts';
+import { isAboutFurtherLosses, vmNamedIn } from '../api/values/lost-address-words.ts';
 import { survivalOf } from '../api/wording/survival.ts';
 import { hostMeantBy } from '../net/host-name.ts';
 import { misspelledHostRemedy, scriptHostRemedy, type WithRemedy } from '../base/remedy.ts';

@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Segment, type SegmentDnsmasq } from '../../src/agent/segment.ts';
 import type { DhcpEntry } from '../../src/api/schemas/hosts.ts';
-import { isStarting } from '../../src/api/wording/starting-host.ts';
+import { isStarting } from '../../src/api/values/starting-host.ts';
 
 const ENTRY = { ip: '10.1.0.2', network: '10.1.0.0/24' } as DhcpEntry;
 

@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, rmSync, statfsSync, truncateSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { whileStarting } from '../../src/api/wording/starting-host.ts';
+import { whileStarting } from '../../src/api/values/starting-host.ts';
 import { HOUR_MS } from '../../src/base/time-units.ts';
 import { readHostAlarms } from '../../src/cli/status/own-host.ts';
-import { lossText, STILL_IN_USE } from '../../src/guest/lost-address-words.ts';
+import { lossText, STILL_IN_USE } from '../../src/api/values/lost-address-words.ts';
 import { startSite } from '../service/hosts/site.ts';
 import { ippool } from './in-process.ts';
 

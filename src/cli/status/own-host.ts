@@ -1,9 +1,9 @@
 // What `status --check` can learn about this host with the token of its agent, which may not read the problems of the site.
-import { isStarting } from '../../api/wording/starting-host.ts';
+import { isStarting } from '../../api/values/starting-host.ts';
 import { reportedProblem } from '../../base/remedy.ts';
 import { vmAttentionOf } from '../../client/attention.ts';
 import { ApiError, type Client, type Host } from '../../client/client.ts';
-import { vmNamedIn } from '../../guest/lost-address-words.ts';
+import { vmNamedIn } from '../../api/values/lost-address-words.ts';
 import type { Alarm } from './alarm.ts';
 
 /** Returns the errors and warnings of a host and of its VMs, or undefined if the token may not read that host. */

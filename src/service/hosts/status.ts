@@ -1,4 +1,4 @@
-import { isAboutLoss } from '../../guest/lost-address-words.ts';
+import { isAboutLoss } from '../../api/values/lost-address-words.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { StoredHostSettings, StoredKeptHold, StoredMissingVm } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';

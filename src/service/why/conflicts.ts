@@ -2,7 +2,7 @@
 import { conflictRemedyOf } from '../../drift/diff/problem.ts';
 import { conflictRenewalMs } from '../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../drift/observed/observed.ts';
-import { isAboutSecondGuest, vmNamedIn } from '../../guest/lost-address-words.ts';
+import { isAboutSecondGuest, vmNamedIn } from '../../api/values/lost-address-words.ts';
 import { standsForHost } from '../../pool/decide/host.ts';
 import { guestIdOf } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';

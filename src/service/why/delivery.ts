@@ -1,5 +1,5 @@
 // The links from an address to its lease: MAC, host, agent, dnsmasq, start, and lease.
-import { isAboutLoss } from '../../guest/lost-address-words.ts';
+import { isAboutLoss } from '../../api/values/lost-address-words.ts';
 import { awaitedRemedy } from '../../api/wording/reconnect-words.ts';
 import { dhcpObstacleOf } from '../../guest/dhcp.ts';
 import { isStartedByScript, resemblesAgent } from '../../pool/allocation/script-hosts.ts';

@@ -1,6 +1,6 @@
 // The problems that agents report about single VMs, such as a lost address.
 import { reportedProblem } from '../../base/remedy.ts';
-import { isAboutSecondGuest, STILL_IN_USE, vmNamedIn, vmWithLossIn } from '../../guest/lost-address-words.ts';
+import { isAboutSecondGuest, STILL_IN_USE, vmNamedIn, vmWithLossIn } from '../../api/values/lost-address-words.ts';
 import { nearestHostName } from '../../net/host-name.ts';
 import { isSameHost, isSameVm } from '../../pool/owner/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';

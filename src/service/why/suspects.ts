@@ -1,6 +1,6 @@
 // Singles out the VMs that may have a problem, from reports, sightings, and indexes. Whether they have one is decided by their chains.
-import { isStarting } from '../../api/wording/starting-host.ts';
-import { vmNamedIn } from '../../guest/lost-address-words.ts';
+import { isStarting } from '../../api/values/starting-host.ts';
+import { vmNamedIn } from '../../api/values/lost-address-words.ts';
 import { dnsNameOf } from '../../health-checks/name-hashes.ts';
 import { parseAddress } from '../../net/address.ts';
 import { isInDomain } from '../../net/host-name.ts';
