@@ -1,4 +1,4 @@
-import type { LocalNic } from '../agent.ts';
+import type { LocalNic } from '../local-vm.ts';
 
 export function hasNic(nics: readonly LocalNic[], { mac, binding }: LocalNic): boolean {
   return nics.some((nic) => nic.mac === mac && nic.binding === binding);

@@ -30,10 +30,12 @@ export function checkWatch(settings: AgentSettings, status: AgentSocketStatus): 
 /** Checks that the agent runs, and follows its hypervisor. Only an agent with hooks has a socket, and only root can open it. */
 export async function checkRunningAgent(settings: AgentSettings): Promise<Diagnosis[]> {
   if (!usesHook(settings) || process.getuid?.() !== 0) return [];
-  for (const end = Date.now() + RESTART_SECONDS * 1000; ; await sleep(1000)) {
+  const end = Date.now() + RESTART_SECONDS * 1000;
+  for (;;) {
     const status = await readAgentStatus(settings.socket);
     const finding = status ? checkWatch(settings, status) : silentAgentProblem(settings);
     if (!finding) return [];
     if (Date.now() >= end) return [finding];
+    await sleep(1000);
   }
 }

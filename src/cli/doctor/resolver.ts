@@ -1,5 +1,4 @@
 // Checks whether programs on this host can use the names of VMs. That is optional, so no finding changes doctor's exit code.
-import type { Network } from '../../client/client.ts';
 import { isLeaseLabel } from '../../dnsmasq/lease-labels.ts';
 import { isInRanges } from '../../net/range.ts';
 import { runProgram } from '../../linux/program.ts';
@@ -25,13 +24,13 @@ interface NamedVm {
  * Looks up one VM of a segment as ssh would.
  *
  * @param repair the advice to run setup, to which flags can be added
- * @param networks the segment's networks, if the service has listed them
+ * @param networks the segment's networks, if the service has listed them; an old service omits `ranges`
  */
 export async function checkResolver(
   segment: SetupSegment,
   programs: Programs,
   repair: string,
-  networks: readonly Network[] = [],
+  networks: readonly { cidr: string; ranges?: readonly string[] | undefined }[] = [],
 ): Promise<Diagnosis[]> {
   const { libvirt_network, bridge, dedicated_domain } = segment;
   const isOurs = ({ ip }: NamedVm) =>

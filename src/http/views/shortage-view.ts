@@ -1,6 +1,6 @@
 import type { Summary } from '../../api/schemas/summary.ts';
 import { NEARLY_FULL } from '../../api/wording/percent.ts';
-import type { Network } from '../../pool/network/network.ts';
+import type { Network } from '../../service/networks/networks.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { type AddressShortage, networkTitleOf, type Shortages } from '../../service/reports/shortages.ts';
 

@@ -1,13 +1,11 @@
 import { WARNING_LIMITS } from '../../api/values/warning-limits.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
-import type { AgentSighting } from '../../drift/observed/observed.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';
-import type { VmDirectory } from '../vms/directory.ts';
 import { findLastDeletion } from '../vms/last-deletion.ts';
-import { highestEpochOf, type Vm, type VmFinder, type VmReference } from '../vms/vm.ts';
+import { highestEpochOf, type Vm, type VmReference } from '../vms/vm.ts';
 import { configurationLink, staticLinks } from './configuration.ts';
-import { secondGuestLink, type SeenDevices, seenLink, withAcceptance } from './conflicts.ts';
+import { secondGuestLink, seenLink, withAcceptance } from './conflicts.ts';
 import { dhcpServerOf, followDelivery } from './delivery.ts';
 import { errorLinks } from './errors.ts';
 import { filterLinks } from './filter.ts';
@@ -24,6 +22,7 @@ import {
 import { leakLinks } from './leak.ts';
 import { nameLink } from './name.ts';
 import { withNamesake } from './namesakes.ts';
+import type { ChainsOptions } from './options.ts';
 import { withOtherAddress } from './other-address.ts';
 import { hostLink, macLink } from './placement.ts';
 import { type VmProblem, ProblemFinder } from './problems.ts';
@@ -37,7 +36,7 @@ import {
 } from './refusals.ts';
 import { SharedNames } from './shared-names.ts';
 import { reportedLinks } from './reported.ts';
-import { type Sources, subjectsOf, type WhySubject } from './subject.ts';
+import { subjectsOf, type WhySubject } from './subject.ts';
 
 /*
  * This folder implements `ippool why`. It follows a chain of links from a VM's allocation to its lease and DNS name (`LINKS` in
@@ -60,13 +59,6 @@ interface Chain {
   readonly refusal: HostRefusal | undefined;
   /** Whether the VM has started or moved since that refusal. */
   readonly isRefusalPast?: boolean;
-}
-
-export interface ChainsOptions extends Sources {
-  readonly vmDirectory: VmDirectory;
-  readonly finder: VmFinder;
-  readonly sightings: SeenDevices;
-  readonly observed: { readonly unexpected: ReadonlySet<AgentSighting> };
 }
 
 /** Explains why a VM has, or lacks, a working address. It asks no agent, so any node of a cluster can answer. */

@@ -11,12 +11,17 @@ import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited, type Scope, seesHosts } from '../core/scope.ts';
 import { describeVm } from '../core/vm-words.ts';
 import type { Vm, VmReference } from '../vms/vm.ts';
-import type { Chains, ChainsOptions } from './chains.ts';
 import type { LinkFinding } from './finding.ts';
+import type { ChainsOptions } from './options.ts';
 import { ratingOf } from './ratings.ts';
 import { RecentResults } from './recent.ts';
 import type { SharedNames } from './shared-names.ts';
 import { Suspects } from './suspects.ts';
+
+/** Follows the chain of one VM, as `why` does. */
+interface Examiner {
+  examine(scope: Scope, reference: VmReference): Promise<{ vm: Vm; links: readonly LinkFinding[] }>;
+}
 
 /** The maximum number of VMs whose chains are followed. */
 const MAX_EXAMINED = 1000;
@@ -40,11 +45,11 @@ export interface VmProblem {
 
 export class ProblemFinder {
   readonly #options: ChainsOptions;
-  readonly #chains: Pick<Chains, 'examine'>;
+  readonly #chains: Examiner;
   readonly #names: SharedNames;
   readonly #recent: RecentResults<VmProblem[]>;
 
-  constructor(options: ChainsOptions, chains: Pick<Chains, 'examine'>, names: SharedNames) {
+  constructor(options: ChainsOptions, chains: Examiner, names: SharedNames) {
     this.#options = options;
     this.#chains = chains;
     this.#names = names;

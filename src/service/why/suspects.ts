@@ -14,8 +14,8 @@ import { boundNetworksOf } from '../hosts/bindings.ts';
 import { troubledGuestsOf } from '../hosts/guest-problems.ts';
 import { senderOf } from '../hosts/filter/findings.ts';
 import type { VmReference } from '../vms/vm.ts';
-import type { ChainsOptions } from './chains.ts';
 import { wordsOf } from './name.ts';
+import type { ChainsOptions } from './options.ts';
 import { REFUSAL_MS } from './refusals.ts';
 
 /** This many VMs stand for a larger group, such as the VMs of a network whose dnsmasq has failed. */
