@@ -369,7 +369,7 @@ function whyUnsafe({ hosts, allowsEmpty, isComplete }: ReclaimRequest, compared:
   if (live === 0 && hosts)
     return `${why}: if the host has no VMs, repeat with allow_empty (--empty, or "allow_empty":true)`;
   if (unlistedHosts.length > 0) return `${why}. ${unlistedHostsWarning(unlistedHosts)}`;
-  return `${why}: check that the list of VMs is complete, then repeat with host and "complete":true, or once with "force":true`;
+  return `${why}: check that the list of VMs is complete, then repeat with host and "complete":true, or once with force (--force, or "force":true)`;
 }
 
 /** Determines since when an allocation has been missing, and whether it may be released. @param now milliseconds since 1970 */
