@@ -10,6 +10,8 @@ import { assertFails, create, macOf, makeNode, reconciled } from './node.ts';
 const SERVER = 'http://10.1.0.11:8080';
 const SETUP = `IPPOOL_SERVER=${SERVER} ippool setup proxmox`;
 const BRIDGE = '--all-guests --bridge vmbr0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1 --keep-dhcp';
+const FIXTURE = '/usr/local/lib/node_modules/ippool/test/proxmox/fixture-v1';
+const FIXTURE_UUID = 'abcdef00-0000-4000-8000-000000000400';
 const skip = missingHypervisor() || missingProgram(() => cached('release-14017d7e'));
 
 describe('the address tags of a Proxmox cluster', { skip }, () => {
@@ -113,6 +115,16 @@ describe('the address tags of a Proxmox cluster', { skip }, () => {
     await pve2.run('qm migrate 100 pve1');
     await tagsBecome(100, 'db;ippool-10.1.0.153');
     await pve2.install();
+  });
+
+  it('the shared files of version 1 turn the tags on, and keep a removed tag away', async () => {
+    await pve1.run(`${SETUP} --no-tags; ${create(400)} --smbios1 uuid=${FIXTURE_UUID} --ipconfig0 ip=10.1.0.10/24`);
+    await pve1.machine.until(`curl -fsS ${SERVER}/api/v1/vms/${FIXTURE_UUID}`);
+    await reconciled(pve1);
+    await pve1.run(`cp ${FIXTURE}/400.tagged ${FIXTURE}/tags.setting /etc/pve/nodes/pve1/ippool`);
+    await looked(pve1);
+    assert.deepEqual([await tagsOf(100), await tagsOf(400)], ['db;ippool-10.1.0.153', '']);
+    await pve1.run('qm destroy 400');
   });
 
   it('--no-tags and --undo remove only the address tags, and --tags brings them back', async () => {

@@ -2,7 +2,7 @@ import type { Agent } from '../agent.ts';
 import type { ProxmoxCluster, ProxmoxFiles } from './cluster.ts';
 import { isTemplate, tagsOf, type VmConfig } from './config.ts';
 import type { ProxmoxHookCalls } from './hook-calls.ts';
-import { addressTagsFor, setAddressTags, writesTags } from './tags.ts';
+import { addressTagsFor, formatGivenTags, parseGivenTags, setAddressTags, writesTags } from './tags.ts';
 
 /** The longest pause before a failed write is repeated, in polls. */
 const MAX_PAUSE = 256;
@@ -95,12 +95,12 @@ export class TagWriter {
     const { files } = this.#options;
     const { vmid, id = '' } = config;
     const notes = await Promise.all(nodes.map((each) => files.shared.read(each, 'tagged', vmid)));
-    const given = notes.flatMap((text) => (text?.startsWith(`${id}\n`) ? text.split('\n') : []));
+    const given = notes.flatMap((text) => parseGivenTags(id, text));
     const tags = wanted.filter((tag) => tagsOf(config).includes(tag) || !given.includes(tag));
     if (!(await writesTags(files, node))) return;
     await setAddressTags(files, config, tags, this.#options);
     if (!(await writesTags(files, node))) return this.#withdraw(vmid);
-    const note = wanted.length > 0 ? [id, ...wanted].join('\n') : undefined;
+    const note = wanted.length > 0 ? formatGivenTags(id, wanted) : undefined;
     if (note !== undefined && note !== notes[nodes.indexOf(node)]) await files.shared.write(node, 'tagged', vmid, note);
     for (const [index, each] of nodes.entries())
       if (notes[index] !== undefined && (each !== node || note === undefined))
