@@ -6,6 +6,7 @@ import { Lan } from '../support/programs/lan.ts';
 import { brokenLinks } from './checks.ts';
 
 const SETUP = 'setup libvirt --bridge br0 --gateway 10.1.0.1';
+const LONG_DOMAIN = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(55)).join('.');
 
 describe('a bridge with another DHCP server', { skip: missingHypervisor() }, () => {
   let host: Hypervisor;
@@ -14,6 +15,8 @@ describe('a bridge with another DHCP server', { skip: missingHypervisor() }, () 
     host = await Hypervisor.make();
     await host.run('ip link add br0 up address 02:00:00:00:01:00 type bridge; ip address add 10.1.0.11/24 dev br0');
     lan = await Lan.attach(host, { prefix: '10.1.0' });
+    await lan.stopDhcp();
+    await lan.startDhcp(`--dhcp-option=option:domain-search,lan,${LONG_DOMAIN}`);
   });
   after(() => host.stop());
 
@@ -35,6 +38,10 @@ describe('a bridge with another DHCP server', { skip: missingHypervisor() }, () 
     assert.match(output, /Warning: The DHCP server 10\.1\.0\.1 also answers on br0.* --keep-dhcp.* switch it off/);
     assert.match(output, /must lie outside the pool of any other DHCP server/);
     assert.doesNotMatch(output, /inside ippool's range/);
+  });
+
+  it("the new network has the router's search domains, except one that would crowd the gateway out of a DHCP reply", async () => {
+    assert.deepEqual(JSON.parse(await host.run('ippool network show br0 --json')).search_domains, ['lan']);
   });
 
   it('ippool doctor reports another DHCP server on the bridge and advises what to do, but does not count it as a failure', async () => {

@@ -7,8 +7,10 @@ import { readTextIfExists } from './files.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
 import type { SetupSegment } from './record.ts';
 
-/** Older resolvers use no more, and a longer list may not fit into a DHCP reply. */
+/** Older resolvers use only six domains, and the network's own comes first. */
 const MAX_DOMAINS = 5;
+/** A longer list could push the gateway and the DNS servers out of a DHCP reply. */
+const MAX_LIST_LENGTH = 100;
 
 /**
  * Adds the search domains of another DHCP server to the networks that setup is about to create. Its DNS servers are only named in a note,
@@ -29,7 +31,8 @@ export async function withRouterSettings(
     if (!offer) return request;
     const search_domains = offer.searchDomains
       .filter((domain) => domain !== dnsName(request.domain ?? undefined))
-      .slice(0, MAX_DOMAINS);
+      .slice(0, MAX_DOMAINS)
+      .filter((_, index, all) => all.slice(0, index + 1).join(' ').length <= MAX_LIST_LENGTH);
     if (search_domains.length > 0)
       notes.push(
         `Like the clients of the DHCP server ${offer.server}, VMs search ${search_domains.join(', ')} for short names.`,
