@@ -118,6 +118,9 @@ describe('clones on a Proxmox node', { skip: missingHypervisor() }, () => {
       await node.run(/800 is the VMID of .* Run (.*) instead/.exec(stderr)?.[1] ?? assert.fail(stderr));
     }
     await assertFails(node, 'ippool vm set 800 --hostname shop', /change its name in Proxmox/);
+    const { stderr } = await node.machine.run('ippool vm set 800 --network vmbr0 --dry-run');
+    const warning = /separate VM, but it is the VMID of vm800\. .* run: (ippool vm set [\da-f-]{36} .*--dry-run)/;
+    await node.run(warning.exec(stderr)?.[1] ?? assert.fail(stderr));
     await assertFails(node, 'ippool vm delete 800', /800 is the VMID of vm800\. Use the ID [\da-f-]{36}/);
   });
 

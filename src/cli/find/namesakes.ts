@@ -1,4 +1,4 @@
-// Warns when a command has treated a text as the ID of one VM, although that text is also the host name of another VM.
+// Warns when a command has treated a text as the ID of one VM, although that text is also the host name or the VMID of another VM.
 import type { Client } from '../../client/client.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { additionalNicName } from '../../pool/owner/nic-name.ts';
@@ -20,8 +20,8 @@ const GIVING: readonly string[] = ['allocate', 'allocation claim'];
 const RELEASING: readonly string[] = ['release', 'vm delete'];
 
 /**
- * Warns if a text that the command has used as a VM's ID is also the host name of another VM, and suggests the command for that other VM.
- * Call it after the command has run.
+ * Warns if a text that the command has used as a VM's ID is also the host name or the VMID of another VM, and suggests the command for that
+ * other VM. Call it after the command has run.
  */
 export async function warnOfNamesakes(command: Command, { input, out }: Context, client: Client): Promise<void> {
   const { words, takesOnlyVmIds = false } = command;
@@ -43,6 +43,14 @@ export async function warnOfNamesakes(command: Command, { input, out }: Context,
     const remedy = handover ? `To give the address to that VM, run: ${handover}` : adviceFor(id, command, input);
     out.warn(`${describeNamesakes(text, ids)}. ${remedy}`);
   }
+  const [only = '', second] = typed;
+  if (!areIds || second !== undefined || !/^\d+$/.test(only)) return;
+  const guest = await client.vms.getByVmid(only, { vrf }).catch(() => undefined);
+  if (guest && guest.vm_id !== only)
+    out.warn(
+      `${only} was taken as the ID of a separate VM, but it is the VMID of ${guest.hostname ?? guest.vm_id}. ` +
+        adviceFor(guest.vm_id, command, input),
+    );
 }
 
 function hasVmOperand({ operand = '' }: Command, { operands }: Input): boolean {
