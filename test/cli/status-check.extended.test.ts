@@ -80,6 +80,34 @@ describe('ippool status --check', () => {
     assert.match(stderr, /no code backups; the codes are .*backup\b/);
   });
 
+  it('status --check warns of a VM that has run in a network that its host no longer serves', async (t) => {
+    const { admin, hv1, hv2, check, alarmsOfHv1 } = await start(t);
+    await hv1.declare(1);
+    await admin.vms.set('planned', { host: 'hv2', nics: [{ name: 'eth0', networks: ['lan'], mac: 'auto' }] });
+    await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
+    const unbound = { bindings: [{ networks: ['other'] }] };
+    await hv1.report(unbound);
+    assert.match((await check('')).stdout, /^warning guest_problem: VM vm1\b.* No agent on hv1 serves .*\n.*\n$/);
+    assert.deepEqual(await alarmsOfHv1(), ['guest_problem']);
+    await hv1.report();
+    await hv2.report(unbound);
+    assert.deepEqual(await check(''), { code: 0, stdout: '', stderr: '' });
+  });
+
+  it("a host's token learns why a start on its own host was refused, and nothing about another host's", async (t) => {
+    const { hv1, hv2 } = await start(t);
+    const [text, mac] = ['The network is full', '52:54:00:00:00:15'];
+    await hv1.client.hosts.reportGuests('hv1', {
+      refusals: [{ vm_id: 'new', hostname: 'late', macs: [mac], text, age: 0 }],
+    });
+    for (const name of ['new', 'late', mac]) {
+      const [own] = (await hv1.client.vms.why(name)).links;
+      assert.match(`${own.text}. ${own.remedy}`, /was refused on hv1 .*\. The network is full$/);
+      const other = await hv2.client.vms.why(name);
+      assert.deepEqual([other.links[0].text, other.refused_start], [`There is no such VM on hv2: ${name}`, null]);
+    }
+  });
+
   it("a host's token learns the problems of its own host, and of no other", async (t) => {
     const { app, hv1, hv2, restore, alarmsOfHv1 } = await start(t);
     await hv2.report({ problems: ['dnsmasq is not running'] });

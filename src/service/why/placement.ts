@@ -1,5 +1,6 @@
 // Checks the `mac` and `host` links: whether an address has a MAC, and a host whose agent serves it.
 import { isWithinEdits } from '../../api/values/edit-distance.ts';
+import { hasStarted } from '../../pool/allocation/epoch.ts';
 import { isStartedByScript, resemblesAgent } from '../../pool/allocation/script-hosts.ts';
 import { misspelledHostRemedy, scriptHostRemedy } from '../../base/remedy.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
@@ -57,9 +58,10 @@ export function hostLink({ hosts }: Sources, { scope, vm, network, allocation, h
       ...brokenLink('dead_host', `${name} was declared dead`, `Start the VM on another host, or run ${move()}`),
       cause: name,
     };
+  const wasServed = host?.report.former_networks?.includes(id) && !host.death && hasStarted([{ network, allocation }]);
   if (host || isLimited(scope))
     return brokenLink(
-      'unbound_network',
+      wasServed ? 'no_longer_bound' : 'unbound_network',
       `No agent on ${name} serves ${cidrText}`,
       `Add the network to a binding of the agent on ${name}, or stop the VM and run ${move('HOST', '--force')}`,
     );

@@ -23,6 +23,8 @@ const RATINGS = {
   changed_address: ['guest_problem', 'note'],
   reported_by_agent: ['guest_problem', 'error'],
   unserved_guest: ['guest_problem', 'error'],
+  // An agent says nothing about the guests of a network that it no longer serves, so this one may be running or stopped.
+  no_longer_bound: ['guest_problem', 'warning'],
   stopped_copy: ['guest_problem', 'note'],
   // The guest may be paused, sit in its installer, or have no network stack at all.
   silent_guest: ['guest_silent', 'note'],

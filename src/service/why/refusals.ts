@@ -6,7 +6,7 @@ import { isSameHost } from '../../pool/owner/normalize.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import type { ReportedRefusal } from '../../system/hosts/guests.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import { isLimited, type Scope } from '../core/scope.ts';
+import { isLimited, type Scope, seesHosts } from '../core/scope.ts';
 import { readMac } from '../core/search-text.ts';
 import type { Vm } from '../vms/vm.ts';
 import type { FindingKind } from './ratings.ts';
@@ -16,7 +16,7 @@ import { ago, ASK_OPERATOR, brokenLink, type LinkFinding } from './finding.ts';
 export const REFUSAL_MS = DAY_MS;
 
 export interface HostRefusal extends ReportedRefusal {
-  /** Undefined for a limited token. */
+  /** Undefined for a token that is limited to networks or to a tenant, and to no host. */
   readonly host: string | undefined;
   /** Whether the VM is not assigned to that host, so that the refused domain is a copy, or has never run. */
   readonly isElsewhere?: boolean;
@@ -39,17 +39,19 @@ export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): HostRefus
   };
   const found = latest(hosts, matches, hasDomain || isLimited(scope) ? ids : undefined);
   const refusal = found && { ...found, isElsewhere: found.host !== vm.host };
-  return refusal && isLimited(scope) ? { ...refusal, host: undefined, text: ASK_OPERATOR } : refusal;
+  // The token of a host finds only the refusals of that host, whose agent has shown their texts to the user.
+  return refusal && !seesHosts(scope) ? { ...refusal, host: undefined, text: ASK_OPERATOR } : refusal;
 }
 
 /** Finds a refusal by host name or MAC. This is for a VM that was refused its first address, and so is not in the pool. */
 export function refusalNamed(hosts: HostTable, scope: Scope, text: string): HostRefusal | undefined {
-  if (isLimited(scope)) return undefined;
+  if (!seesHosts(scope)) return undefined;
   const mac = readMac(text) ?? '';
   const name = nearestHostName(text) ?? text;
   return latest(
     hosts,
-    (_, { hostname, macs }) => isSameHost(hostname, text) || isSameHost(hostname, name) || macs.includes(mac),
+    (host, { hostname, macs }) =>
+      (scope.host ?? host) === host && (isSameHost(hostname, text) || isSameHost(hostname, name) || macs.includes(mac)),
   );
 }
 

@@ -4,6 +4,7 @@ import { vmNamedIn } from '../../api/values/lost-address-words.ts';
 import { dnsNameOf } from '../../health-checks/name-hashes.ts';
 import { parseAddress } from '../../net/address.ts';
 import { isInDomain } from '../../net/host-name.ts';
+import { hasStarted } from '../../pool/allocation/epoch.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
@@ -46,6 +47,7 @@ export class Suspects {
     // Any other caller gets the problems of hosts from the hosts themselves.
     if (!seesHosts(this.#scope)) for (const host of this.#options.hosts.all.values()) yield* this.#ofTroubledHost(host);
     for (const holders of namesakes.slice(0, FEW)) for (const each of holders.slice(0, FEW)) yield this.#vmOf(each);
+    for (const host of living) yield* this.#leftBehindBy(host);
     for (const host of living) yield* this.#refusedOn(host);
     for (const host of living) yield* this.#guestsOf(host, 'misnamed');
     let room = FEW;
@@ -133,6 +135,15 @@ export class Suspects {
       for (const ip of host.report.addresses ?? []) yield this.#at(network, network.offsetOf(ip));
     for (const network of networks)
       yield* this.#someIn(network, ({ allocation: { attributes } }) => attributes.mac && isOnHost(attributes, name));
+  }
+
+  /** The VMs that have run on a host in a network that it no longer serves. */
+  *#leftBehindBy({ report: { name, former_networks = [] } }: Host): Found {
+    const hasRunHere = (each: LocatedAllocation) => isOnHost(each.allocation.attributes, name) && hasStarted([each]);
+    for (const id of former_networks) {
+      const network = this.#options.visibility.find(this.#scope, id);
+      if (network) yield* this.#someIn(network, hasRunHere);
+    }
   }
 
   *#refusedOn(host: Host): Found {
