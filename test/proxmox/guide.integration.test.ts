@@ -119,6 +119,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
       (await faults()).map((text) => text.split(':')[0]),
       ['Proxmox', 'Hooks', 'Agent', 'systemd', 'dnsmasq'],
     );
+    assert.match((await node.machine.run('ippool status --check')).stdout, /^error hooks: .*not executable/m);
     await node.run('chmod 755 cluster/nodes; ippool setup proxmox; qm set 102 --delete hookscript');
     await reconciled(node);
     assert.deepEqual(await faults(), []);
@@ -131,9 +132,11 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     const rules = pageText('docs/guides/proxmox.md').match(/^IN .*/gm) ?? [];
     assert.equal(rules.length, 2);
     for (const rule of rules) assert.ok(stdout.includes(rule), stdout);
+    assert.match((await node.machine.run('ippool status --check')).stdout, /^error firewall: .*gets no offer/m);
     // What pve-firewall makes of the macro DHCPfwd.
     await node.run('iptables -I PVEFW-HOST-IN -i vmbr0 -p udp --sport 67:68 --dport 67:68 -j RETURN');
     assert.deepEqual(await faults(), []);
+    assert.doesNotMatch((await node.machine.run('ippool status --check')).stdout, /^error (firewall|hooks)/m);
     await node.run('iptables -D INPUT -i vmbr0 -j PVEFW-HOST-IN');
   });
 

@@ -71,6 +71,42 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
     assert.match(await hv2.run(`IPPOOL_TOKEN=${token} ippool status 2>&1`), /^Using https:[^]*Nothing needs attention/);
   });
 
+  it('the check reports a hook that libvirt cannot run, but accepts an edited or renamed one', async () => {
+    const [qemu, network] = ['qemu', 'network'].map((driver) => `/etc/libvirt/hooks/${driver}.d/ippool`);
+    await hv2.run(`cp -p ${qemu} hook; chmod -x ${qemu}; rm ${network}`);
+    assert.match(
+      await alarm(hv2, 'ippool setup libvirt'),
+      /^1 error hooks: .*qemu\.d.*\n.*\nerror hooks: .*network\.d/,
+    );
+    assert.deepEqual(await cron(hv2, `${MAIL} --ignore hooks`), SILENT);
+    await hv2.run(`chmod 700 ${qemu}; echo '# edited' >> ${qemu}; cp -p hook ${network}-renamed`);
+    assert.deepEqual(await cron(hv2), SILENT);
+    await hv2.run(`cp -p hook ${qemu}; mv ${network}-renamed ${network}`);
+  });
+
+  it("the check reports a firewall that drops the guests' DHCP or DNS, but not one that lets both pass", async () => {
+    const input = (rule: string) =>
+      hv2.run(`nft 'table inet own { chain in { type filter hook input priority 0; }; }; flush table inet own'
+        nft 'add rule inet own in iifname br0 ${rule}'`);
+    await input('udp dport 67 drop');
+    assert.match(await alarm(hv2, 'UDP port 67'), /^1 error firewall: .* gets no offer.*\n.*\n$/);
+    await input('udp dport 53 drop');
+    assert.match(await alarm(hv2, 'port 53'), /^1 error firewall: .* guests have no DNS.*\n.*\n$/);
+    await input('udp dport != { 53, 67 } drop');
+    assert.deepEqual(await cron(hv2), SILENT);
+    await hv2.run('nft delete table inet own');
+  });
+
+  it("the check reports libvirt's own DHCP range, and IP forwarding that is off under a NAT network", async () => {
+    const range = (verb: string) =>
+      `virsh net-update ippool ${verb} ip-dhcp-range '<range start="10.20.0.200" end="10.20.0.210"/>' --config`;
+    await hv1.run(`${range('add')}; echo 0 > /proc/sys/net/ipv4/ip_forward`);
+    const output = await alarm(hv1, 'IP forwarding is off');
+    assert.match(output, /error libvirt_network: .* hands out 10\.20\.0\.200/);
+    await hv1.run(`${range('delete')}; echo 1 > /proc/sys/net/ipv4/ip_forward`);
+    assert.deepEqual(await cron(hv1), SILENT);
+  });
+
   it('show, vm show, and vm list work on the joined host, and say what they leave out', async () => {
     for (const words of ['show vm1', 'show 10.1.0.101', 'vm show vm1', 'vm list']) {
       const { code, stdout, stderr } = await hv2.attempt(`ippool ${words}`);

@@ -27,7 +27,7 @@ export async function checkLibvirt(settings: AgentSettings, programs: Programs):
     const { libvirt_network: name, bridge = '' } = binding;
     if (name !== undefined) {
       const network = networks.find((each) => each.name === name);
-      return checkNetwork(name, network, binding);
+      return checkLibvirtNetwork(name, network, binding);
     }
     return checkBridge('libvirt', bridge);
   });
@@ -35,7 +35,7 @@ export async function checkLibvirt(settings: AgentSettings, programs: Programs):
   return [...findings, ...(await checkPins(bound, libvirtd)), hooks, ...(await checkFencedVms(settings, libvirtd))];
 }
 
-function checkNetwork(
+export function checkLibvirtNetwork(
   name: string,
   network: LibvirtNetwork | undefined,
   { dnsmasq: folder, networks = [] }: Binding,

@@ -9,9 +9,19 @@ import { type Diagnosis, unknown } from './diagnosis.ts';
 import { checkDisks } from './disk.ts';
 import { checkRunningAgent } from './local-agent.ts';
 import { checkOwnMember } from './member.ts';
+import type { ServingKind } from './serving.ts';
 import { withServiceSettings } from './settings-file.ts';
 
-export const UPKEEP_KINDS = ['disk_space', 'certificate', 'backup', 'node', 'agent'] as const;
+export const UPKEEP_KINDS = [
+  'disk_space',
+  'certificate',
+  'backup',
+  'node',
+  'agent',
+  'hooks',
+  'libvirt_network',
+  'firewall',
+] as const;
 type UpkeepKind = (typeof UPKEEP_KINDS)[number];
 
 const HANDSHAKE_MS = 5000;
@@ -23,6 +33,8 @@ export async function checkUpkeep(
   ignored: readonly string[],
 ): Promise<(Diagnosis & { readonly kind: UpkeepKind })[]> {
   const [now, agent] = [Date.now(), localAgent()];
+  const faultsOf = async (kind: ServingKind) =>
+    agent ? (await import('./serving.ts')).findFaults(kind, agent, env) : [];
   const checks: Record<UpkeepKind, () => Promise<Diagnosis[]>> = {
     disk_space: () => checkDisks(serviceConfigOf(env), agent),
     certificate: async () => {
@@ -38,6 +50,9 @@ export async function checkUpkeep(
       return member ? checkOwnMember(member, env) : [];
     },
     agent: async () => (agent ? checkRunningAgent(agent) : []),
+    hooks: () => faultsOf('hooks'),
+    libvirt_network: () => faultsOf('libvirt_network'),
+    firewall: () => faultsOf('firewall'),
   };
   const run = async (kind: UpkeepKind) => {
     try {

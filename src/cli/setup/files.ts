@@ -47,3 +47,9 @@ export function removeSteps(...paths: readonly string[]): SetupStep[] {
 export function changedAt(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }
+
+/** Whether a path leads to an executable file that is not empty. */
+export function isRunnable(path: string): boolean {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  return stats !== undefined && stats.isFile() && stats.size > 0 && (stats.mode & 0o111) !== 0;
+}

@@ -14,8 +14,10 @@ import type { Dump } from './rules.ts';
 
 /** The two ends of the uplink, from a range for documentation (RFC 5737). */
 const [UPLINK_IP, OUTSIDE_IP] = ['203.0.113.1', '203.0.113.2'] as const;
-/** All packets go to the port of DNS, which a firewall is most likely to leave open for guests. */
+/** Except for DHCP, all packets go to the port of DNS, which a firewall is most likely to leave open for guests. */
 const PORT = 53;
+const [DHCP_SERVER_PORT, DHCP_CLIENT_PORT] = [67, 68] as const;
+const NO_NETWORK = 'the test network does not work even without the rules';
 /**
  * How many times a test packet is sent at most: `FIRST_ATTEMPTS` before the rules are loaded, while the new links come up, and `ATTEMPTS`
  * afterwards.
@@ -78,13 +80,44 @@ export async function tryRules(layout: TrialLayout, rules: readonly Dump[], prog
       targets.push(['outside', OUTSIDE_IP]);
     }
     if (Object.keys(await ask(guest, targets, 'before', FIRST_ATTEMPTS)).length < targets.length)
-      throw new Error('the test network does not work even without the rules');
+      throw new Error(NO_NETWORK);
     if (readTextIfExists(BRIDGE_NETFILTER) !== undefined)
       await host.run(['tee', BRIDGE_NETFILTER], isFiltered(bridge) ? '1' : '0');
     for (const { command, text } of rules) await host.run(command, text);
     return await ask(guest, targets, 'after', ATTEMPTS);
   } finally {
     for (const namespace of opened) namespace.close();
+  }
+}
+
+/** Whether a guest's broadcast for a DHCP server reaches the copy of the host. @throws Error if the network cannot be built */
+export async function tryDhcp(bridge: string, rules: readonly Dump[], programs: Programs): Promise<boolean> {
+  const host = await Namespace.open(DHCP_SERVER_PORT, programs);
+  let guest: Namespace | undefined;
+  try {
+    const { socket, pid } = (guest = await Namespace.open(DHCP_CLIENT_PORT, programs));
+    await host.configure(
+      `link add name ${bridge} up type bridge`,
+      `address add ${UPLINK_IP}/30 dev ${bridge}`,
+      `link add name vnet-guest master ${bridge} up type veth peer name eth0 netns ${pid}`,
+    );
+    await guest.configure('link set eth0 up', 'route add default dev eth0');
+    socket.setBroadcast(true);
+    const received = new Set<string>();
+    host.socket.on('message', (message) => received.add(message.toString()));
+    const arrives = async (round: string, attempts: number) => {
+      for (let attempt = 0; attempt < attempts && !received.has(round); attempt++) {
+        socket.send(round, DHCP_SERVER_PORT, '255.255.255.255', () => undefined);
+        await waitWhile(() => !received.has(round), ANSWER_MS, POLL_MS);
+      }
+      return received.has(round);
+    };
+    if (!(await arrives('before', FIRST_ATTEMPTS))) throw new Error(NO_NETWORK);
+    for (const { command, text } of rules) await host.run(command, text);
+    return await arrives('after', ATTEMPTS);
+  } finally {
+    guest?.close();
+    host.close();
   }
 }
 

@@ -1,9 +1,17 @@
 import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
 import type { AgentSettings } from '../../../agent/settings.ts';
 import { restoreSeLinuxLabels } from '../confinement.ts';
-import { isWritten, readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSetupFile, writeSteps } from '../files.ts';
+import {
+  isRunnable,
+  isWritten,
+  readTextIfExists,
+  removeSteps,
+  SETTINGS_FOLDER,
+  writeSetupFile,
+  writeSteps,
+} from '../files.ts';
 import type { Programs } from '../programs.ts';
 import { LIBVIRT_HOOK } from '../shipped.ts';
 import { setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
@@ -48,7 +56,7 @@ export function planHooks(settings: AgentSettings, programs: Programs): StepPlan
 }
 
 export function hookRemovalSteps(): SetupStep[] {
-  const replaced = qemuHooksIn(REPLACED);
+  const replaced = hooksIn(REPLACED, 'qemu');
   const steps = removeSteps(...HOOK_PATHS, HOOK_SETTINGS_PATH);
   if (replaced.length === 0) return steps;
   const taken = replaced
@@ -75,9 +83,21 @@ export function isCurrentHook(path: string): boolean {
   return isWritten(path, LIBVIRT_HOOK, 0o755);
 }
 
+/** The paths of ippool's hooks that libvirt cannot run. A hook that is edited, older, or has another name may work, so it is accepted. */
+export function missingHooks(): string[] {
+  const old = oldHooks();
+  const mayWork = (name: string) => {
+    const path = join(FOLDER, name);
+    return !old.includes(name) && isRunnable(path) && /ippool/i.test(readTextIfExists(path) ?? '');
+  };
+  return HOOK_PATHS.filter(
+    (path) => !isRunnable(path) && !hooksIn(FOLDER, basename(dirname(path), '.d')).some(mayWork),
+  );
+}
+
 /** The hooks that are config/vm-hook.sh or call it, relative to libvirt's folder of hooks. */
 export function oldHooks(): string[] {
-  return qemuHooksIn(FOLDER).filter((name) => {
+  return hooksIn(FOLDER, 'qemu').filter((name) => {
     const path = join(FOLDER, name);
     const text = statSync(path, { throwIfNoEntry: false })?.isFile() ? (readTextIfExists(path) ?? '') : '';
     return COPY.test(text) || /^[^#\n]*vm-hook\.sh/m.test(text);
@@ -88,10 +108,10 @@ function isOnlyOldHook(text: string): boolean {
   return COPY.test(text) || text.split('\n').every((line) => WRAPPER_LINE.test(line));
 }
 
-/** Lists the QEMU hooks in a folder, including dangling symbolic links. */
-function qemuHooksIn(folder: string): string[] {
-  const several = existsSync(join(folder, 'qemu.d')) ? readdirSync(join(folder, 'qemu.d')) : [];
-  const names = ['qemu', ...several.map((name) => join('qemu.d', name))];
+/** Lists the hooks of one of libvirt's drivers in a folder, including dangling symbolic links. */
+function hooksIn(folder: string, driver: string): string[] {
+  const several = existsSync(join(folder, `${driver}.d`)) ? readdirSync(join(folder, `${driver}.d`)) : [];
+  const names = [driver, ...several.map((name) => join(`${driver}.d`, name))];
   return names.filter((name) => lstatSync(join(folder, name), { throwIfNoEntry: false }));
 }
 
