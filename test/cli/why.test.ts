@@ -131,7 +131,7 @@ describe('the names of a VM', () => {
     const name_fault = { name: 'pin1.vm.test', kind: 'shared' } as const;
     const address = { vrf: 'default', ip: '10.9.0.2', mac: macOf(1), guest: 'booting', name_fault } as const;
     await hv1.client.hosts.reportGuests('hv1', { addresses: [address] });
-    assert.match(await run('why', UUID), /VM pin1 has the same name\n.*vm delete pin1/);
+    assert.match(await run('why', UUID), /VM pin1 has the same name\n.*--hostname NAME.*\n.*vm delete pin1/);
     const text = await run('why', 'pin1');
     assert.match(text, new RegExp(`VM ${UUID} on hv1 has the same name`));
     await follow(text);

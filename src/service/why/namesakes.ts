@@ -47,11 +47,7 @@ export async function withNamesake(
     const remedy = `${entered.id} was entered without a MAC, so its guest has become a second VM. If both are the same machine, ${choices}`;
     return {
       ...findings,
-      [link]: {
-        ...finding,
-        text,
-        remedy: link === 'dns' ? `If they are different machines, rename one. ${remedy}` : remedy,
-      },
+      [link]: { ...finding, text, remedy: link === 'dns' ? `${finding.remedy ?? ''}. ${remedy}` : remedy },
     };
   }
   return findings;
