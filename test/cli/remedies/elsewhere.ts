@@ -13,6 +13,9 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
     'store/journal/folder.ts: journal repair',
     'store/journal/repair.ts: journal repair',
   ],
+  'test/cli/vm-changes.test.ts': ['cli/actions/declare-by-name.ts: vm set'],
+  'test/cli/vm.test.ts': ['guest/guest.ts: vm set'],
+  'test/libvirt/pins.integration.test.ts': ['dnsmasq/static-hosts.ts: vm set'],
   'test/service/cloud/realization/deletion.extended.test.ts': [
     'service/cloud/proposals/subnet-change.ts: network decommission',
     'service/cloud/realization/guard.ts: network decommission',
