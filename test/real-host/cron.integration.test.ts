@@ -149,6 +149,17 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
     await hv2.until('ippool status --check');
   });
 
+  it("if the agent's token is revoked, the check advises a new one for the agent instead of a login", async () => {
+    await hv1.run('ippool token revoke hv2');
+    assert.match(
+      await alarm(hv2, 'refuses the token in'),
+      /^1 error agent: .*\n.*admin token.*ippool setup libvirt\n$/,
+    );
+    const token = (await hv1.run('ippool token create repair --role admin --quiet')).trim();
+    await hv2.run(`IPPOOL_TOKEN=${token} ippool setup libvirt`);
+    await hv2.until('ippool status --check');
+  });
+
   it('a failed backup is reported at the next check, until a backup succeeds', async () => {
     await hv1.run(`mv /etc/ippool/backup.env .; ! systemctl start ippool-backup; mv backup.env /etc/ippool`);
     assert.match(

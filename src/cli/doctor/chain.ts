@@ -3,10 +3,17 @@ import { existsSync } from 'node:fs';
 import { HOOK_SETTINGS_PATH, installedHookSettings, matchesHookSettings } from '../../agent/hooks/hook-settings.ts';
 import { type AgentSettings, hypervisorOf } from '../../agent/settings.ts';
 import { bindingLabelOf } from '../setup/record.ts';
-import { type Diagnosis, ok, problem } from './diagnosis.ts';
+import { AGENT_TO_SERVICE, type Diagnosis, ok, problem } from './diagnosis.ts';
 
 export function repairOf(settings: AgentSettings): string {
   return `run: ippool setup ${hypervisorOf(settings)}`;
+}
+
+/** Says that a server does not accept the agent's token, and how to get a new one. */
+export function refusedTokenProblem(settings: AgentSettings, server: string): Diagnosis {
+  const { token_file } = settings;
+  const what = `${server} ${token_file ? `refuses the token in ${token_file}` : 'needs a token, and the agent has none'}`;
+  return problem(AGENT_TO_SERVICE, what, `with an admin token in IPPOOL_TOKEN, ${repairOf(settings)}`);
 }
 
 export function checkBridge(about: string, bridge: string): Diagnosis {

@@ -14,7 +14,7 @@ import { Programs } from '../setup/programs.ts';
 import { bindingOf, readRecord, type SetupSegment } from '../setup/record.ts';
 import { ifPermitted } from '../setup/service.ts';
 import { hasSystemd } from '../setup/systemd.ts';
-import { repairOf } from './chain.ts';
+import { refusedTokenProblem, repairOf } from './chain.ts';
 import { AGENT_TO_SERVICE, type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosis.ts';
 import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
@@ -192,10 +192,7 @@ async function checkAccess(settings: AgentSettings, server: string): Promise<Dia
       }
     return findings;
   } catch (error) {
-    if (error instanceof ApiError && error.status === 401) {
-      const what = `${server} ${token_file ? `refuses the token in ${token_file}` : 'needs a token, and the agent has none'}`;
-      return [problem(about, what, `with an admin token in IPPOOL_TOKEN, ${repairOf(settings)}`)];
-    }
+    if (error instanceof ApiError && error.status === 401) return [refusedTokenProblem(settings, server)];
     const remedy = 'start the service or correct its address; until then, only VMs that this host knows can start';
     return [problem(about, (error as Error).message, remedy)];
   }

@@ -1,6 +1,7 @@
 // `ippool status --check`, which is silent unless a person must act, so that cron can mail its output.
 import { ATTENTION_SEVERITIES } from '../../client/attention.ts';
 import { remedyText } from '../../base/remedy.ts';
+import { ApiError } from '../../client/client.ts';
 import { sleep } from '../../timing/retry.ts';
 import type { Context } from '../command.ts';
 import { localAgent } from '../connect/agent-target.ts';
@@ -55,8 +56,18 @@ async function checkOnce(context: Context, ignored: readonly string[]): Promise<
     const others = await askService(context, ignored, local);
     return { alarms: others[0]?.kind === 'not_ready' ? [...others, ...local] : [...local, ...others] };
   } catch (error) {
-    return { alarms: local, error };
+    const refused = await agentTokenAlarm(context, error);
+    return refused ? { alarms: [...local, refused] } : { alarms: local, error };
   }
+}
+
+/** Returns an alarm if the service has refused the token of this host's agent. The usual advice, a login, would only hide that. */
+async function agentTokenAlarm({ input, env, client }: Context, error: unknown): Promise<Alarm | undefined> {
+  const isInvalid = error instanceof ApiError && error.code === 'unauthorized' && error.details.reason === 'invalid';
+  const agent = isInvalid && targetOf(input.flags, env).token === undefined ? localAgent() : undefined;
+  if (!agent) return undefined;
+  const { what, remedy } = (await import('../doctor/chain.ts')).refusedTokenProblem(agent, (await client()).server);
+  return { kind: 'agent', severity: 'error', problem: `Agent: ${what}`, remedy };
 }
 
 /** Returns the alarms of the site or, with the token of this host's agent, those of this host. */
