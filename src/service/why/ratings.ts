@@ -35,7 +35,7 @@ const RATINGS = {
   refused_elsewhere: ['start_refused', 'note'],
   refused_long_ago: null,
 
-  // Whoever serves the VM does not work.
+  // The host, the dnsmasq, or the DNS server of the VM does not work.
   dead_host: ['vms_on_dead_host', 'error'],
   awaited_host: ['hosts_awaited', 'error'],
   offline_host: ['hosts_offline', 'error'],
