@@ -53,7 +53,7 @@ ${calls.join('\n')}
 try ippool list --sort = vm`;
     const lines = output('bash', '-c', script).trimEnd().split('\n');
     const sorted = lines.map((line) => line.split(' ').sort());
-    assert.deepEqual(sorted, [...LINES.map(([, completed]) => completed), ['vm_id']]);
+    assert.deepEqual(sorted, [...LINES.map(([, completed]) => completed), ['vm_id', 'vmid']]);
   });
 
   it('command completion works in fish', { skip: missing('fish') }, () => {
