@@ -5,7 +5,7 @@ import { undersized } from '../../health-checks/shortage-words.ts';
 import { hasFixedMacs } from '../../pool/decide/fixed-macs.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { type PlanSurroundings, RoomFinder } from '../../pool/tree/surroundings.ts';
-import { TimeSlicer } from '../../timing/time-slicer.ts';
+import { GLANCE, TimeSlicer } from '../../timing/time-slicer.ts';
 import type { Core } from '../core/core.ts';
 import type { Occupancy } from '../core/occupied.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
@@ -91,7 +91,7 @@ export class Shortages {
         // Whether a fixed MAC is in use also depends on other networks.
         if (!hasFixedMacs(network)) verdicts.set(network, verdict);
         yield EXAMINE * (1 + (pools?.all.length ?? 0));
-      } else if (index % 100 === 0) yield 100;
+      } else if (index % 100 === 0) yield 100 * GLANCE;
       for (const shortage of verdict.shortages) found.push(shortage);
     }
     return found;

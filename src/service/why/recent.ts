@@ -1,8 +1,8 @@
 import type { Core } from '../core/core.ts';
 import type { Scope } from '../core/scope.ts';
 
-/** A scope with more allocations and networks than this reuses a result. */
-const LARGE = 5000;
+/** A scope with more networks or more allocations than this reuses a result. */
+const LARGE = { networks: 1000, allocations: 5000 } as const;
 /** For how long it does; milliseconds. */
 const REUSE_MS = 10_000;
 /** The number of scopes whose last result is kept. */
@@ -25,7 +25,10 @@ export class RecentResults<T> {
     const last = this.#kept.get(key);
     if (last && Math.abs(now() - last.at) < REUSE_MS) return last.result;
     this.#kept.delete(key);
-    if (visibility.ordered(scope).reduce((sum, { count }) => sum + count + 1, 0) <= LARGE) return this.#search(scope);
+    const networks = visibility.ordered(scope);
+    const isLarge =
+      networks.length > LARGE.networks || networks.reduce((sum, { count }) => sum + count, 0) > LARGE.allocations;
+    if (!isLarge) return this.#search(scope);
     // Other requests share the result, so the search goes on if this client leaves.
     const result = this.#search({ ...scope, isAbandoned: undefined });
     result.catch(() => this.#kept.delete(key));
