@@ -53,8 +53,11 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     assert.match(await host.run(demand), /Warning: .* is pinned to/);
   });
 
-  it('libvirt\'s static DHCP entries are not reported as a problem by "ippool doctor", and running setup libvirt again keeps them', async () => {
-    assert.deepEqual(await brokenLinks(host), []);
+  it('"ippool doctor" reports only that libvirt\'s static DHCP entries fill the network, and running setup libvirt again keeps them', async () => {
+    assert.match(
+      (await brokenLinks(host)).join('\n'),
+      /^Addresses: .* is full: .* static hosts of dnsmasq pin free addresses$/,
+    );
     assert.match(await host.run('ippool setup libvirt'), /^Nothing to do\./);
     await host.run(`virsh net-update ippool add ip-dhcp-range "<range start='${ip(2)}' end='${ip(6)}'/>" --config`);
     assert.doesNotMatch(await host.run('ippool setup libvirt'), /Reserve|Release/);
