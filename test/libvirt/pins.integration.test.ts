@@ -107,7 +107,10 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     await host.run('virsh destroy vm2');
     const warning = await host.run(`ippool vm set vm2 --ip ${ip(4)} --replace 2>&1`);
     assert.match(warning, /Warning: The VM cannot start while dnsmasq has the static host \S+02,10\.77\.0\.5/);
-    await host.run(`${pin(2, 5, 'delete')}; ${start(2)}`);
+    await host.run(pin(2, 5, 'delete'));
+    // A guest that starts before the agent has checked the hold keeps it until its next stop, and the next test needs that address.
+    await host.machine.until(`ippool reservation list -n ${ip(0)}/29 --json | jq --exit-status 'length == 0'`);
+    await host.run(start(2));
     assert.equal(await leaseOf(2), ip(4));
   });
 
