@@ -218,7 +218,8 @@ export const NetworkAllocation = Type.Object({
   host: Type.Optional(Type.String({ description: 'the hypervisor that runs the VM, if reported' })),
   migrating_to: Type.Optional(Type.String({ description: 'the target host during a live migration' })),
   linked_uuid: Type.Optional(Type.String({ description: 'the UUID of the guest to which the VM is linked' })),
-  vmid: Type.Optional(Type.String({ description: 'the VMID of its Proxmox guest; only in a list' })),
+  // Not `vmid`: a request may send back any field of a response, so that misspelling of `vm_id` would be ignored.
+  proxmox_vmid: Type.Optional(Type.String({ description: 'the VMID of its Proxmox guest; only in a list' })),
   floating: Type.Optional(Type.Boolean({ description: 'true if other VMs may take it over for the same nic' })),
   status: Type.Union([Type.Literal('allocated'), Type.Literal('released'), Type.Literal('expired')]),
   allocated_at: Time,

@@ -138,7 +138,9 @@ const VmAddress = Type.Object({
 export const Vm = Type.Object({
   vm_id: Type.String(),
   linked_uuid: Type.Optional(Type.String({ description: 'the UUID of the guest to which the VM is linked' })),
-  vmid: Type.Optional(Type.String({ description: 'the VMID of its Proxmox guest; only in the response to a GET' })),
+  proxmox_vmid: Type.Optional(
+    Type.String({ description: 'the VMID of its Proxmox guest; only in the response to a GET' }),
+  ),
   hostname: OptionalText,
   aliases: ALLOCATION_METADATA.aliases,
   ptr: ALLOCATION_METADATA.ptr,

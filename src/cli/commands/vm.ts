@@ -233,7 +233,7 @@ const vmShow: Command = {
   run: async ({ input, out, client }) => {
     const [service, vrf] = [await client(), input.text('vrf')];
     const vm = await service.vms.get(await shownVmIdOf(service, input.operand ?? '', vrf), { vrf });
-    await out.value(vm, `VM ${vm.vm_id}`, [['VMID', out.stdout.isTTY ? vm.vmid : undefined], ...vmFactsOf(vm)]);
+    await out.value(vm, `VM ${vm.vm_id}`, [['VMID', out.stdout.isTTY ? vm.proxmox_vmid : undefined], ...vmFactsOf(vm)]);
     return 0;
   },
 };

@@ -152,7 +152,7 @@ const SEEN_AGO: OutputColumn<NetworkAllocation> = {
 export function withShortTable(listed: ListLayout<NetworkAllocation>): ListLayout<NetworkAllocation> {
   const short = shortColumnsOf<NetworkAllocation>({
     name: ({ hostname, vm_id, description }) => hostname || (vm_id ?? description),
-    vmid: ({ vmid }) => vmid,
+    vmid: ({ proxmox_vmid }) => proxmox_vmid,
     addresses: (allocation) => [formatSpan(allocation)],
     vrfs: ({ vrf }) => [vrf],
     host: ({ host }) => host,

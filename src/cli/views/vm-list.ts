@@ -40,7 +40,7 @@ export function vmLayoutOf(hosts: readonly Host[]): ListLayout<ListedVm> {
     terminal: {
       usual: shortColumnsOf({
         name: ({ hostname, vm_id }) => hostname ?? vm_id,
-        vmid: ({ vmid }) => vmid,
+        vmid: ({ proxmox_vmid }) => proxmox_vmid,
         addresses: (vm) => addressesOf(vm).map(({ ip, end_ip }) => (end_ip === undefined ? ip : `${ip}-${end_ip}`)),
         vrfs: (vm) => addressesOf(vm).map(({ vrf }) => vrf),
         host: ({ host }) => host,

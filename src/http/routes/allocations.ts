@@ -111,7 +111,7 @@ export function allocationHandlers(
     const { allocation } = scope.join ? viewForJoining : view;
     const bodyOf = (located: LocatedAllocation) => {
       const vmid = scope.join ? undefined : services.vmDirectory.vmidOf(located);
-      return vmid === undefined ? allocation(located) : { ...allocation(located), vmid };
+      return vmid === undefined ? allocation(located) : { ...allocation(located), proxmox_vmid: vmid };
     };
     if (statuses.has('allocated') && cursor?.record === undefined) {
       for await (const slice of listing.list(scope, { ...filter, after: cursor?.allocation })) {

@@ -14,7 +14,7 @@ export class VmViews {
   readonly vm = ({ id, linkedUuid, vmid, hostname, aliases, ptr, host, migratingTo, nics }: Vm): VmResponse => ({
     vm_id: id,
     ...(linkedUuid !== undefined && { linked_uuid: linkedUuid }),
-    ...(vmid !== undefined && { vmid }),
+    ...(vmid !== undefined && { proxmox_vmid: vmid }),
     hostname: hostname ?? null,
     ...(aliases && { aliases }),
     ...(ptr !== undefined && { ptr }),
