@@ -18,11 +18,6 @@ const IS_AUDITED: Readonly<Record<ProviderEvent['type'], boolean>> = {
 };
 const TIMES = ['at', 'began_at', 'listed_at', 'first_seen', 'stale_since'] as const;
 
-/** Whether an event belongs to this family. */
-export function isProviderEvent(event: { readonly type: string }): event is ProviderEvent {
-  return Object.hasOwn(IS_AUDITED, event.type);
-}
-
 /** The event types that hold the details of a sync, which the audit log leaves out. */
 export const SYNC_DETAIL_TYPES: readonly string[] = Object.entries(IS_AUDITED).flatMap(([type, isAudited]) =>
   isAudited ? [] : type,

@@ -46,16 +46,6 @@ export class Quotas {
     return limited.length === 0 ? [] : [...new Set(limited.map(subjectOf))];
   }
 
-  /** As {@link lockKeysOf}, for the networks in which events allocate or release. */
-  lockKeysFor(scope: Scope, events: readonly PoolEvent[]): LockKey[] {
-    const networks = new Map<string, NetworkLocation>();
-    for (const event of events) {
-      if ((event.type !== 'ip_allocated' && event.type !== 'ip_released') || networks.has(event.network)) continue;
-      networks.set(event.network, { id: event.network, vrf: event.vrf ?? DEFAULT_VRF });
-    }
-    return this.lockKeysOf(scope, networks.values());
-  }
-
   /**
    * Checks the quotas, and returns the events to store, in which each allocation names the caller's token if that token has a quota
    * and is not a hypervisor's.

@@ -100,9 +100,3 @@ export function decideHold(
   };
   return [...ended, added];
 }
-
-/** Removes one host from a hold. */
-export function decideLetGo(held: HeldAddress, host: string, origin: Origin): PoolEvent[] {
-  const others = held.hosts.filter((each) => each !== host);
-  return decideHold(held, others, origin);
-}

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { AgentGuard } from '../../../src/service/holds/agent-guard.ts';
-import { decideLetGo, heldIn } from '../../../src/service/holds/held-addresses.ts';
+import { decideHold, heldIn } from '../../../src/service/holds/held-addresses.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { HostTable } from '../../../src/system/hosts/table.ts';
 import { MemoryEngine, Shelf } from '../../store/replicated/memory-engine.ts';
@@ -50,8 +50,7 @@ async function start(options: AppOptions = {}) {
     protects: (ip: string) => guard.protects(network, network.byOffset(network.offsetOf(ip)!)!),
     /** Lets all hosts confirm all their holds. */
     confirm: () => {
-      for (const held of heldIn(network))
-        for (const event of decideLetGo({ ...held, hosts: ['hv1'] }, 'hv1', ORIGIN)) site.pool.apply(event);
+      for (const held of heldIn(network)) for (const event of decideHold(held, [], ORIGIN)) site.pool.apply(event);
     },
     release: async ({ id }: { id: string }) => {
       const response = await site.post(`/allocations/${id}/release`);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ProviderRequest } from '../../../../src/api/schemas/providers.ts';
-import { isProviderEvent } from '../../../../src/drift/observed/reducer.ts';
+import { ProviderReducer } from '../../../../src/drift/observed/reducer.ts';
 import type { Resource } from '../../../../src/drift/resource.ts';
 import { PoolError } from '../../../../src/errors.ts';
 import { fakeProvider } from '../../../../src/provider/fake/provider.ts';
@@ -13,6 +13,8 @@ import { MemoryStore } from '../../../../src/store/memory.ts';
 import { NOW } from '../../../support/app.ts';
 import { SCOPE } from '../../../support/service.ts';
 import { startSite } from '../../../support/site.ts';
+
+const PROVIDER_TYPES = new Set<string>(new ProviderReducer().types);
 
 export const AMS = { account: 'onprem:ams', region: '' };
 export const FRA = { account: 'onprem:fra', region: 'west' };
@@ -98,6 +100,9 @@ export async function startLab(options: LabOptions = {}) {
         .join(' '),
     /** The types of the events of providers since a number of commits. */
     typesSince: (commits: number) =>
-      store.commits.slice(commits).flatMap((events) => events.filter(isProviderEvent).map(({ type }) => type)),
+      store.commits
+        .slice(commits)
+        .flatMap((events) => events.map(({ type }) => type))
+        .filter((type) => PROVIDER_TYPES.has(type)),
   };
 }
