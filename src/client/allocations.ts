@@ -7,6 +7,7 @@ import type {
   ReleasePreview,
   RenewRequest,
 } from '../api/schemas/allocations.ts';
+import type { DeviceAddress } from '../api/schemas/vms.ts';
 import type { Page, Query, Transport } from './transport.ts';
 
 /** Default number of allocations in a page; the server allows 10,000. */
@@ -123,6 +124,12 @@ export class AllocationsClient {
 
   async release(id: string): Promise<void> {
     await this.#transport.json('POST /api/v1/allocations/{id}/release', { params: { id } });
+  }
+
+  /** Gives a device, which is an allocation without a VM, another address. The result has a new ID, and the same attributes. */
+  replaceAddress(id: string, request: DeviceAddress, { dryRun = false } = {}): Promise<NetworkAllocation> {
+    const call = { params: { id }, query: dryRun ? DRY_RUN : {}, body: request };
+    return this.#transport.json('POST /api/v1/allocations/{id}/replace-address', call);
   }
 
   /** Renews a lease, counting from now. The duration is the previous one, unless the request sets another. */

@@ -31,6 +31,7 @@ export type Call = readonly [
 ];
 
 const id = allocationIdOf('10.0.0.2', NOW);
+const device = allocationIdOf('10.201.0.2', NOW);
 
 /** The values of path parameters. */
 export const NAMES: Readonly<Record<string, string>> = {
@@ -101,6 +102,8 @@ export const STATE: readonly (
   { type: 'ip_allocated', network: 'old', ip: '10.200.0.2', vm_id: 'vm-20', nic: '', ...origin },
   { type: 'ip_allocated', network: 'old', ip: '10.200.0.3', vm_id: 'vm-21', nic: '', ...origin },
   { type: 'ip_allocated', network: 'new', ip: '10.200.1.2', vm_id: 'vm-20', nic: '', ...origin },
+  { ...added, network: 'devices', cidr: '10.201.0.0/29' },
+  { type: 'ip_allocated', network: 'devices', ip: '10.201.0.2', vm_id: '', nic: '', ...origin },
   { ...renumbered, source: 'old', status: 'running' },
   { ...renumbered, source: 'net-8', status: 'completed' },
   { ...added, network: 'net-4', vrf: 'blue', cidr: '10.9.0.0/29', name: 'twin' },
@@ -364,6 +367,9 @@ export const RUNNING: readonly Call[] = [
   [`get ${ALLOCATION}`, 404, 'nothing'],
   [`patch ${ALLOCATION}`, 200, '', { hostname: null, tags: ['a', 'b'] }],
   [`patch ${ALLOCATION}`, 404, 'nothing', {}],
+  [`post ${ALLOCATION}/replace-address`, 409, device, { ip: '10.0.0.2' }],
+  [`post ${ALLOCATION}/replace-address`, 200, device, { ip: '10.201.0.3' }],
+  [`post ${ALLOCATION}/replace-address`, 404, device, { ip: '10.201.0.4' }],
   [`post ${ALLOCATION}/renew`, 200],
   [`post ${ALLOCATION}/renew`, 200, '', { ttl: 60 }],
   [`post ${ALLOCATION}/renew`, 400, '', { ttl: -1 }],
@@ -487,6 +493,7 @@ export const FULL: readonly Call[] = [
   [`post ${ALLOCATIONS}/bulk`, 507, '', { requests: [{ network: 'vms' }], atomic: true }],
   [`patch ${ALLOCATION}`, 507, '', { hostname: 'other' }],
   [`post ${ALLOCATION}/release`, 507],
+  [`post ${ALLOCATION}/replace-address`, 507, device, { ip: '10.201.0.3' }],
   [`post ${ALLOCATION}/renew`, 507, '', { ttl: 60 }],
   ['post /api/v1/reconcile', 507, '', { live: ['vm-2'], force: true }],
   ['post /api/v1/accounts', 507, '', { key: 'aws:3' }],

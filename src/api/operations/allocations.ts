@@ -9,6 +9,7 @@ import {
   ReleasePreview,
   RenewRequest,
 } from '../schemas/allocations.ts';
+import { DeviceAddress } from '../schemas/vms.ts';
 import {
   ACTOR,
   CHANGE,
@@ -158,6 +159,18 @@ export const ALLOCATION_OPERATIONS = {
       parameters: [id, HOST_QUERY, dryRun, ACTOR],
       responses: { 200: ReleasePreview, 204: null },
       errors: [400, 404, 409, ...CHANGE],
+    },
+  },
+  '/api/v1/allocations/{id}/replace-address': {
+    post: {
+      summary:
+        'Give an allocation without a VM another address and ID, keep its attributes, and release the old address',
+      permission: 'operate',
+      rateClass: 'allocate',
+      parameters: [id, dryRun, ACTOR],
+      body: DeviceAddress,
+      responses: { 200: NetworkAllocation },
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
   },
   '/api/v1/allocations/{id}/renew': {

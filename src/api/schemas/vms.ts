@@ -92,6 +92,20 @@ export const AddressReplacement = Type.Object(
 );
 export type AddressReplacement = Static<typeof AddressReplacement>;
 
+export const DeviceAddress = Type.Object(
+  {
+    ip: Type.Optional(nullable(Reference, "the new address, in any network of the device's VRF")),
+    network: Type.Optional(
+      nullable(Reference, 'the id, name, or CIDR of a network; without ip, it chooses the address'),
+    ),
+    outside_ranges: Type.Optional(
+      nullable(Type.Boolean(), "true or false; true accepts an ip outside the network's ranges"),
+    ),
+  },
+  { description: 'a JSON object such as {"ip":"10.1.0.50"} or {"network":"printers"}' },
+);
+export type DeviceAddress = Static<typeof DeviceAddress>;
+
 const HOST_PATTERN = '^[!-~]{1,255}$';
 
 export const VmMove = Type.Object(

@@ -41,6 +41,7 @@ import { ignoredOf } from '../ignored-warnings.ts';
 import { respondEmpty, respondEntries, respondJson, respondParts } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { warnOfStrangers } from '../stranger-warning.ts';
+import type { Devices } from '../../service/vms/devices.ts';
 import type { VmDirectory } from '../../service/vms/directory.ts';
 import { scopeOf } from '../access.ts';
 import { requestKeyOf } from '../requests/idempotency-key.ts';
@@ -56,6 +57,7 @@ interface Services extends Pick<SightingUseCases, 'sightings' | 'strangers'> {
   readonly networkPicker: NetworkPicker;
   readonly waitQueue: AllocationWaitQueue;
   readonly vmDirectory: VmDirectory;
+  readonly devices: Devices;
 }
 
 /** The cost of converting a request, in the steps of a time slicer. */
@@ -226,6 +228,17 @@ export function allocationHandlers(
         });
     },
 
+    'POST /api/v1/allocations/{id}/replace-address': async (ctx, { params, query, body }) => {
+      const place = {
+        ip: body.ip ?? undefined,
+        network: body.network ?? undefined,
+        outsideRanges: body.outside_ranges === true,
+      };
+      const replaced = await services.devices.replaceAddress(scopeOf(ctx), params.id, place, { dryRun: query.dry_run });
+      warnOfStrangers(ctx, strangers, [replaced]);
+      respondJson(ctx, 200, view.allocation(replaced));
+    },
+
     'POST /api/v1/allocations/{id}/renew': async (ctx, { params, query, body }) => {
       const ttl = body && ttlOf(body);
       const renewed = await allocationsFor(query).renew(scopeOf(ctx), params.id, ttl);
@@ -245,7 +258,7 @@ function refuseMove(
   { network, allocation }: Omit<AllocationResult, 'created'>,
   { ip, network: label, network_id, vrf }: AllocationChange,
 ): void {
-  const remedy = 'an allocation cannot be moved; allocate the new address, and release this one';
+  const remedy = 'PATCH cannot move an allocation; use its replace-address, or the replace-addresses of its VM';
   if (ip && network.offsetOf(ip) !== allocation.offset) throw invalid('ip', remedy);
   if (label && ![network.id, network.settings.name, network.cidrText].includes(label)) throw invalid('network', remedy);
   if (network_id && network_id !== network.id) throw invalid('network_id', remedy);

@@ -19,7 +19,7 @@ import { userReservationAt } from '../holds/held-addresses.ts';
 import { newId } from '../core/id.ts';
 import type { Scope } from '../core/scope.ts';
 import { decideReallocation } from './reallocation.ts';
-import { isLinked, type Vm } from './vm.ts';
+import { isLinked, type Vm, type VmFinder } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
 /** A new address for an allocation. */
@@ -63,7 +63,7 @@ export class Replacer {
   /** @throws PoolError `address_mismatch`, `renumbering_conflict`, `reservation_overlap`, `forbidden`, and as an allocation */
   decide(scope: Scope, replacement: ReplacementAddress, origin: Origin): Replaced {
     const { old, network, ip, pool, nic = old.allocation.nic } = replacement;
-    this.#refuseIrreplaceable(replacement);
+    refuseIrreplaceable(this.#options.finder, old, replacement.field);
     const owner = { vm_id: old.allocation.vm_id, nic };
     const attributes = merge(old.allocation.attributes, { ...replacement.change, ...leaseChange(replacement, origin) });
     refuseOtherFixedMac(replacement, attributes.mac);
@@ -102,22 +102,6 @@ export class Replacer {
     return agents.protects(network, allocation) && (hasStarted(own) || own.some(isLinked));
   }
 
-  #refuseIrreplaceable({ old, field }: ReplacementAddress): void {
-    const { network, allocation } = old;
-    const ip = network.ipAt(allocation.offset);
-    const details = { field, network: network.id, ip };
-    if (!isFixedAddress(old)) {
-      const text = `${ip} is a floating address, a range, or a prefix, and cannot be replaced: release it, and allocate another`;
-      throw new PoolError('address_mismatch', text, details);
-    }
-    if (attachmentKeysOf(allocation.attributes).length > 0)
-      throw new PoolError('address_mismatch', `${ip} is attached through CNI: stop its guest first`, details);
-    if (this.#options.finder.isBeingRenumbered(old)) {
-      const text = `${ip} is part of a renumbering, and cannot be replaced: confirm the move of this VM, or abort the renumbering`;
-      throw new PoolError('renumbering_conflict', text, details);
-    }
-  }
-
   #reserve(scope: Scope, { network, allocation }: LocatedAllocation, owner: Owner, origin: Origin): ReservationAdded {
     const { quotas, random } = this.#options;
     const { role } = scope;
@@ -138,6 +122,23 @@ export class Replacer {
       ...owner,
       ...origin,
     };
+  }
+}
+
+/** @throws PoolError `address_mismatch`, `renumbering_conflict` */
+export function refuseIrreplaceable(finder: VmFinder, old: LocatedAllocation, field: string): void {
+  const { network, allocation } = old;
+  const ip = network.ipAt(allocation.offset);
+  const details = { field, network: network.id, ip };
+  if (!isFixedAddress(old)) {
+    const text = `${ip} is a floating address, a range, or a prefix, and cannot be replaced: release it, and allocate another`;
+    throw new PoolError('address_mismatch', text, details);
+  }
+  if (attachmentKeysOf(allocation.attributes).length > 0)
+    throw new PoolError('address_mismatch', `${ip} is attached through CNI: stop its guest first`, details);
+  if (finder.isBeingRenumbered(old)) {
+    const text = `${ip} is part of a renumbering, and cannot be replaced: confirm the move of this VM, or abort the renumbering`;
+    throw new PoolError('renumbering_conflict', text, details);
   }
 }
 
@@ -189,9 +190,13 @@ function refuseOtherFixedMac({ network, ip }: ReplacementAddress, current: strin
  * Returns the lease of the new address. An agent renews a lease only in a pool that requires one, so the lease is dropped when the VM
  * leaves such pools.
  */
-function leaseChange({ old, network, ip, ttl }: ReplacementAddress, { at }: Origin): AttributesSpec {
+export function leaseChange(
+  { old, network, ip, ttl }: Pick<ReplacementAddress, 'old' | 'network' | 'ttl'> & { readonly ip: string | undefined },
+  { at }: Origin,
+): AttributesSpec {
   if (ttl !== undefined) return leaseOf({ ttl }, undefined, at);
-  const leavesPool = requiresLease(old.network, old.allocation.offset) && !requiresLease(network, network.offsetOf(ip));
+  const offset = ip === undefined ? undefined : network.offsetOf(ip);
+  const leavesPool = requiresLease(old.network, old.allocation.offset) && !requiresLease(network, offset);
   return leavesPool ? { expires_at: null, ttl: null } : {};
 }
 

@@ -1,5 +1,6 @@
 import { Attachments } from './attachments.ts';
 import { VmChanges } from './changes.ts';
+import { Devices } from './devices.ts';
 import { VmDirectory } from './directory.ts';
 import { VmMoves } from './moves.ts';
 import { VmNaming } from './naming.ts';
@@ -12,6 +13,7 @@ export interface VmUseCases {
   readonly vmDirectory: VmDirectory;
   readonly vmChanges: VmChanges;
   readonly readdressing: Readdressing;
+  readonly devices: Devices;
   readonly vmMoves: VmMoves;
   readonly vmNaming: VmNaming;
   readonly vmRestores: VmRestores;
@@ -25,6 +27,7 @@ export function vmUseCases(options: VmOptions): VmUseCases {
     vmDirectory: new VmDirectory(options),
     vmChanges,
     readdressing: new Readdressing(options, replacer),
+    devices: new Devices(options),
     vmMoves: new VmMoves(options),
     vmNaming: new VmNaming(options),
     vmRestores: new VmRestores(options),

@@ -57,6 +57,10 @@ function allocationSamples(part: Part): Samples {
     const { id, ip } = await call<{ id: string; ip: string }>(door, 'POST', '/allocations', body);
     return { id, ip, vm_id };
   };
+  const device = async (door: Door) => {
+    const { id } = await call<{ id: string }>(door, 'POST', '/allocations', { network: 'large' });
+    return { id };
+  };
   const deleted = async (door: Door) => {
     const values = await prepare(door);
     await call(door, 'DELETE', `/vms/${values.vm_id}`);
@@ -77,6 +81,7 @@ function allocationSamples(part: Part): Samples {
       { name: 'atomic', body: () => ({ requests: requests('atomic'), atomic: true }) },
     ],
     'PATCH /api/v1/allocations/{id}': [{ prepare, body: () => ({ description: 'changed' }) }],
+    'POST /api/v1/allocations/{id}/replace-address': [{ prepare: device, body: () => ({ network: 'large' }) }],
     'POST /api/v1/allocations/{id}/renew': [{ prepare, body: () => ({ ttl: 7200 }) }],
     'POST /api/v1/allocations/{id}/release': [{ prepare }],
     'PUT /api/v1/vms/{vm_id}': [{ path: { vm_id: 'declared' }, body: () => ({ nics }) }],

@@ -324,6 +324,10 @@ export const SCOPED_REQUESTS: Table = {
     ...ofAllocations('', { vm_id: 'adopter' })(targets),
     ...ofAllocations('', { vm_id: 'adopter', force: true })(targets),
   ],
+  'POST /api/v1/allocations/{id}/replace-address': (targets) =>
+    [...targets.addresses.map((ip) => ({ ip })), ...targets.networks.map((network) => ({ network }))].flatMap((body) =>
+      ofAllocations('/replace-address', body)(targets),
+    ),
   'POST /api/v1/allocations/{id}/renew': ofAllocations('/renew', { ttl: 60 }),
   'POST /api/v1/allocations/{id}/release': (targets) =>
     ['/release?dry_run=true', '/release'].flatMap((end) => ofAllocations(end, {})(targets)),

@@ -94,6 +94,81 @@ describe('PATCH /api/v1/allocations/{id}', () => {
   });
 });
 
+describe('POST /api/v1/allocations/{id}/replace-address', () => {
+  const PRINTER = {
+    hostname: 'printer',
+    mac: '00:1b:a9:00:00:01',
+    description: 'hall',
+    tags: ['x'],
+    labels: { floor: '2' },
+  };
+
+  async function startWithDevice(more: object = {}) {
+    const site = await startSite();
+    await site.add('10.1.0.0/24', { name: 'office', gateway: '10.1.0.1', ranges: ['10.1.0.10-10.1.0.99'] });
+    await site.add('10.2.0.0/24', { name: 'annex', gateway: '10.2.0.1' });
+    await site.add('10.3.0.0/24', { name: 'elsewhere', vrf: 'blue' });
+    const device = await site.give({ network: 'office', ip: '10.1.0.10', ...PRINTER, ...more });
+    const replace = (body: object, query = '') => site.post(`/allocations/${device.id}/replace-address${query}`, body);
+    return { ...site, device, replace };
+  }
+
+  for (const [place, request, ip] of [
+    ['an address of its network', { ip: '10.1.0.50' }, '10.1.0.50'],
+    ['an address of another network', { ip: '10.2.0.50' }, '10.2.0.50'],
+    ['the next free address of a network', { network: 'annex' }, '10.2.0.2'],
+    ['an address outside the ranges', { ip: '10.1.0.200', outside_ranges: true }, '10.1.0.200'],
+  ] as const) {
+    it(`a device that moves to ${place} keeps its attributes and its lease, and its old address is released`, async () => {
+      const { device, replace, get, ips, pass } = await startWithDevice({ ttl: 600 });
+      pass(1000);
+      assert.deepEqual([(await replace(request, '?dry_run=true')).body.ip, await ips('')], [ip, [device.ip]]);
+      const { hostname, mac, description, tags, labels, expires_at } = (await replace(request)).body;
+      assert.deepEqual(
+        { hostname, mac, description, tags, labels, expires_at },
+        { ...PRINTER, expires_at: later(600) },
+      );
+      assert.deepEqual(await ips(''), [ip]);
+      assert.equal((await get(`/allocations/${device.id}`)).body.status, 'released');
+    });
+  }
+
+  it('a device keeps its allocation if the new address is refused, or is the one that it has', async () => {
+    const { device, replace, give, get } = await startWithDevice();
+    await give({ network: 'office', ip: '10.1.0.11' });
+    for (const [request, status, code, field] of [
+      [{ ip: '10.1.0.11' }, 409, 'address_taken', 'ip'],
+      [{ ip: '10.1.0.200' }, 409, 'address_reserved', 'ip'],
+      [{ ip: '10.3.0.5' }, 400, 'invalid_address', 'ip'],
+      [{ ip: '10.1.0.300' }, 400, 'invalid_address', 'ip'],
+      [{ network: 'elsewhere' }, 404, 'network_not_found', undefined],
+      [{}, 400, 'invalid_request', 'ip'],
+    ] as const)
+      assertError(await replace(request), status, code, field);
+    assert.deepEqual((await replace({ ip: device.ip })).body, device);
+    assert.deepEqual((await get(`/allocations/${device.id}`)).body, device);
+  });
+
+  it('of two simultaneous moves of a device, only one succeeds', async () => {
+    const { replace, ips } = await startWithDevice();
+    const responses = await Promise.all(['10.1.0.50', '10.2.0.50'].map((ip) => replace({ ip })));
+    assert.deepEqual(responses.map(({ status }) => status).sort(), [200, 404]);
+    assert.equal((await ips('')).length, 1);
+  });
+
+  it('the idempotency key of a device finds its new address in the same network', async () => {
+    const { api, post } = await startSite();
+    const allocate = () => api.post('/api/v1/allocations').set('Idempotency-Key', 'k').send({ network: 'default' });
+    await post(`/allocations/${(await allocate()).body.id}/replace-address`, { ip: '172.16.0.50' });
+    assert.equal((await allocate()).body.ip, '172.16.0.50');
+  });
+
+  it("a range and a VM's address cannot be replaced as a device's", async () => {
+    for (const more of [{ count: 2 }, { vm_id: 'web' }])
+      assertError(await (await startWithDevice(more)).replace({ ip: '10.1.0.50' }), 409, 'address_mismatch', 'id');
+  });
+});
+
 describe('POST /api/v1/allocations/{id}/renew', () => {
   it("renewing a lease sets its expiry from ttl or ttl_hours, or from the lease's previous duration if the request has neither", async () => {
     const { give, post, pass } = await start();

@@ -77,6 +77,17 @@ export const VMS: readonly Operation[] = [
       released: releasedOf(vm),
     };
   }),
+  api('POST /allocations/{id}/replace-address', 4, async (draw) => {
+    const listed: Json[] = (await draw.read('/api/v1/allocations')) ?? [];
+    const device = listed.find(({ vm_id }) => vm_id === null && draw.chance(0.7));
+    return {
+      path: [device?.id ?? draw.allocation()],
+      body: draw.chance(0.7)
+        ? { ip: draw.ip(), outside_ranges: draw.world.profile.hasRanges }
+        : { network: draw.name() },
+      granted: (body) => [body],
+    };
+  }),
   api('POST /vms/{vm_id}/move', 1, (draw) => ({
     path: [draw.vm()],
     body: { host: draw.host(), from: draw.maybe(0.3, draw.host()), force: draw.chance(0.5) },
