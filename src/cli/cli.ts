@@ -1,6 +1,6 @@
 /*
  * The entry point of the `ippool` command line. A `Command` (command.ts) declares its name, operands, flags, and `run` function. The
- * commands are in commands/; commands.ts lists them all, and load-commands.ts imports only the modules that a line needs.
+ * commands are in commands/; load-commands.ts lists them all, and imports only the modules that a line needs.
  *
  * `run` parses the arguments (parse/) into a command and an `Input`. run-command.ts then calls the command with a `Context`, which has that
  * input, an `Output` (output/), and an API client that connects on first use (connect/). exit.ts turns an error into a message and an exit
@@ -12,7 +12,7 @@ import { PoolError } from '../errors.ts';
 import type { Command } from './command.ts';
 import { exitCodeOf, printError } from './exit.ts';
 import { type Io, processIo } from './io.ts';
-import { allCommands, commandsFor, isNoun } from './load-commands.ts';
+import { commandsFor, isNoun } from './load-commands.ts';
 import { unknownCommandError } from './parse/command-names.ts';
 import { Input } from './parse/input.ts';
 import { canonicalArguments, parseLine } from './parse/line.ts';
@@ -89,6 +89,10 @@ async function invocationOf(argv: readonly string[]): Promise<Invocation> {
   const args = canonicalArguments(line, command);
   if (wantsHelp) return { command: help, input: new Input(helpFlags, command.words.split(' ')) };
   return { command, input: inputOf(command, args) };
+}
+
+async function allCommands(): Promise<readonly Command[]> {
+  return (await import('./commands.ts')).COMMANDS;
 }
 
 function isVersionFlag(word: string): boolean {
