@@ -54,13 +54,14 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
 }
 
 /**
- * The fast path: parses a line that begins with its command, has only flags of `serve`, or asks for the version, without loading the
- * other commands. Returns undefined for any other line.
+ * The fast path: parses a line that begins with its command, has only flags of `serve`, or only asks for the version or for help, without
+ * loading the other commands. Returns undefined for any other line.
  *
  * @throws PoolError `usage`
  */
 async function plainInvocationOf(argv: readonly string[]): Promise<Invocation | undefined> {
   if (argv.length === 1 && argv.some(isVersionFlag)) return plainInvocationOf(['version']);
+  if (argv.length === 1 && (argv[0] === '-h' || argv[0] === '--help')) return plainInvocationOf(['help']);
   const isDefault = argv[0]?.startsWith('-') ?? true;
   const words = isDefault ? ['serve', ...argv] : argv;
   const line = parseLine(words, await commandsFor(words[0] ?? ''));

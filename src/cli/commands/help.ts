@@ -14,11 +14,15 @@ export const help: Command = {
   examples: ['help allocate', 'help network', 'help network add --all', 'help --all'],
   run: async (context) => {
     const { input, out } = context;
-    const commands = await context.commands();
     const [noun, verb] = input.operands;
+    if (noun === undefined && !input.on('all')) {
+      await out.write(firstPage(out.columns));
+      return 0;
+    }
+    const commands = await context.commands();
     const visible = commands.filter(({ isHidden }) => isHidden !== true);
     if (noun === undefined) {
-      await out.write(input.on('all') ? allCommandsPage(visible, out.columns) : firstPage(out.columns));
+      await out.write(allCommandsPage(visible, out.columns));
       return 0;
     }
     const command = commandNamed(`${noun} ${verb}`, commands) ?? commandNamed(noun, commands);
