@@ -31,8 +31,8 @@ export interface Options {
   /** Addresses of the large IPv6 network: allocated in sequence, and at random. */
   readonly sequential: number;
   readonly random: number;
-  /** Networks in the container that `tree` carves from, and on the server of `isolation`. */
-  readonly children: number;
+  /** Networks on the server of `isolation`. */
+  readonly networks: number;
   /** The names of the rows that `isolation` measures; undefined: all. */
   readonly only: RegExp | undefined;
   /** Allocations that a server, or a node of a cluster, loads at its start. */
@@ -68,9 +68,6 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   soak       exits with 1 if a server grows in 500 days and a million VMs, or an agent in 20,000 VMs; the agent needs root
   bulk       many allocations in one request
   growth     an export, a dry run, a host's report, and a page of VMs, whose costs must not grow with the site
-  tree       carving beside 100,000 networks against allocating, and pages of the tree
-  console    the pages for browsers: the map of a /8 in Chromium, and what ten of them cost
-  plan       room for 10,000 networks, a plan applied under load, a year of use, errors of forecasts
   discovery  a sync of 200,000 subnets, allocations meanwhile, and their diff with the plan
   cluster    three nodes: rates, one hot network, loss of the leader, a start with many allocations
   postgres   three nodes on PostgreSQL, beside it alone, and how many statements they send
@@ -80,7 +77,6 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   instructions  of a durable allocation, relative to release 8af07f0 or to --against; needs npm run test:setup
   guard      exits with 1 if these have grown by 3%, a start loads more, a full network or a bulk request costs too much, or
              a cost grows with the site
-  siege      latency of hooks beside 10,000 idle connections, and beside wrong tokens
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only
   boot       the libvirt hook against curl, and a storm of 500 starts with real dnsmasq; needs root
   fleet      1,000 agents: starts while they connect, a restart, and what they cost; Linux only
@@ -91,7 +87,6 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   sightings  the service's CPU time for what ten agents see among 20,000 addresses
   filter     what the port filter costs a packet and a start, with 1,000 ports; needs root
   dnsmasq    what a new VM costs a dnsmasq with many names and leases, and the queries lost in a storm; needs root
-  cni        CPU time of the CNI plugin beside a bare curl and host-local, with 20,000 allocated and with large configurations
   image      size of the container image; needs root
 
 Without a name: ${USUAL.join(', ')}.
@@ -107,7 +102,7 @@ Without a name: ${USUAL.join(', ')}.
                           200,000 and 1,000,000 with which cluster and postgres measure a start
   --hosts 1000            of fleet
   --guests 1000           of proxmox and filter, and in the storm of boot (500), whose network has 40 times as many
-  --networks 100000       of tree and isolation, whose requests shrink in proportion
+  --networks 100000       of isolation, whose requests shrink in proportion
   --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'.
                           The tables of fleet are 'connect', 'rush', and 'steady'. The parts of footprint are 'idle', 'list',
                           'peak', and 'koa', each with the version of Node.js, as in 'idle on 24'.
@@ -182,7 +177,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
     realInLarge: quick ? 10_000 : 1_000_000,
     sequential: quick ? 2_000 : 1_000_000,
     random: quick ? 100 : 100_000,
-    children: whole('networks', values.networks ?? (quick ? '200' : '100000'), MAX_NETWORKS),
+    networks: whole('networks', values.networks ?? (quick ? '200' : '100000'), MAX_NETWORKS),
     only: values.only === undefined ? undefined : pattern('only', values.only),
     allocations,
     held: quick || values.allocations !== undefined ? [allocations] : [200_000, 1_000_000],

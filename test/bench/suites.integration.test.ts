@@ -138,39 +138,10 @@ const CLUSTER: readonly Expected[] = [
   { heading: 'Start of a node', rows: ['2,000'], columns: 4 },
 ];
 
-const TREE: readonly Expected[] = [
-  {
-    heading: 'Carving a /30',
-    rows: ['an allocation', 'best', 'first', 'largest', 'sparse', 'random', 'an allocation in a network with metadata'],
-    columns: 3,
-  },
-  {
-    heading: 'Pages of 1,000 entries',
-    rows: ['the tree, at its beginning', 'the tree, at its middle', 'the tree, at its end', 'free blocks'],
-    columns: 2,
-  },
-  { heading: 'A scrape of /metrics', rows: ['100'], columns: 3 },
-];
-
-const LISTS = ['tree of networks', 'table of networks, fullest first'];
-const CONSOLE: readonly Expected[] = [
-  { heading: 'Work of the main thread', rows: ['map of a full /8', ...LISTS], columns: 4 },
-  {
-    heading: 'Calls of each page',
-    rows: [
-      ...['overview', 'networks', 'a network', 'its map', 'its map by age', 'allocations', 'search for an address'],
-      ...['search for a VM', 'search for two letters that nothing has', 'all matches of a search'],
-      ...['leases that expire', 'leak suspects', 'audit', 'plans', 'health', 'reports'],
-    ],
-    columns: 6,
-  },
-  { heading: 'Calls of the lists', rows: [...LISTS, 'search for a network'], columns: 6 },
-];
-
 const CHURN: readonly Expected[] = [{ heading: 'The database of etcd', rows: ['0', '0'], columns: 4 }];
 
 /** These suites share a process, because loading src/ is a large part of their cost. */
-const SHARING = ['tree', 'plan', 'discovery', 'holds', 'import', 'growth', 'sightings'] as const;
+const SHARING = ['discovery', 'holds', 'import', 'growth', 'sightings'] as const;
 
 function assertTable(output: string, { heading, rows: expected, columns, names = 1 }: Expected): void {
   const rows = rowsOf(output, heading);
@@ -224,17 +195,6 @@ describe('bench', { concurrency: 2 }, () => {
       assert.match(readFileSync(join(out, picture), 'utf8'), /^<svg /, picture);
     }
     assert.deepEqual(readdirSync(folder), []);
-  });
-
-  it('the benchmark measures allocating networks from a container, and listing the network tree', async () => {
-    const report = await reportOf('tree');
-    for (const table of TREE) assertTable(report, table);
-  });
-
-  it('the subnet planning benchmark applies a plan of four networks without any failure', async () => {
-    const report = await reportOf('plan');
-    const [, added, withoutRoom, , , failed] = rowsOf(report, 'Applying a plan')[0] ?? [];
-    assert.deepEqual([added, withoutRoom, failed], ['4', '0', '0']);
   });
 
   it("the benchmark measures syncing cloud accounts, allocating during the sync, and comparing the result with ippool's data", async () => {
@@ -293,17 +253,6 @@ describe('bench', { concurrency: 2 }, () => {
       assertTable(stdout, { heading: 'DNS during', rows, columns: 5, names: 2 });
     },
   );
-
-  it('the benchmark compares the CNI plugin with host-local', async () => {
-    const { code, stdout, stderr } = await bench('cni', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    const rows = rowsOf(stdout, 'CPU time of one CNI ADD');
-    assert.deepEqual(
-      rows.map(([held]) => held),
-      ['0', '500'],
-    );
-    for (const cell of rows.flat()) assert.match(cell, /^-?\d/);
-  });
 
   it('the benchmark compares the cost of requests with another build', async () => {
     const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -370,12 +319,6 @@ describe('bench', { concurrency: 2 }, () => {
       assert.match(stdout, /Failed requests: 0\./);
     },
   );
-
-  it('the benchmark measures the console in a browser', async () => {
-    const { code, stdout, stderr } = await bench('console', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    for (const table of CONSOLE) assertTable(stdout, table);
-  });
 
   it('the benchmark measures the memory of a server and an agent', async () => {
     const { code, stdout, stderr } = await bench('memory', '--quick', '--markdown');

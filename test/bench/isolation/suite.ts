@@ -39,7 +39,7 @@ function samplesOf(share: number): Samples {
 }
 
 async function measure(options: Options, progress: Progress): Promise<Result> {
-  const { children: networks, only, rounds, quick, folder } = options;
+  const { networks, only, rounds, quick, folder } = options;
   const isChosen = (name: string) => only?.test(name) ?? true;
   const share = Math.min(1, networks / FULL_SIZE);
   const chosen = requestsOf(samplesOf(share)).filter(({ name }) => isChosen(name));

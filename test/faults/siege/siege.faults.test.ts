@@ -9,7 +9,6 @@ import { besiege, FULL_SIEGE } from './siege.ts';
 import { guessTokens } from './wrong-tokens.ts';
 
 describe('hooks', { skip: missingTools({ slowhttptest: 'slowhttptest' }) }, () => {
-  // `npm run bench -- siege` compares their latency.
   it('hook calls succeed while other clients hold connections and send headers slowly', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-siege-'));
     t.after(() => rmSync(folder, { recursive: true }));
@@ -21,8 +20,8 @@ describe('hooks', { skip: missingTools({ slowhttptest: 'slowhttptest' }) }, () =
   });
 
   it('hook calls succeed while other clients send wrong tokens', async () => {
-    const [{ during, perSecond } = assert.fail()] = await guessTokens(1, sized(2, 8));
+    const { during, guesses } = await guessTokens(sized(4, 16));
     assert.equal(during.failed, 0);
-    assert.ok(during.count > 0 && perSecond > 0);
+    assert.ok(during.count > 0 && guesses > 0);
   });
 });

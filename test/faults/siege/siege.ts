@@ -102,7 +102,7 @@ export async function measure(
   url: string,
   seconds: number,
   headers: OutgoingHttpHeaders = {},
-): Promise<{ p50: number; p99: number; count: number; failed: number }> {
+): Promise<{ p99: number; count: number; failed: number }> {
   const times: number[] = [];
   let failed = 0;
   for (const end = performance.now() + seconds * 1000; performance.now() < end;) {
@@ -117,8 +117,7 @@ export async function measure(
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   }
   times.sort((a, b) => a - b);
-  const [p50 = Number.NaN, p99 = Number.NaN] = [0.5, 0.99].map((share) => times[Math.floor(times.length * share)]);
-  return { p50, p99, count: times.length, failed };
+  return { p99: times[Math.floor(times.length * 0.99)] ?? Number.NaN, count: times.length, failed };
 }
 
 /** The status of the response, or 0 without one. */

@@ -7,21 +7,16 @@ import { measure } from './siege.ts';
 
 const GUESSER = fileURLToPath(new URL('guesser.mjs', import.meta.url));
 
-/** Measures hooks with a valid token, in turn without and with a client at the same address that guesses tokens. */
-export async function guessTokens(rounds: number, seconds: number) {
+/** Runs hooks with a valid token, while a client at the same address guesses tokens. */
+export async function guessTokens(seconds: number) {
   const server = await startServer({ args: ['--memory', '--network', '10.0.0.0/16'] });
   try {
     const { secret } = await new Client({ server: server.url }).tokens.create({ name: 'hook', role: 'admin' });
-    const hooks = () => measure(server.url, seconds, { Authorization: `Bearer ${secret}` });
-    const guess = () => promisify(execFile)(process.execPath, [GUESSER, server.url, String(seconds)]);
-    await Promise.all([hooks(), guess()]); // warms up
-    const outcomes = [];
-    for (let round = 0; round < rounds; round++) {
-      const before = await hooks();
-      const [during, { stdout }] = await Promise.all([hooks(), guess()]);
-      outcomes.push({ before, during, perSecond: Number(stdout) / seconds });
-    }
-    return outcomes;
+    const [during, { stdout }] = await Promise.all([
+      measure(server.url, seconds, { Authorization: `Bearer ${secret}` }),
+      promisify(execFile)(process.execPath, [GUESSER, server.url, String(seconds)]),
+    ]);
+    return { during, guesses: Number(stdout) };
   } finally {
     await server.kill('SIGKILL');
   }

@@ -9,7 +9,7 @@ import { type Product, SUBNET } from './product.ts';
 const BULK = 500;
 
 /** The command for a POST of JSON, without its body and URL. */
-export const CURL = "curl --disable -sS -H 'Content-Type: application/json'";
+const CURL = "curl --disable -sS -H 'Content-Type: application/json'";
 
 /** The built server with a journal. */
 export async function startCurl(parent: { readonly folder: string }, held: number): Promise<Product & { url: string }> {
