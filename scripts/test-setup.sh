@@ -111,7 +111,6 @@ install_all() {
   cached release-8ca1b2e1 build_release 8ca1b2e1
   cached release-568267cc build_release 568267cc
   cached npm-568267cc install_release release-568267cc
-  cached release-8af07f0 build_release 8af07f0
 }
 
 # Whether the arguments ask for a program. A test needs it if its code has the program's name in quotes, as in cached('etcd'). The

@@ -74,9 +74,8 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   churn      etcd's database while a tenth of many VMs is replaced, within an hour
   peers      PostgreSQL, etcd, CNI host-local, libvirt, and Kea beside ippool; needs npm run test:setup, and root for libvirt
   compare    CPU time of allocating and releasing, relative to the build that --against names
-  instructions  of a durable allocation, relative to release 8af07f0 or to --against; needs npm run test:setup
-  guard      exits with 1 if these have grown by 3%, a start loads more, a full network or a bulk request costs too much, or
-             a cost grows with the site
+  instructions  of allocations, releases, and bulk requests, relative to release 0.5.0 or to --against; needs npm run test:setup
+  guard      exits with 1 if these have grown by 3%, a start loads more, a full network costs too much, or a cost grows with the site
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only
   boot       the libvirt hook against curl, and a storm of 500 starts with real dnsmasq; needs root
   fleet      1,000 agents: starts while they connect, a restart, and what they cost; Linux only
@@ -112,7 +111,7 @@ Without a name: ${USUAL.join(', ')}.
                           The parts of peers are 'calls', with one process for each call, and 'connections'
   --minutes 60            of churn
   --kills 5               of the leader
-  --against DIR           another built checkout, which compare, cluster, postgres, and fleet measure in turn with this one
+  --against DIR           another built checkout, which compare, instructions, guard, cluster, postgres, and fleet measure too
   --folder DIR            where the journal is written: choose the disk that is to be measured (default: the system's
                           temporary folder)
   --out DIR               writes SUITE.json, SUITE.md and the plots there

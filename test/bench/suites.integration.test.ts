@@ -14,6 +14,7 @@ import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { missingHypervisor } from '../support/programs/hypervisor.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
 import { sized } from '../support/size.ts';
+import { PATHS } from './instructions/paths.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 
@@ -407,13 +408,13 @@ describe('bench', { concurrency: 2 }, () => {
     for (const [name, ...cells] of sizes) for (const cell of cells) assert.match(cell, /^\d/, name);
   });
 
-  it('the benchmark counts the CPU instructions needed to allocate an address', async () => {
+  it('the benchmark counts the CPU instructions of allocations, releases, and bulk requests', async () => {
     const { code, stdout, stderr } = await bench('instructions', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
-    const rows = rowsOf(stdout, 'Instructions of a durable allocation');
+    const rows = rowsOf(stdout, 'Instructions of a durable request');
     assert.deepEqual(
-      rows.map(([connections]) => connections),
-      ['1', '64'],
+      rows.map(([name]) => name),
+      PATHS.map(({ name }) => name),
     );
     for (const [, count = ''] of rows) assert.match(count, /^[1-9][\d,]{5,} /);
   });

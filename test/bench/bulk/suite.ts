@@ -30,15 +30,7 @@ interface Result {
 }
 
 /** Allocations in requests of several sizes, interleaved with JSON.parse and JSON.stringify of the same bodies. */
-function measure(options: Options, progress: Progress): Promise<Result> {
-  return measureSizes(SIZES, options, progress);
-}
-
-export async function measureSizes(
-  sizesOfRequest: readonly number[],
-  options: Pick<Options, 'folder' | 'rounds' | 'quick'>,
-  progress: Progress,
-): Promise<Result> {
+async function measure(options: Options, progress: Progress): Promise<Result> {
   const { quick } = options;
   const rounds = quick ? 1 : 4 * options.rounds;
   const warmUp = quick ? 0 : 5;
@@ -46,7 +38,7 @@ export async function measureSizes(
   try {
     const server = await servers.start('ippool', { args: ['--network', NETWORK], pin: true });
     const connection = new Door(server);
-    const sizes = sizesOfRequest.map((size) => ({ size, samples: [] as Sample[] }));
+    const sizes = SIZES.map((size) => ({ size, samples: [] as Sample[] }));
     let vm = 0;
     const bodies = (size: number) =>
       Array.from({ length: Math.max(1, (quick ? 1 : ADDRESSES) / size) }, () =>

@@ -1,22 +1,18 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { loadedByPlainStart } from '../../support/loaded.ts';
-import { shippedNode } from '../footprint/programs.ts';
-import { CONNECTIONS } from '../instructions/count.ts';
-import { countRound, RELEASE } from '../instructions/suite.ts';
+import { PATHS } from '../instructions/paths.ts';
+import { countRound, referenceOf } from '../instructions/suite.ts';
 import type { Options } from '../options.ts';
 import { measurePool, measureSubnets } from '../scale/pool.ts';
 import { formatNumber } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
 import { type Figure, isWithin, lowest, ratioOf } from './figure.ts';
 
-/** By connections: 3% above the ratios of `npm run bench -- instructions`. Lower them when the path gets cheaper. */
-const REQUEST_LIMITS = { 1: 1.2, 64: 1.145 };
+/** The instructions of a request, relative to the reference. */
+const REQUEST_LIMIT = 1.03;
 /** What a plain start loads today. Raise these only for code that every server needs; put the rest behind an `import()`. */
 const START = { files: 52, KiB: 2916, packages: 83 };
-const BULK = 10_000;
-/** For Node.js 24, where the usual ratio is 8 to 10. It depends on the version, because the speed of JSON does. */
-const BULK_LIMIT = 11;
 
 /**
  * Detects whether something has become more expensive, relative to a reference on the same machine. Exits with 1 if it has.
@@ -28,10 +24,9 @@ export const guard: Suite<readonly Figure[]> = {
     const figures = [
       ...(await plainStart(progress)),
       ...steps(progress),
-      ...(await lowest(() => request(options, progress))),
+      ...(await lowest(() => requests({ ...options, quick: false }, progress))),
       ...(await lowest(() => lastAddress({ ...options, batches: 100, realInLarge: 200_000 }, progress))),
       ...(await lowest(() => subnet({ ...options, batches: 100, realInLarge: 100_000 }, progress))),
-      ...(await lowest(() => addressOfBulk(options, progress))),
     ];
     if (!figures.every(isWithin)) process.exitCode = 1;
     return figures;
@@ -73,14 +68,14 @@ function steps(progress: Progress): Figure[] {
   return (JSON.parse(output) as Figure[]).map((figure) => ({ ...figure, what: `steps of ${figure.what}` }));
 }
 
-/** Instructions of a durable allocation over HTTP, relative to an earlier release. Both run on Node.js 24. */
-async function request(options: Options, progress: Progress): Promise<Figure[]> {
-  const { own, other } = await countRound(['own', 'other'], { ...options, against: undefined, quick: false }, progress);
-  return CONNECTIONS.map((connections) => ({
-    what: `instructions of a durable allocation on ${connections} connection(s), to release ${RELEASE}`,
-    cost: own?.[connections] ?? Number.NaN,
-    beside: other?.[connections] ?? Number.NaN,
-    limit: REQUEST_LIMITS[connections],
+/** Instructions of each kind of request, relative to an earlier release. */
+async function requests(options: Options, progress: Progress): Promise<Figure[]> {
+  const { own, other } = await countRound(options, progress);
+  return PATHS.map(({ name }) => ({
+    what: `instructions of ${name}, to ${referenceOf(options)}`,
+    cost: own[name] ?? Number.NaN,
+    beside: other[name] ?? Number.NaN,
+    limit: REQUEST_LIMIT,
   }));
 }
 
@@ -105,13 +100,4 @@ function subnet(options: Options, progress: Progress): Figure[] {
   const [ordinary, own] = measureSubnets(options);
   const what = `an allocation in ${own?.name ?? ''}, to ${ordinary?.name ?? ''}`;
   return [{ what, cost: own?.allocate.min ?? Number.NaN, beside: ordinary?.allocate.min ?? Number.NaN, limit: 2 }];
-}
-
-/** CPU time per address in a bulk request, relative to parsing and writing the same JSON. Both run on Node.js 24. */
-function addressOfBulk({ folder }: Options, progress: Progress): Figure[] {
-  progress('sending bulk requests');
-  const program = fileURLToPath(new URL('time-bulk.ts', import.meta.url));
-  const output = execFileSync(shippedNode(), ['--import', 'tsx', program, String(BULK), folder], { encoding: 'utf8' });
-  const what = `CPU of an address of ${formatNumber(BULK, 0)} in a request, to its JSON`;
-  return (JSON.parse(output) as Figure[]).map(({ cost, beside }) => ({ what, cost, beside, limit: BULK_LIMIT }));
 }

@@ -4,45 +4,43 @@ import type { Options } from '../options.ts';
 import { Servers } from '../servers.ts';
 import { formatSpread, spreadOf } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
-import { CONNECTIONS, countInstructions, type Counts, SIZES } from './count.ts';
+import { countInstructions, type Counts, SIZES } from './count.ts';
+import { PATHS } from './paths.ts';
 
-/** The release whose request path is the reference. scripts/test-setup.sh builds it. */
-export const RELEASE = '8af07f0';
+/** The release that is the reference. scripts/test-setup.sh builds it. */
+const RELEASE = { version: '0.5.0', build: 'release-14017d7e' };
 
-type Subject = 'own' | 'other' | 'raw';
-type Round = Partial<Record<Subject, Counts>>;
+interface Round {
+  readonly own: Counts;
+  readonly other: Counts;
+}
 
 interface Result {
   readonly against: string;
   readonly rounds: readonly Round[];
 }
 
-/** The instructions of a durable allocation, relative to an earlier release and to a raw server that stores nothing. */
+/** The instructions of the frequent requests, relative to an earlier release. */
 export const instructions: Suite<Result> = {
   async measure(options, progress) {
-    // Under callgrind, even a start takes many seconds.
-    const subjects: readonly Subject[] = options.quick ? ['own'] : ['own', 'other', 'raw'];
     const rounds: Round[] = [];
     for (let round = 1; round <= options.rounds; round++)
-      rounds.push(
-        await countRound(subjects, options, (text) => progress(`round ${round} of ${options.rounds}: ${text}`)),
-      );
-    return { against: options.against ?? `release ${RELEASE}`, rounds };
+      rounds.push(await countRound(options, (text) => progress(`round ${round} of ${options.rounds}: ${text}`)));
+    return { against: referenceOf(options), rounds };
   },
   tables: ({ against, rounds }) => [
     {
-      title: 'Instructions of a durable allocation',
-      head: ['connections', 'this build', against, `this ÷ ${against}`, 'this ÷ raw server'],
-      rows: CONNECTIONS.map((connections) => {
-        const of = (counts: Counts | undefined) => counts?.[connections] ?? Number.NaN;
+      title: 'Instructions of a durable request',
+      head: ['request', 'this build', against, `this ÷ ${against}`],
+      rows: PATHS.map(({ name }) => {
+        const of = (counts: Counts) => counts[name] ?? Number.NaN;
         const cell = (value: (round: Round) => number, digits: number) =>
           formatSpread(spreadOf(rounds.map(value)), digits);
         return [
-          String(connections),
+          name,
           cell(({ own }) => of(own), 0),
           cell(({ other }) => of(other), 0),
           cell(({ own, other }) => of(own) / of(other), 3),
-          cell(({ own, raw }) => of(own) / of(raw), 2),
         ];
       }),
       notes: [
@@ -54,26 +52,22 @@ export const instructions: Suite<Result> = {
   plots: () => [],
 };
 
-/** Counts the instructions of a new server of each subject, one after the other, on the Node.js that ippool ships with. */
-export async function countRound(
-  subjects: readonly Subject[],
-  { against, folder, quick }: Options,
-  progress: Progress,
-): Promise<Round> {
+export function referenceOf({ against }: Options): string {
+  return against ?? `release ${RELEASE.version}`;
+}
+
+/** Counts the instructions of a new server of each build, one after the other, on the Node.js that ippool ships with. */
+export async function countRound(options: Options, progress: Progress): Promise<Round> {
+  const { against, folder, quick } = options;
   const servers = new Servers(folder, [shippedNode()]);
   try {
-    const round: Round = {};
-    for (const subject of subjects) {
-      progress(`counting instructions (${subject})`);
-      const build = subject === 'other' ? (against ?? cached(`release-${RELEASE}`)) : undefined;
-      round[subject] = await countInstructions(
-        servers,
-        SIZES[quick ? 'quick' : 'full'],
-        subject === 'raw' ? 'raw' : 'ippool',
-        build,
-      );
-    }
-    return round;
+    progress('counting the instructions of this build');
+    // Under callgrind, even a start takes many seconds, so a quick round omits the other build.
+    if (quick) return { own: await countInstructions(servers, SIZES.quick), other: {} };
+    const build = against ?? cached(RELEASE.build);
+    const own = await countInstructions(servers, SIZES.full);
+    progress(`counting the instructions of ${referenceOf(options)}`);
+    return { own, other: await countInstructions(servers, SIZES.full, build) };
   } finally {
     servers.close();
   }
