@@ -1,6 +1,16 @@
 // Enforces the tables of scripts/lint/layers.js. Imports of types and dynamic imports count, too.
 import { posix } from 'node:path';
-import { BASE, CORE, FEATURES, LAYERS, NEIGHBORS, ROOMS, WIRING } from './scripts/lint/layers.js';
+import {
+  BASE,
+  FORBIDDEN_PARTS,
+  LAYERS,
+  NEIGHBORS,
+  PART_EXCEPTIONS,
+  partOf,
+  PARTS,
+  ROOMS,
+  WIRING,
+} from './scripts/lint/layers.js';
 
 const PACKAGES = 'node_modules/';
 const below = (path) => `^${posix.join('src', path).replaceAll('.', '[.]')}`;
@@ -9,13 +19,16 @@ const room = (name) => below(`service/${name}/`);
 const packageNamed = (name) => `${PACKAGES}(?:${name}|@types/${name.replace(/^@(.*)\//, '$1__')})/`;
 const forbid = (name, comment, from, to) => ({ name, comment, severity: 'error', from, to });
 
-const layerRules = Object.entries(LAYERS).map(([part, { imports, packages = [], node = false }]) => {
-  const from = { path: below(part) };
-  const allowed = [...[part, BASE, ...imports, ...(NEIGHBORS[part] ?? [])].map(below), ...packages.map(packageNamed)];
+const layerRules = Object.entries(LAYERS).map(([folder, { imports, packages = [], node = false }]) => {
+  const from = { path: below(folder) };
+  const allowed = [
+    ...[folder, BASE, ...imports, ...(NEIGHBORS[folder] ?? [])].map(below),
+    ...packages.map(packageNamed),
+  ];
   const to = { pathNot: allowed, ...(node && { dependencyTypesNot: ['core'] }) };
   return forbid(
-    `layer-${part.replace(/[/.].*/, '')}`,
-    `See what ${part} may import in scripts/lint/layers.js.`,
+    `layer-${folder.replace(/[/.].*/, '')}`,
+    `See what ${folder} may import in scripts/lint/layers.js.`,
     from,
     to,
   );
@@ -30,19 +43,57 @@ const roomRules = Object.entries(ROOMS).map(([name, others]) =>
   ),
 );
 
+/**
+ * Returns patterns for the files below each path of some parts, without those below a longer path.
+ *
+ * @param {string[]} parts
+ */
+function filesOf(parts) {
+  const all = Object.values(PARTS).flat();
+  return parts
+    .flatMap((part) => PARTS[part])
+    .map((path) => {
+      const inner = all.filter((other) => other !== path && other.startsWith(path));
+      return `^${inner.map((other) => `(?!${below(other)})`).join('')}${below(path)}`;
+    });
+}
+
+const partRule = (part, from, exceptions = []) =>
+  forbid(
+    `part-${part.toLowerCase()}`,
+    `${part} must not import ${FORBIDDEN_PARTS[part].join(', ')}. See PARTS in scripts/lint/layers.js.`,
+    from,
+    { path: filesOf(FORBIDDEN_PARTS[part]), ...(exceptions.length > 0 && { pathNot: exceptions.map(below) }) },
+  );
+
+const partRules = [
+  ...Object.keys(FORBIDDEN_PARTS).map((part) =>
+    partRule(part, { path: filesOf([part]), pathNot: Object.keys(PART_EXCEPTIONS).map(below) }),
+  ),
+  ...Object.entries(PART_EXCEPTIONS).map(([file, exceptions]) =>
+    partRule(partOf(file), { path: below(file) }, exceptions),
+  ),
+];
+
+const staleExceptionRules = Object.entries(PART_EXCEPTIONS).flatMap(([file, exceptions]) =>
+  exceptions.map((exception) => ({
+    name: `stale-exception-${exception}`,
+    comment: 'This import is gone. Delete it from PART_EXCEPTIONS in scripts/lint/layers.js.',
+    severity: 'error',
+    module: { path: below(file) },
+    to: { path: below(exception) },
+  })),
+);
+
 export default {
+  required: staleExceptionRules,
   forbidden: [
     ...layerRules,
     ...roomRules,
-    forbid(
-      'core-without-features',
-      "Put the code in the feature's room, and add its check to src/service/policies.ts.",
-      { path: CORE.map(below) },
-      { path: FEATURES.map(below) },
-    ),
+    ...partRules,
     forbid(
       'unknown-layer',
-      'Add the new part of src/ to LAYERS in scripts/lint/layers.js.',
+      'Add the new folder of src/ to LAYERS in scripts/lint/layers.js.',
       { path: '^src/', pathNot: Object.keys(LAYERS).map(below) },
       {},
     ),

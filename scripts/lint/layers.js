@@ -1,5 +1,5 @@
 /**
- * What each part of src/ may import, from the lowest layer to the highest. A part may always import itself.
+ * What each entry of src/ may import, from the lowest layer to the highest. A folder may always import itself.
  *
  * - `imports`: folders (with a slash) and files below src/; `../` leaves src/
  * - `packages`: names of packages, or a scope
@@ -286,20 +286,16 @@ export const LAYERS = {
   'main.ts': { imports: ['cli/'], node: true },
 };
 
-/** The folder that every part may import. */
+/** The folder that every other may import. */
 export const BASE = 'base/';
 
-/** The files that a part may import from a neighbor in its own layer. */
+/** The files that a folder may import from a neighbor in its own layer. */
 export const NEIGHBORS = {
   // The routes of webhooks show deliveries and check targets.
   'http/': ['webhooks/deliveries.ts', 'webhooks/target.ts'],
   // A webhook receives an event in the same form as the event stream.
   'webhooks/': ['http/streams/event-streams.ts', 'http/views/event-view.ts'],
 };
-
-/** The core knows no feature. Features reach it through service/policies.ts. */
-export const CORE = ['pool/', 'service/core/'];
-export const FEATURES = ['drift/', 'plan/', 'health-checks/', 'provider/', 'guest/', 'system/hosts/'];
 
 /** The files that connect the rooms of src/service/, and may import all of them. */
 export const WIRING = ['service/use-cases.ts', 'service/policies.ts'];
@@ -324,3 +320,73 @@ export const ROOMS = {
   cloud: ['core', 'access', 'holds', 'allocations', 'networks', 'sightings'],
   planning: ['core', 'holds', 'allocations', 'networks', 'cloud'],
 };
+
+/**
+ * The folders and files of each part of the product. The longest path that matches a file gives its part. test/architecture.test.ts compares
+ * the table in ARCHITECTURE.md with this one.
+ */
+export const PARTS = {
+  Core: ['net/', 'collections/', 'claim.ts', 'pool/', 'store/', 'service/core/', 'service/allocations/'],
+  Hypervisors: [
+    ...['guest/', 'system/hosts/', 'dnsmasq/', 'local-dhcp/', 'site-dns/', 'integration/cni/', 'agent/', 'succession/'],
+    ...['service/vms/', 'service/hosts/', 'service/holds/', 'service/sightings/', 'service/why/'],
+  ],
+  IPAM: [
+    ...['plan/', 'health-checks/', 'webhooks/', 'integration/', 'importer/'],
+    ...['service/networks/', 'service/history/', 'service/reports/', 'service/search/', 'service/transfer/'],
+    ...['service/planning/', 'service/ovn/'],
+  ],
+  Clouds: ['drift/', 'provider/', 'service/cloud/', 'service/access/destructions.ts'],
+  Cluster: [
+    ...['store/replicated/', 'store/etcd/', 'store/postgres/', 'store/replicated-store.ts', 'store/membership.ts'],
+    ...['service/cluster/', 'etcd-member/'],
+  ],
+  Console: ['web/'],
+  // What several parts build on.
+  Shared: [
+    ...['base/', 'errors.ts', 'provider-error.ts', 'marks.ts', 'timing/', 'access/', 'system/', 'input/'],
+    ...['drift/observed/', 'drift/resource.ts', 'drift/digest.ts'],
+    ...['process/', 'linux/', 'config/', 'api/', 'auto-tls/', 'service/access/', 'oidc/', 'client/'],
+  ],
+  // What offers the parts to users, or connects them.
+  All: ['service/', 'http/', 'migration/', 'compose/', 'library/', 'cli/', 'main.ts', 'bin.cjs'],
+};
+
+const BEYOND_CORE = Object.keys(PARTS).filter((part) => part !== 'Core' && part !== 'Shared');
+
+/**
+ * The parts that a part must not import. Features reach the core through service/policies.ts. Shared code has the same limit as the
+ * core, which could otherwise reach a feature through it.
+ */
+export const FORBIDDEN_PARTS = { Core: BEYOND_CORE, Shared: BEYOND_CORE, Hypervisors: ['Clouds'] };
+
+/** The imports that still break these limits. This list may only shrink: add nothing, and the linter reports an import that is gone. */
+export const PART_EXCEPTIONS = {
+  'service/allocations/forwarding.ts': [
+    'plan/renumbering/addresses.ts',
+    'plan/renumbering/events.ts',
+    'plan/renumbering/table.ts',
+  ],
+  'service/allocations/reclaim.ts': ['service/access/destructions.ts', 'system/hosts/table.ts'],
+  'service/allocations/reclaim-doubts.ts': ['system/hosts/table.ts'],
+  'service/sightings/options.ts': ['drift/records/records.ts'],
+  'service/sightings/sightings.ts': [
+    'drift/diff/desired.ts',
+    'drift/diff/diff.ts',
+    'drift/diff/drift.ts',
+    'drift/records/events.ts',
+  ],
+  'service/sightings/strangers.ts': ['drift/diff/domain.ts'],
+  'service/why/conflicts.ts': ['drift/diff/problem.ts'],
+};
+
+/**
+ * @param {string} path a file or folder below src/
+ * @returns {string | undefined} its part
+ */
+export function partOf(path) {
+  const matches = Object.entries(PARTS).flatMap(([part, starts]) =>
+    starts.filter((start) => path.startsWith(start)).map((start) => ({ part, start })),
+  );
+  return matches.sort((a, b) => b.start.length - a.start.length)[0]?.part;
+}

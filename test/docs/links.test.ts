@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { pageText, tableRows } from '../support/page.ts';
+import { pageText } from '../support/page.ts';
 import { anchorsIn, brokenReferences } from './references.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
@@ -80,19 +80,5 @@ describe('a page that a file in src/ or config/ names', () => {
 describe('a page that an earlier release names', () => {
   it('every manual page and section that an earlier release refers to still exists', () => {
     assert.deepEqual(brokenReferences(ROOT, ['test/docs/released']), []);
-  });
-});
-
-describe('the table of folders in ARCHITECTURE.md', () => {
-  it('the folder table in ARCHITECTURE.md lists exactly the entries of src/ and the folders of src/service', () => {
-    const listed = tableRows('ARCHITECTURE.md', 'in `src/`').flatMap(([cell = '']) =>
-      [...cell.matchAll(/`([^`]+)`/g)].map(([, name]) => name),
-    );
-    const entries = readdirSync(join(ROOT, 'src'), { withFileTypes: true });
-    const found = entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
-    const rooms = readdirSync(join(ROOT, 'src/service'), { withFileTypes: true }).filter((entry) =>
-      entry.isDirectory(),
-    );
-    assert.deepEqual(listed.sort(), [...found, ...rooms.map(({ name }) => `service/${name}/`)].sort());
   });
 });

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { ESLint } from 'eslint';
-import { LAYERS, ROOMS } from '../../scripts/lint/layers.js';
+import { LAYERS, PART_EXCEPTIONS, partOf, ROOMS } from '../../scripts/lint/layers.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -72,20 +72,37 @@ describe('the rules of dependency-cruiser', () => {
       writeFileSync(join(folder, 'src', path), code);
       expected.push(...rules.map((rule) => `src/${path}: ${rule}`));
     };
-    for (const part of Object.keys(LAYERS).filter((name) => name !== 'service/')) {
-      const rules = [`layer-${part.replace(/[/.].*/, '')}`, ...(part === 'store/' ? ['database-clients'] : [])];
-      write(part.replace(/\/$/, '/package.ts'), "import 'tsx';", ...rules);
+    for (const entry of Object.keys(LAYERS).filter((name) => name !== 'service/')) {
+      const rules = [`layer-${entry.replace(/[/.].*/, '')}`, ...(entry === 'store/' ? ['database-clients'] : [])];
+      write(entry.replace(/\/$/, '/package.ts'), "import 'tsx';", ...rules);
     }
     write('service/use-cases.ts', "import './core/empty.ts';");
-    for (const room of Object.keys(ROOMS)) write(`service/${room}/up.ts`, "import '../use-cases.ts';", `room-${room}`);
+    const partRules = { core: ['part-core'], allocations: ['part-core'], access: ['part-shared'] };
+    for (const room of Object.keys(ROOMS))
+      write(`service/${room}/up.ts`, "import '../use-cases.ts';", `room-${room}`, ...(partRules[room] ?? []));
     for (const empty of ['service/core', 'service/cloud', 'http']) write(`${empty}/empty.ts`, 'export type A = 1;');
-    write('service/allocations/type.ts', "import type { A } from '../cloud/empty.ts';", 'room-allocations');
-    write('service/core/dynamic.ts', "await import('../../http/empty.ts');", 'layer-service');
+    write(
+      'service/allocations/type.ts',
+      "import type { A } from '../cloud/empty.ts';",
+      'room-allocations',
+      'part-core',
+    );
+    write('service/core/dynamic.ts', "await import('../../http/empty.ts');", 'layer-service', 'part-core');
     for (const [index, feature] of ['drift', 'plan', 'provider', 'guest', 'system/hosts'].entries()) {
       write(`${feature}/empty.ts`, 'export type A = 1;');
-      write(`service/core/feature-${index}.ts`, `import '../../${feature}/empty.ts';`, 'core-without-features');
-      write(`pool/feature-${index}.ts`, `import '../${feature}/empty.ts';`, 'core-without-features', 'layer-pool');
+      write(`service/core/feature-${index}.ts`, `import '../../${feature}/empty.ts';`, 'part-core');
+      write(`pool/feature-${index}.ts`, `import '../${feature}/empty.ts';`, 'part-core', 'layer-pool');
     }
+    for (const empty of ['drift/observed', 'store/etcd']) write(`${empty}/empty.ts`, '');
+    write('store/journal/cluster.ts', "import '../etcd/empty.ts';", 'part-core');
+    write('drift/observed/clouds.ts', "import '../empty.ts';", 'part-shared');
+    write('service/vms/clouds.ts', "import '../../drift/empty.ts';", 'part-hypervisors');
+    write('service/vms/others.ts', "import '../../drift/observed/empty.ts'; import '../../plan/empty.ts';");
+    // An exception allows only the import that it names, and must be deleted with that import.
+    const [file, [gone, ...kept]] = Object.entries(PART_EXCEPTIONS)[0];
+    for (const path of kept) write(path, '');
+    const imports = [...kept, 'drift/empty.ts'].map((path) => `import '${relative(dirname(file), path)}';`);
+    write(file, imports.join(''), `part-${partOf(file).toLowerCase()}`, `stale-exception-${gone}`);
     write('service/loose.ts', "import './core/empty.ts';", 'unknown-room');
     write('other/a.ts', "import '../http/empty.ts';", 'unknown-layer');
     write('pool/node.ts', "import 'node:fs';", 'layer-pool');
