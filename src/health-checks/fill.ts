@@ -1,5 +1,4 @@
 // Finds the networks and pools that run out of addresses, for `ippool check` and `ippool status`. shortage-words.ts describes them.
-import { subtractSpans } from '../collections/span.ts';
 import type { Steps } from '../collections/steps.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { type Exhaustion, exhaustionIn } from '../pool/decide/choice/room.ts';
@@ -70,7 +69,8 @@ export function* fullPoolsOf(network: Network, context: FillContext): Steps<Addr
     if (isExistingPool(pool.settings) || pool.settings.max_addresses === 0) continue;
     const exhaustion = yield* exhaustionIn(context.space, network, context.strangers, pool.settings.name);
     if (!exhaustion || isTiny(network, context)) continue;
-    const { allocated, available, cooling } = statsOfPool(network, pool);
+    const { allocated: all, available, cooling } = statsOfPool(network, pool);
+    const allocated = all - network.allocatedAsideIn(pool.spans);
     const capacity = allocated + available + cooling;
     // A pool whose addresses are all reserved or excluded only documents them.
     if (capacity > 0n) full.push({ network, pool, exhaustion, allocated, capacity, isOutsidePools: false });
@@ -99,7 +99,6 @@ type Use = Pick<AddressShortage, 'allocated' | 'capacity' | 'isOutsidePools'>;
 function useOutsidePools(network: Network, occupied: readonly bigint[]): Use | undefined {
   const outside = statsOutsidePools(network, occupied);
   if (!outside) return undefined;
-  const gaps = subtractSpans(network.pools?.remainder.spans ?? [], network.assignable.rangeSpans);
-  const allocated = gaps.reduce((rest, gap) => rest - network.contentsOf(gap).addresses, outside.allocated);
+  const allocated = outside.allocated - network.allocatedAsideIn(network.pools?.remainder.spans ?? []);
   return { allocated, capacity: allocated + outside.available + outside.cooling, isOutsidePools: true };
 }

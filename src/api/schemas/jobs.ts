@@ -50,10 +50,12 @@ export const UseOfNetwork = Type.Object({
   cooling_exact: ExactCount,
   reserved_exact: ExactCount,
   allocated_outside_ranges: Type.Optional(
-    Type.Number({ description: 'the part of `allocated` outside the ranges; absent if 0' }),
+    Type.Number({
+      description: 'the part of `allocated` outside the ranges or in a reservation that names no VM; absent if 0',
+    }),
   ),
   utilization_percent: Type.Number({
-    description: 'the allocated addresses inside the ranges, as a percentage of the capacity',
+    description: 'the other allocated addresses, as a percentage of the capacity',
   }),
   recent_allocations: Type.Integer({ description: 'allocations in the last 24 hours' }),
   expiring_soon: Type.Integer({ description: 'leases that expire within 7 days' }),

@@ -13,7 +13,7 @@ const SLICE = 250;
  */
 export async function addressLines(counts: readonly AddressCount[]): Promise<string> {
   let text = `# HELP ${NAME} Addresses by state, per network, or per tenant if there are more than 1,000 networks\n# TYPE ${NAME} gauge\n`;
-  let outside = `# HELP ${OUTSIDE_NAME} Allocated addresses outside the ranges, which do not make a network any fuller\n# TYPE ${OUTSIDE_NAME} gauge\n`;
+  let outside = `# HELP ${OUTSIDE_NAME} Allocated addresses outside the ranges or in a reservation that names no VM, which do not make a network any fuller\n# TYPE ${OUTSIDE_NAME} gauge\n`;
   let pools = `# HELP ${POOL_NAME} Addresses by state, per pool\n# TYPE ${POOL_NAME} gauge\n`;
   for (const [index, count] of counts.entries()) {
     if (index % SLICE === SLICE - 1) await nextSlice();

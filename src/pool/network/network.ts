@@ -16,9 +16,9 @@ import type { AllocationRecords } from '../table/allocation-records.ts';
 import { PendingMacs } from '../table/pending-macs.ts';
 import { ReservationIndex } from '../table/reservation-index.ts';
 import type { VmIndex } from '../table/vm-index.ts';
-import type { Reservation } from '../reservation/reservation.ts';
+import { isForNobody, type Reservation } from '../reservation/reservation.ts';
 import { SearchCursor } from '../space/search-cursor.ts';
-import { type Span, subtractSpans } from '../../collections/span.ts';
+import { clipSpans, joinSpans, type Span, subtractSpans } from '../../collections/span.ts';
 import type { Steps } from '../../collections/steps.ts';
 import type { Subnets } from '../../net/subnets.ts';
 import { FreeSpace } from '../space/free-space.ts';
@@ -74,8 +74,8 @@ export class Network {
   #retired: RetiredAddresses | undefined;
   /** The cache of {@link requestable}, which is valid while `base` is the current {@link assignable}. */
   #requestable: { readonly base: Assignable; readonly value: Assignable } | undefined;
-  /** The cache of {@link allocatedOutsideRanges}; undefined until that is first read. */
-  #outsideRanges: bigint | undefined;
+  /** The cache of {@link allocatedAside}; undefined until that is first read. */
+  #aside: bigint | undefined;
 
   /**
    * @param records the allocation records of all networks
@@ -157,14 +157,25 @@ export class Network {
     return this.#allocations.addresses;
   }
 
-  /** The number of allocated addresses that lie outside the ranges. They do not count towards the network's utilization. */
-  get allocatedOutsideRanges(): bigint {
-    const { settings, assignable } = this;
-    if ((settings.ranges ?? settings.pools) === undefined) return 0n;
-    return (this.#outsideRanges ??= subtractSpans([assignable.space], assignable.rangeSpans).reduce(
-      (sum, gap) => sum + this.contentsOf(gap).addresses,
-      0n,
-    ));
+  /** The number of allocated addresses that are set aside; see {@link ../../base/set-aside.ts}. They do not count towards the utilization. */
+  get allocatedAside(): bigint {
+    const { settings, assignable, reservations } = this;
+    if ((settings.ranges ?? settings.pools) === undefined && reservations.size === 0) return 0n;
+    return (this.#aside ??= this.allocatedAsideIn([assignable.space]));
+  }
+
+  /** The part of {@link allocatedAside} that lies in some spans. @param spans sorted and merged */
+  allocatedAsideIn(spans: readonly Span[]): bigint {
+    return spans
+      .flatMap((span) => this.#asideIn(span))
+      .reduce((sum, span) => sum + this.contentsOf(span).addresses, 0n);
+  }
+
+  #asideIn(span: Span): Span[] {
+    const { assignable, reservationIndex } = this;
+    const reserved = reservationIndex.overlapping(assignable.around(span)).filter(isForNobody);
+    const all = [...subtractSpans([span], assignable.rangeSpans), ...reserved.map((each) => assignable.around(each))];
+    return [...clipSpans(joinSpans(all), span.first, span.last)];
   }
 
   /** The allocated addresses and prefixes, as quotas count them. */
@@ -316,17 +327,16 @@ export class Network {
   /** Adds an allocation, or replaces the existing allocation with the same owner and address. */
   put(allocation: Allocation): void {
     const isNew = this.#allocations.put(allocation);
-    if (isNew) this.#countOutsideRanges(allocation, 1n);
+    if (isNew) this.#countAside(allocation, 1n);
     this.freeSpace.take(allocation);
     if (isNew) this.released?.allocated(allocation);
     if (isNew && this.released?.sticky.size) this.#supersedeOutsideRanges(this.released, allocation);
     if (this.#retired?.noteAdded(allocation)) this.freeSpace.setAssignable(this.#makeAssignable());
   }
 
-  #countOutsideRanges(allocation: Allocation, sign: bigint): void {
-    if (this.#outsideRanges === undefined) return;
-    const { offset, size } = allocation;
-    if (!this.assignable.isInRanges({ first: offset, last: offset })) this.#outsideRanges += sign * size;
+  #countAside({ offset, size }: Allocation, sign: bigint): void {
+    if (this.#aside === undefined) return;
+    if (this.#asideIn({ first: offset, last: offset }).length > 0) this.#aside += sign * size;
   }
 
   /**
@@ -341,7 +351,7 @@ export class Network {
   /** Removes an allocation. @param cooling the released addresses, if they cool down or stay sticky */
   remove(allocation: Allocation, cooling?: CoolingSpan): void {
     this.#allocations.delete(allocation);
-    this.#countOutsideRanges(allocation, -1n);
+    this.#countAside(allocation, -1n);
     if (cooling) this.cooldown.add(cooling);
     this.freeSpace.release(allocation);
     if (this.#retired?.noteRemoved(allocation)) this.freeSpace.setAssignable(this.#makeAssignable());
@@ -395,7 +405,7 @@ export class Network {
     const { assignable } = this;
     this.#shape = shape;
     this.updated_at = updated_at;
-    this.#outsideRanges = undefined;
+    this.#aside = undefined;
     this.gatewayText = formatGateway(shape);
     // With another subnet length, a released address no longer stands for the same subnet, so it cannot return to its owner.
     if (shape.settings.subnet_length !== before.settings.subnet_length) this.released = undefined;
@@ -441,6 +451,7 @@ export class Network {
   /** Updates the assignable and free offsets after a reservation was added or removed. */
   #follow(reservation: Reservation): void {
     this.#requestable = undefined;
+    if (isForNobody(reservation)) this.#aside = undefined;
     const changed = this.assignable.around(reservation);
     const isUpdated = this.assignable.update(changed, (span) => this.reservationIndex.overlapping(span));
     this.freeSpace.setAssignable(isUpdated ? this.assignable : this.#makeAssignable(), [changed]);

@@ -32,6 +32,11 @@ export interface ReservedSpan extends Span {
   readonly reservation: Reservation;
 }
 
+/** Whether a user has reserved the addresses for nobody in particular; see {@link ../../base/set-aside.ts}. */
+export function isForNobody({ kind, owner }: Reservation): boolean {
+  return kind === 'user' && owner === undefined;
+}
+
 /** For the reservation of a hypervisor's own address, returns the host's name. This kind of reservation may overlap any other. */
 export function reservingHostOf({ kind, reason }: Reservation): string | undefined {
   return kind === 'host' ? hostsNamedIn(kind, reason)[0] : undefined;

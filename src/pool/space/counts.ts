@@ -9,7 +9,7 @@ export interface Counts {
   readonly allocated: bigint;
   readonly available: bigint;
   readonly cooling: bigint;
-  /** The part of `allocated` that lies inside the ranges. */
+  /** The part of `allocated` that is not set aside. */
   readonly used: bigint;
   /** The sum of `used`, `available`, and `cooling`. */
   readonly capacity: bigint;
@@ -20,7 +20,7 @@ export function countsOf(network: Network, occupied: readonly bigint[]): Counts 
   const allocated = network.allocated + BigInt(occupied.length);
   const available = network.available - BigInt(occupied.length);
   const cooling = network.released?.cooling ?? 0n;
-  const used = allocated - network.allocatedOutsideRanges;
+  const used = allocated - network.allocatedAside;
   return { allocated, available, cooling, used, capacity: used + available + cooling };
 }
 

@@ -26,7 +26,7 @@ export interface AddressCount {
   cooling: number;
   /** All other addresses: network and broadcast addresses, the gateway, exclusions, reservations, and addresses outside the ranges. */
   reserved: number;
-  /** The part of `allocated` that lies outside the ranges. */
+  /** The part of `allocated` that is set aside: outside the ranges, or in a reservation for nobody. */
   outsideRanges: number;
 }
 
@@ -58,7 +58,7 @@ export class AddressCounts {
         family: network.cidr.family,
         ...(groupOf ? { tenant: groupOf(network) } : { network, pools: poolStatsOf(network, occupied) }),
         ...statesOf(network, occupied),
-        outsideRanges: Number(network.allocatedOutsideRanges),
+        outsideRanges: Number(network.allocatedAside),
       };
     };
     const counts = new Map<string, AddressCount>();

@@ -80,8 +80,8 @@ export class FillLevels {
   }
 }
 
-function usedIn({ allocated, allocatedOutsideRanges }: Network): bigint {
-  return allocated - allocatedOutsideRanges;
+function usedIn({ allocated, allocatedAside }: Network): bigint {
+  return allocated - allocatedAside;
 }
 
 /** Returns a percentage, rounded down to one decimal place. */
