@@ -130,9 +130,12 @@ export const AllocationRequest = Type.Object(
       nullable(Type.Boolean(), 'true or false; true takes over the allocation at ip if it belongs to no VM'),
     ),
     outside_ranges: Type.Optional(
+      nullable(Type.Boolean(), "true or false; true accepts an ip outside the network's ranges"),
+    ),
+    in_reservation: Type.Optional(
       nullable(
         Type.Boolean(),
-        "true or false; true accepts an ip outside the network's ranges, which a guest has already",
+        'true or false; true accepts an ip in a reservation that names no VM, and requires the permission operate',
       ),
     ),
     select: Type.Optional(nullable(Select)),

@@ -37,6 +37,12 @@ export const ImportBody = Type.Object(
         description: `a list of at most ${IMPORT_NETWORKS} networks`,
       }),
     ),
+    outside_ranges: Type.Optional(
+      Type.Boolean({ description: "true or false; false refuses addresses outside a network's ranges" }),
+    ),
+    in_reservation: Type.Optional(
+      Type.Boolean({ description: 'true or false; true accepts addresses in reservations that name no VM' }),
+    ),
     reservations: Rows('reservations'),
     allocations: Rows('allocations'),
     released: Rows('released addresses'),
@@ -82,6 +88,9 @@ export const ImportResponse = Type.Object({
       field: Type.String(),
       code: Type.String(),
       error: Type.String(),
+      set_aside: Type.Optional(
+        Type.Object({ ip: Type.String(), fields: Type.Array(Type.String()), reason: Type.Optional(Type.String()) }),
+      ),
     }),
     { description: 'the rejected rows; if there are any, nothing is imported' },
   ),

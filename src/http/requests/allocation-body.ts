@@ -51,16 +51,23 @@ export function allocationRequestsOf(body: AllocationRequest, key: string | unde
   }
   const block = blockOf(body);
   const outsideRanges = body.outside_ranges ?? false;
-  if (outsideRanges && block.ip === undefined) {
-    const text = 'outside_ranges requires ip: ippool never chooses an address outside the ranges';
-    throw new PoolError('invalid_request', text, { field: 'outside_ranges' });
+  const inReservation = body.in_reservation ?? false;
+  if ((outsideRanges || inReservation) && block.ip === undefined) {
+    const field = outsideRanges ? 'outside_ranges' : 'in_reservation';
+    const text = `${field} requires ip: ippool never chooses an address that is set aside`;
+    throw new PoolError('invalid_request', text, { field });
   }
   const { count = 1 } = block;
   const isList = body.contiguous === false && count > 1;
   if (!isList) {
     const id = body.id ?? undefined;
     return networks.map((network) =>
-      Object.assign(requestOf(body, network, block, ownerOf(body, key, 0)), { claim, id, outsideRanges }),
+      Object.assign(requestOf(body, network, block, ownerOf(body, key, 0)), {
+        claim,
+        id,
+        outsideRanges,
+        inReservation,
+      }),
     );
   }
   if (block.ip !== undefined || block.prefixLength !== undefined) {

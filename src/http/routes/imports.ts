@@ -1,5 +1,6 @@
 import type { SERVICE_OPERATIONS } from '../../api/operations/service.ts';
 import { plural } from '../../base/plural.ts';
+import { describeSetAside, setAsideOf } from '../../base/set-aside.ts';
 import type { Handlers } from '../endpoints.ts';
 import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from '../../api/schemas/imports.ts';
 import { NetworkAllocation } from '../../api/schemas/allocations.ts';
@@ -102,7 +103,7 @@ function requireList({ networks, reservations, allocations, released, accounts }
 
 /** @param ignored receives the unknown names in the rows, such as columns of another product */
 function* importRowsOf(
-  { networks = [], allocations = [] }: ImportBody,
+  { networks = [], allocations = [], outside_ranges = true, in_reservation = false }: ImportBody,
   ignored: Map<string, Ignored>,
   handling: Handling,
 ): Steps<ImportRow[]> {
@@ -111,8 +112,11 @@ function* importRowsOf(
     const row = yield* readRowStepwise(checkNetwork(acceptExported(network), ignored, handling), newNetworkOf);
     rows.push({ list: 'networks', index, row });
   }
+  const terms = { outsideRanges: outside_ranges, inReservation: in_reservation };
   const read = (index: number) =>
-    readRowStepwise(checkAllocation(fromProxmoxIpam(allocations[index]), ignored, handling), importRowOf);
+    readRowStepwise(checkAllocation(fromProxmoxIpam(allocations[index]), ignored, handling), (row) =>
+      Object.assign(importRowOf(row), terms),
+    );
   // Rows that spell the same UUID differently come first, because a cluster accepts them only in the same commit.
   const twins = yield* findSpellingTwins(allocations);
   for (const index of twins) {
@@ -139,7 +143,12 @@ function viewSummary({ refused, ...rest }: ImportSummary) {
     leftOut: [...rest.leftOut],
     refused: refused.map(({ list, index, error }) => {
       const { field } = error.details;
-      return { list, index, field: typeof field === 'string' ? field : '', code: error.code, error: error.message };
+      const row = { list, index, field: typeof field === 'string' ? field : '', code: error.code };
+      const aside = setAsideOf(error.details);
+      if (!aside) return { ...row, error: error.message };
+      const terms = aside.fields.map((name) => `"${name}": true`).join(' and ');
+      const text = `ip ${describeSetAside(aside)}. To record it anyway, import it with ${terms}`;
+      return { ...row, error: text, set_aside: { ...aside, fields: [...aside.fields] } };
     }),
   };
 }

@@ -70,6 +70,8 @@ export interface AllocationSpec {
   readonly isInUse?: boolean;
   /** Allows `ip` to lie outside the network's ranges, because a guest already uses it; see {@link ../network/ranges.ts}. */
   readonly outsideRanges?: boolean | undefined;
+  /** Allows `ip` to lie in a reservation for nobody in particular; see {@link ../../base/set-aside.ts}. */
+  readonly inReservation?: boolean | undefined;
   /** Whether the same commit first releases the owner's current allocation. */
   readonly isReplacement?: boolean;
 }
@@ -164,6 +166,7 @@ export function needOf(
     wish: wish === undefined ? undefined : network.offsetOf(wish),
     demandedByOthers: spec.demandedByOthers,
     outsideRanges: spec.outsideRanges,
+    inReservation: spec.inReservation,
     size,
     isPrefix: spec.prefixLength !== undefined,
     pool: spec.pool === undefined ? undefined : resolvePool(network, spec.pool),

@@ -1,14 +1,17 @@
-// The rules for addresses outside the ranges of a network; see ../network/ranges.ts.
+// The rules for addresses that are set aside; see ../../base/set-aside.ts and ../network/ranges.ts.
 import type { Span } from '../../collections/span.ts';
 import type { AddressSpace } from '../address-space.ts';
 import type { Owner } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
 import { isSameVm } from '../owner/normalize.ts';
 import { isScattered } from '../network/scattered.ts';
+import { isForNobody, type Reservation } from '../reservation/reservation.ts';
 
 export interface Claimant {
   readonly space: AddressSpace;
   readonly owner: Owner;
+  /** Whether a demanded address may lie in a reservation for nobody in particular. */
+  readonly inReservation?: boolean | undefined;
   /** Whether the owner represents this hypervisor itself, and may therefore request the hypervisor's own address. */
   readonly standsFor: (host: string) => boolean;
   /** Returns the names of the hypervisors that have one of their own addresses in the span. */
@@ -24,17 +27,28 @@ export function recordsOutsideRanges({ cidr, settings }: Pick<Network, 'cidr' | 
   return !isScattered(cidr, settings) && settings.subnet_length === undefined;
 }
 
+/** Whether a request may have addresses in a reservation that is not its own. */
+export function opens({ inReservation }: Claimant, reservation: Reservation): boolean {
+  return inReservation === true && isForNobody(reservation);
+}
+
 /**
- * Returns why an owner cannot have a span outside the ranges, such as "reserved: printer", or undefined if it can.
+ * Returns why an owner cannot have a span that is set aside, such as "reserved: printer", or undefined if it can.
  *
  * Inside the ranges, the addresses of hypervisors are protected by reservations, and the gateways of other networks by exclusions. Outside
  * the ranges they have no such protection, so this function checks for them directly.
  *
  * @param span must lie entirely inside one reservation, or outside all reservations
  */
-export function obstacleOutsideRanges(network: Network, span: Span, claimant: Claimant): string | undefined {
+export function obstacleToRecording(network: Network, span: Span, claimant: Claimant): string | undefined {
   const { space, owner, standsFor, hostsIn } = claimant;
-  const reservation = network.assignable.reservedAt(span.first)?.reservation;
+  const { assignable, reservationIndex } = network;
+  const applying = assignable.reservedAt(span.first)?.reservation;
+  // An opened reservation must not hide another that overlaps it, as a dispute may.
+  const reservation =
+    applying && opens(claimant, applying)
+      ? reservationIndex.overlapping(assignable.around(span)).find((other) => !isForNobody(other))
+      : applying;
   const isOwn = reservation?.owner !== undefined && isSameVm(reservation.owner.vm_id, owner.vm_id);
   if (reservation && !isOwn) return `reserved: ${reservation.reason}`;
   if (!hostsIn(span).every(standsFor)) return 'the address of a hypervisor';

@@ -17,7 +17,7 @@ import type { Forwarding } from './forwarding.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import type { Scope } from '../core/scope.ts';
+import { requireReservationAccess, type Scope } from '../core/scope.ts';
 import { newAllocationOf } from './new-allocation.ts';
 import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
 import { decideWishes } from './wishes.ts';
@@ -26,8 +26,9 @@ import type { Core } from '../core/core.ts';
 /** The outcome of one request in a bulk allocation: its result, or its error. */
 export type AllocationOutcome = AllocationResult | { readonly error: PoolError };
 
-/** @throws PoolError `network_not_found`, `ambiguous_vrf` */
+/** @throws PoolError `network_not_found`, `ambiguous_vrf`, `forbidden` */
 export function partOf(forwarding: Forwarding, scope: Scope, request: RequestedAllocation, index: number): RequestPart {
+  if (request.inReservation) requireReservationAccess(scope);
   const { network, isForwarded } = forwarding.resolve(scope, request);
   const owner = ownerIn(network, request);
   const { host } = scope;

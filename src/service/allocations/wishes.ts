@@ -1,3 +1,4 @@
+import { describeSetAside, setAsideOf } from '../../base/set-aside.ts';
 import { PoolError } from '../../errors.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import { needOf } from '../../pool/decide/allocate.ts';
@@ -97,5 +98,8 @@ function whyIpWasIgnored(
   if (!(reason instanceof PoolError)) return reason ?? `${network.ipAt(wish)} does not suit the NIC's MAC`;
   // The token of a host must not learn about the VMs of other hosts.
   const isConcealed = host !== undefined && reason.code === 'address_taken';
-  return isConcealed ? `${network.ipAt(wish)} is not free` : reason.message.replace(/^ip /, '');
+  if (isConcealed) return `${network.ipAt(wish)} is not free`;
+  // The error's remedy is of no use here, because the VM gets another address.
+  const setAside = setAsideOf(reason.details);
+  return setAside ? describeSetAside(setAside) : reason.message.replace(/^ip /, '');
 }

@@ -1,4 +1,5 @@
 import type { JoinState } from '../../access/events.ts';
+import { isPermitted } from '../../access/permissions.ts';
 import type { Role } from '../../access/roles.ts';
 import { PoolError } from '../../errors.ts';
 import type { IsAbandoned } from '../../timing/time-slicer.ts';
@@ -66,6 +67,14 @@ export function hasSameLimits(a: Scope, b: Scope): boolean {
 /** Whether two scopes have the same roles as well as the same limits. */
 export function hasSameRights(a: Scope, b: Scope): boolean {
   return a.role === b.role && a.isApprover === b.isApprover && hasSameLimits(a, b);
+}
+
+/** Guards the field `in_reservation`, which overrides what an operator has reserved. @throws PoolError `forbidden` */
+export function requireReservationAccess({ role, isApprover, host, join }: Scope): void {
+  if (!join && (role === undefined || isPermitted({ role, isApprover, host }, { permission: 'operate' }))) return;
+  const text =
+    'Only an operator or an admin may record an address in a reservation: ask one, or choose another address';
+  throw new PoolError('forbidden', text, { field: 'in_reservation' });
 }
 
 /**

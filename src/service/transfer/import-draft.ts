@@ -125,7 +125,7 @@ export class ImportDraft {
     const lease = isNew || row.expires_at === undefined ? {} : { expires_at: undefined, ttl: undefined };
     // A linked VM may have migrated since the file was written, and its agents report where it runs.
     const report = this.#isLinked(network, owner) ? undefined : row.report;
-    const terms = { owner, isInUse, outsideRanges: true, report, ...lease };
+    const terms = { owner, isInUse, outsideRanges: row.outsideRanges ?? true, report, ...lease };
     const spec = withoutOwnLength(network, { ...asEntered(row, current), ...terms });
     const existing = isNew ? anonymousAt(network, spec) : undefined;
     const own = row.keepsSpelling ? spelledKey(network, owner) : ownerLockKey(network, owner, existing?.offset);

@@ -6,7 +6,7 @@ import { storedOwner } from '../../pool/owner/normalize.ts';
 import { lowest } from '../../pool/space/strategy.ts';
 import type { Core } from '../core/core.ts';
 
-interface Reallocation extends Pick<AllocationSpec, 'owner' | 'count' | 'pool' | 'isReplacement'> {
+interface Reallocation extends Pick<AllocationSpec, 'owner' | 'count' | 'pool' | 'isReplacement' | 'inReservation'> {
   readonly network: Network;
   readonly ip: string;
   readonly attributes: Attributes;

@@ -9,6 +9,7 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import { pausedLifetime } from '../../pool/allocation/lifetime.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
+import { isForNobody } from '../../pool/reservation/reservation.ts';
 import type { AllocationResult } from '../allocations/request-types.ts';
 import type { Affected, Decision } from '../core/decision.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
@@ -137,6 +138,10 @@ export class VmRestores {
         owner: ownerOf(release),
         attributes,
         count: Number(last - first + 1n),
+        // The VM returns to a reservation in which it was recorded, but not to one that a user has added since.
+        inReservation: network.reservationIndex
+          .overlapping(network.assignable.around({ first, last }))
+          .every((each) => !isForNobody(each) || each.created_at <= (release.allocated_at ?? 0)),
       };
       const event = decideReallocation(this.#options, request, origin);
       return { event, network, allocation: allocationOf(network, event), created: true };

@@ -100,7 +100,7 @@ function takenOver(model: Model, request: Request): Allocation | undefined {
   const found = network.allocations.find(({ ip }) => ip === request.ip);
   if (!found || !(found.vm_id ? found.floating && request.floating : request.claim)) return undefined;
   const reservation = reservationAt(network, found.ip);
-  if (reservation && !isSameVm(reservation, request)) throw new Refusal('address_reserved');
+  if (reservation?.vm_id && !isSameVm(reservation, request)) throw new Refusal('address_reserved');
   return Object.assign(found, { vm_id, nic });
 }
 

@@ -81,6 +81,16 @@ const dualStack: StepMaker = (dice) => {
   };
 };
 
+/** Demands a reserved address, for a VM or a device. */
+const inReservation: StepMaker = (dice, state) => {
+  const ip = dice.among(state.networks.flatMap(({ reservations }) => reservations.flatMap(({ ips }) => ips)));
+  if (!ip) return undefined;
+  const owner = dice.oneIn(3, { nic: '' }) ?? { vm_id: dice.vm(), nic: dice.pick(NICS) };
+  const terms = { in_reservation: true, outside_ranges: dice.oneIn(2, true) };
+  const body = { network: networkAround(state, ip).name, ...owner, ip, ...terms };
+  return { route: 'POST allocations', body, predict: allocateAll([body]), read: ipsOf };
+};
+
 const floating: StepMaker = (dice, state) => {
   const ip = dice.allocation((each) => each.floating)?.ip ?? dice.ip(dice.network());
   const body = { network: networkAround(state, ip).name, vm_id: dice.vm(), nic: 'vip', floating: true, ip };
@@ -98,13 +108,13 @@ const bulk: StepMaker = (dice) => {
 };
 
 const importRows: StepMaker = (dice) => {
-  const allocations = dice.requests();
+  const [allocations, in_reservation] = [dice.requests(), dice.oneIn(3, true)];
   const predict = allocateAll(
-    allocations.map((row) => ({ ...row, claim: true, outside_ranges: true, isLiteral: true })),
+    allocations.map((row) => ({ ...row, claim: true, outside_ranges: true, in_reservation, isLiteral: true })),
   );
   return {
     route: 'POST import',
-    body: { allocations },
+    body: { allocations, in_reservation },
     predict: (model) => void predict(model),
     codeOf: refusalOfRow,
   };
@@ -289,7 +299,7 @@ const reservationAdd: StepMaker = (dice, state) => {
   const network = networkOf(state, dice.network());
   const first = 1 + dice.below(network.ips.length - 1);
   const ips = network.ips.slice(first, first + dice.pick([1, 1, 2]));
-  const owner = dice.oneIn(6, { nic: '' }) ?? { vm_id: dice.vm(), nic: dice.pick(['', ...NICS]) };
+  const owner = dice.oneIn(3, { nic: '' }) ?? { vm_id: dice.vm(), nic: dice.pick(['', ...NICS]) };
   const ttl = dice.oneIn(2, 10 + dice.below(60));
   return {
     route: `POST networks/${network.name}/reservations`,
@@ -338,5 +348,5 @@ export const STEPS: readonly StepMaker[] = [
   ],
   ...[vmSet, vmSet, agentStart, agentStart, agentClaim, agentConfirm, cniAdd, cniDel, vmReplace, vmMove],
   ...[releaseOne, releaseOne, releaseOne, releaseOne, releaseOne, vmDelete, vmDelete, vmList, vmList],
-  ...[reservationAdd, reservationAdd, reservationDelete],
+  ...[reservationAdd, reservationAdd, reservationAdd, reservationDelete, inReservation, inReservation],
 ];

@@ -21,6 +21,7 @@ export interface Want extends Owner {
   readonly mac?: string;
   readonly floating?: boolean;
   readonly outside_ranges?: boolean;
+  readonly in_reservation?: boolean;
   /** The addresses that the other NICs of a declaration demand. */
   readonly leftOut?: readonly string[];
 }
@@ -119,7 +120,8 @@ function refusalOf(model: Model, network: Network, want: Want, ip: string): stri
   if (network.outsideRanges.includes(ip) && (!(want.outside_ranges || demandsHeld) || network.hasSubnets))
     return 'address_reserved';
   const isOwn = network.outsideRanges.includes(ip) ? isSameVm : isSameOwner;
-  if (reservation && !isOwn(reservation, want) && !isForAnyNic) return 'address_reserved';
+  const isOpened = want.in_reservation && want.ip === ip && reservation?.kind === 'user' && !reservation.vm_id;
+  if (reservation && !isOwn(reservation, want) && !isForAnyNic && !isOpened) return 'address_reserved';
   return fitsMac(model, want, network.fixedMacs[ip]) ? undefined : 'address_reserved';
 }
 

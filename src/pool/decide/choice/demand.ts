@@ -1,14 +1,22 @@
+import { describeSetAside, type SetAside, type SetAsideField } from '../../../base/set-aside.ts';
 import { type Span } from '../../../collections/span.ts';
 import { PoolError } from '../../../errors.ts';
 import { lengthAdvice } from '../../../net/cidr.ts';
 import type { Network } from '../../network/network.ts';
 import { isReservedFor } from '../../reservation/owners.ts';
-import { type ReservedSpan, reservingHostOf } from '../../reservation/reservation.ts';
-import { type AssignableTo, isOnRequest, type Unassignable } from '../../space/assignable.ts';
+import { isForNobody, type ReservedSpan, reservingHostOf } from '../../reservation/reservation.ts';
+import { isOnRequest, type Unassignable } from '../../space/assignable.ts';
 import type { NetworkPool } from '../../space/network-pools.ts';
-import { obstacleOutsideRanges, recordsOutsideRanges } from '../outside-ranges.ts';
+import { obstacleToRecording, opens, recordsOutsideRanges } from '../outside-ranges.ts';
 import { heldForVm, occupantOf } from './address-state.ts';
 import { assignableFor, isInRegion, type Need } from './need.ts';
+
+/** The fields with which a request may record an address that is set aside, with the fewest first. */
+const WAYS: readonly (readonly SetAsideField[])[] = [
+  ['outside_ranges'],
+  ['in_reservation'],
+  ['outside_ranges', 'in_reservation'],
+];
 
 /**
  * Returns the offset of a demanded address.
@@ -30,10 +38,7 @@ export function demandedAddress(network: Network, ip: string, need: Need): bigin
   }
   refuseBorder(network, { first, last }, pool);
   refuseOccupied(network, { first, last }, need);
-  const held = heldForVm(network, first, need);
-  const opened = held ?? (size === 1n ? ownOfHost(network, first, need) : undefined);
-  const assignable = opened ? network.requestable.including([opened]) : assignableFor(network, need);
-  refuseUnassignable(network, assignable, { first, last }, need, held !== undefined);
+  refuseUnassignable(network, { first, last }, need);
   return first;
 }
 
@@ -66,11 +71,11 @@ function isConfigured(network: Network, offset: bigint, { strangers, mac, size }
  * Returns the reservation of a hypervisor's own address, if the owner represents that hypervisor and nobody else has reserved the
  * address.
  */
-function ownOfHost(network: Network, offset: bigint, { owner, standsFor }: Need): ReservedSpan | undefined {
+function ownOfHost(network: Network, offset: bigint, need: Need): ReservedSpan | undefined {
   const all = network.reservationIndex.at(offset);
   const hosts = all.flatMap((each) => reservingHostOf(each) ?? []);
-  const isOpen = all.every((each) => reservingHostOf(each) !== undefined || isReservedFor(each, owner));
-  return isOpen && hosts.some(standsFor) ? network.requestable.reservedAt(offset) : undefined;
+  const isOpen = all.every((each) => each.kind === 'host' || isReservedFor(each, need.owner) || opens(need, each));
+  return isOpen && hosts.some(need.standsFor) ? network.requestable.reservedAt(offset) : undefined;
 }
 
 /**
@@ -87,23 +92,44 @@ function refuseBorder(network: Network, span: Span, pool: NetworkPool | undefine
   throw new PoolError('invalid_address', `${what} not ${where}`, { field: 'ip', ip, network: network.id });
 }
 
-/** Throws `address_reserved` if the owner may not request an address in the span. @param isHeld whether it is held for the owner's VM */
-function refuseUnassignable(network: Network, assignable: AssignableTo, span: Span, need: Need, isHeld: boolean): void {
+/** Throws `address_reserved` if the owner may not request an address in the span. The error names the fields that would help, if any. */
+function refuseUnassignable(network: Network, span: Span, need: Need): void {
+  const obstacle = findUnassignable(network, span, need);
+  if (!obstacle) return;
+  const ip = network.ipAt(obstacle.offset);
+  const details = { field: 'ip', ip, network: network.id };
+  const fields = WAYS.find((way) => {
+    const terms = { outsideRanges: way.includes('outside_ranges'), inReservation: way.includes('in_reservation') };
+    return !findUnassignable(network, span, { ...need, ...terms });
+  });
+  if (!fields) throw new PoolError('address_reserved', `ip ${ip} is ${obstacle.what}`, details);
+  const reservation = network.reservationIndex.at(obstacle.offset).find(isForNobody);
+  const set_aside: SetAside = { ip, fields, ...(reservation && { reason: reservation.reason }) };
+  const remedy = `use POST /api/v1/allocations with ${fields.map((field) => `"${field}": true`).join(' and ')}`;
+  const text = `ip ${describeSetAside(set_aside)}. To record it anyway, ${remedy}`;
+  throw new PoolError('address_reserved', text, { ...details, set_aside });
+}
+
+/** Returns the first address of a span that the request may not have, and words that follow "is" to say why. */
+function findUnassignable(network: Network, span: Span, need: Need): { offset: bigint; what: string } | undefined {
+  const held = heldForVm(network, span.first, need);
+  const own = held ?? (need.size === 1n ? ownOfHost(network, span.first, need) : undefined);
+  const assignable = own ? network.requestable.including([own]) : assignableFor(network, need);
   for (let first = assignable.firstUnassignable(span, need.isPrefix); first !== undefined;) {
     const reason = assignable.unassignableAt(first);
     const isRecorded =
-      reason === 'outside the ranges' &&
-      recordsOutsideRanges(network) &&
-      (need.outsideRanges === true || isHeld || isConfigured(network, first, need));
+      typeof reason === 'object'
+        ? opens(need, reason)
+        : reason === 'outside the ranges' &&
+          recordsOutsideRanges(network) &&
+          (need.outsideRanges === true || held !== undefined || isConfigured(network, first, need));
     const end = isRecorded ? network.requestable.lastAlike(first) : first;
     const last = end < span.last ? end : span.last;
-    const what = isRecorded ? obstacleOutsideRanges(network, { first, last }, need) : obstacleOf(reason);
-    if (what !== undefined) {
-      const ip = network.ipAt(first);
-      throw new PoolError('address_reserved', `ip ${ip} is ${what}`, { field: 'ip', ip, network: network.id });
-    }
+    const what = isRecorded ? obstacleToRecording(network, { first, last }, need) : obstacleOf(reason);
+    if (what !== undefined) return { offset: first, what };
     first = last === span.last ? undefined : assignable.firstUnassignable({ first: last + 1n, last: span.last }, false);
   }
+  return undefined;
 }
 
 function obstacleOf(reason: Unassignable | undefined): string | undefined {

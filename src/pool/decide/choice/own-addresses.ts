@@ -6,7 +6,7 @@ import { rivalPinAt } from '../../network/pins.ts';
 import { type ReservedSpan } from '../../reservation/reservation.ts';
 import type { CoolingSpan } from '../../space/cooling-span.ts';
 import { type FindObstacle } from '../../space/skipping.ts';
-import { obstacleOutsideRanges, recordsOutsideRanges } from '../outside-ranges.ts';
+import { obstacleToRecording, recordsOutsideRanges } from '../outside-ranges.ts';
 import { occupantOf } from './address-state.ts';
 import { assignableFor, demandIn, isInRegion, type Need, regionOf, reservationsOf, spanFrom } from './need.ts';
 
@@ -84,7 +84,7 @@ function previousOutsideRanges(network: Network, need: Need, now: number): bigin
   if (!recordsOutsideRanges(network) || !isInRegion(pool, span) || endOfClaim(network, span, need) !== undefined)
     return undefined;
   if (isLost(network, need, offset) || strangers?.hasSeenOther(network, offset, mac ?? undefined)) return undefined;
-  return obstacleOutsideRanges(network, span, need) === undefined ? offset : undefined;
+  return obstacleToRecording(network, span, need) === undefined ? offset : undefined;
 }
 
 /** Returns an available offset in reserved spans: the owner's previous address, or else the lowest. */

@@ -1,4 +1,5 @@
 import { AddressSpace } from '../../../../src/pool/address-space.ts';
+import type { Network } from '../../../../src/pool/network/network.ts';
 import { isSameVm } from '../../../../src/pool/owner/normalize.ts';
 import { isPoolEvent } from '../../../../src/pool/reducer.ts';
 import type { Failure } from '../failure.ts';
@@ -9,8 +10,8 @@ import type { Stored } from './stored.ts';
 const RESTORES = /restore|renumbering/;
 
 /**
- * An address outside the ranges goes to a VM only if the request names it, or if that VM has had it last. This holds for a single server,
- * where the log shows the ranges that each decision has seen.
+ * An address outside the ranges goes to a VM only if the request names it, or if that VM has had it last. An address in a
+ * reservation for nobody needs `in_reservation`, or a hold. This holds for a single server, where the log shows what each decision has seen.
  */
 export function checkRanges(exchanges: readonly Exchange[], { commits }: Stored): Failure[] {
   const pool = new AddressSpace();
@@ -21,6 +22,10 @@ export function checkRanges(exchanges: readonly Exchange[], { commits }: Stored)
     if (event.type === 'ip_released') lastOwners.set(key, [event.vm_id, event.linked_uuid ?? event.vm_id]);
     const network = event.type === 'ip_allocated' ? pool.find(event.network) : undefined;
     const request = requests.get(event.request_id);
+    if (network && request && !/restore/.test(request.url) && isReservedAgainst(network, event.ip, request)) {
+      const problem = `${event.ip} is reserved for nobody, and goes to ${event.vm_id} without in_reservation`;
+      return [{ kind: 'out of range', problem, ip: event.ip, requests: [event.request_id], at: event.at }];
+    }
     if (
       network &&
       request &&
@@ -37,4 +42,10 @@ export function checkRanges(exchanges: readonly Exchange[], { commits }: Stored)
     pool.apply(event);
   }
   return [];
+}
+
+function isReservedAgainst(network: Network, ip: string, { requestBody }: Exchange): boolean {
+  const { kind, owner } = network.assignable.reservedAt(network.offsetOf(ip)!)?.reservation ?? {};
+  const isExport = requestBody?.format === 'ippool';
+  return kind === 'user' && !owner && !isExport && requestBody?.in_reservation !== true;
 }

@@ -85,6 +85,13 @@ export const ALLOCATIONS: readonly Operation[] = [
     token: limitedToken(draw),
     granted: allocationsIn,
   })),
+  // A device or a VM asks for an address in a reservation, which may end meanwhile.
+  api('POST /allocations', 2, async (draw) => {
+    const network = draw.network();
+    const ip = (await draw.listed(`/api/v1/networks/${network.id}/reservations`))?.range.split(/[-/]/)[0];
+    const body = { ...allocation(draw, network), count: undefined, prefix_length: undefined, ip };
+    return ip && { body: { ...body, in_reservation: draw.chance(0.8) }, granted: allocationsIn };
+  }),
   api('POST /allocations/bulk', 8, (draw) => ({
     body: { atomic: draw.chance(0.3), requests: draw.some(5, () => allocation(draw)) },
     token: limitedToken(draw),
@@ -131,7 +138,7 @@ export const ALLOCATIONS: readonly Operation[] = [
     });
     const named = rows.flatMap(({ ip, vm_id }) => (ip && vm_id ? [{ ip, vm_id }] : []));
     return {
-      body: { networks: added && [{ cidr: added.cidr }], allocations: rows },
+      body: { networks: added && [{ cidr: added.cidr }], allocations: rows, in_reservation: draw.maybe(0.2, true) },
       granted: ({ refused, left_out }) => (refused.length + left_out.length === 0 ? named : []),
     };
   }),
