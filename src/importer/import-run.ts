@@ -1,9 +1,20 @@
+import { describeSetAside, setAsideOf } from '../base/set-aside.ts';
 import { ApiError, type Client, type ImportRequest, type ImportResult } from '../client/client.ts';
 import type { ImportPart } from './parts.ts';
 import { Totals } from './totals.ts';
 
 /** The calls that an import makes. */
 export type ImportClient = Pick<Client, 'import' | 'health' | 'networks' | 'allocations' | 'hosts'>;
+
+/** Returns a client whose imports accept addresses in reservations for nobody in particular. */
+export function withReservationsOpen(client: ImportClient): ImportClient {
+  const { networks, allocations, hosts } = client;
+  return {
+    ...{ networks, allocations, hosts },
+    health: () => client.health(),
+    import: (request, options) => client.import({ ...request, in_reservation: true }, options),
+  };
+}
 
 export interface ImportRunOptions {
   readonly client: ImportClient;
@@ -56,13 +67,20 @@ export async function runImport(options: ImportRunOptions): Promise<Totals> {
 /** Sends one import request. If the service responds with an error that lists refused rows, they are returned as a result instead. */
 export async function send(client: ImportClient, request: ImportRequest, dryRun: boolean): Promise<ImportResult> {
   try {
-    return await client.import(request, { dryRun });
+    const result = await client.import(request, { dryRun });
+    return { ...result, refused: result.refused.map(withFlag) };
   } catch (error) {
     if (!(error instanceof ApiError) || !Array.isArray(error.details.refused)) throw error;
-    const refused = error.details.refused as ImportResult['refused'];
+    const refused = (error.details.refused as ImportResult['refused']).map(withFlag);
     const none = { networks: 0, reservations: 0, allocations: 0, released: 0, accounts: 0, changed: 0, unchanged: 0 };
     return { dry_run: dryRun, ...none, left_out: [], refused };
   }
+}
+
+/** Replaces the service's advice for an address that is set aside, because it names a field of the API. */
+function withFlag(row: ImportResult['refused'][number]): typeof row {
+  const setAside = setAsideOf(row);
+  return setAside ? { ...row, error: `${describeSetAside(setAside)}; ippool import --set-aside records it` } : row;
 }
 
 function rowsOf({ lines, repeated }: ImportPart): number {

@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import request from 'supertest';
 import type { DualAllocation } from '../../src/api/schema.ts';
@@ -237,5 +240,48 @@ describe('an address with a prefix length', () => {
     ])
       assert.match((await attempt(`${line} 10.0.1.50/24`)).stderr, expected, line);
     assert.match((await allocate({ vm_id: 'alder', ip: '10.0.1.50/24' })).warning, expected);
+  });
+});
+
+describe('--set-aside', () => {
+  const SITE = [
+    'network update default --range 10.0.1.2-10.0.1.199',
+    'reservation add 10.0.1.2-10.0.1.9 --reason Switches',
+  ];
+
+  it('allocate refuses an address in a reservation or outside the ranges, and records it with the flag that it advises', async (t) => {
+    const { attempt, run } = await start(t);
+    for (const line of [...SITE, 'reservation add 10.0.1.210 --reason Printers']) await run(line);
+    const causes = { 3: 'reserved: Switches', 200: 'outside the ranges of its network', 210: 'reserved: Printers' };
+    for (const [number, cause] of Object.entries(causes)) {
+      const line = `allocate --ip 10.0.1.${number} --hostname device${number} --quiet`;
+      const { code, stderr } = await attempt(line);
+      assert.equal(code, 1);
+      assert.ok(stderr.includes(`10.0.1.${number} is ${cause}. To record it anyway, add --set-aside`), stderr);
+      assert.equal((await run(`${line} --set-aside`)).stdout, `10.0.1.${number}\n`);
+    }
+    assert.match(
+      (await attempt('vm set nas --network default --ip 10.0.1.4')).stderr,
+      /use ippool allocate with --ip and --set-aside/,
+    );
+    assert.match((await attempt('allocate nas --set-aside')).stderr, /--set-aside needs --ip/);
+    const gateway = await attempt('allocate --ip 10.0.1.0 --set-aside');
+    assert.match(gateway.stderr, /not assignable: network address/);
+  });
+
+  it('import refuses a row in a reservation, records it with the flag that it advises, and a backup brings it back', async (t) => {
+    const { attempt, run } = await start(t);
+    for (const line of SITE) await run(line);
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-aside-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const [file, backup, db] = ['devices.csv', 'backup.gz', 'db'].map((name) => join(folder, name));
+    writeFileSync(file, 'IP,Hostname\n10.0.1.3,switch1\n10.0.1.200,printer\n');
+    const { code, stdout, stderr } = await attempt(`import ${file}`);
+    assert.equal(code, 1);
+    assert.match(stdout + stderr, /line 2.*10\.0\.1\.3 is reserved: Switches; ippool import --set-aside records it/);
+    await run(`import ${file} --set-aside`);
+    await run(`backup ${backup}`);
+    assert.equal((await ippool(['restore', backup, '--db', db])).code, 0);
+    assert.match((await ippool(['list', '--db', db])).stdout, /10\.0\.1\.3 .*switch1/);
   });
 });

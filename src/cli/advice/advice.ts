@@ -1,6 +1,7 @@
 import type { ApiError } from '../../client/errors.ts';
 import type { ErrorCode } from '../../errors.ts';
 import { plural } from '../../base/plural.ts';
+import { describeSetAside, setAsideOf } from '../../base/set-aside.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Command } from '../command.ts';
 
@@ -70,6 +71,11 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
     command === 'allocation claim' && typeof ip === 'string' && typeof vm_id === 'string'
       ? `${ip} belongs to ${vm_id}: add --force to take it from that VM`
       : undefined,
+  address_reserved: (details, _, hasFlag) => {
+    const setAside = setAsideOf(details);
+    const remedy = hasFlag('set-aside') ? 'add --set-aside' : 'use ippool allocate with --ip and --set-aside';
+    return setAside && `${describeSetAside(setAside)}. To record it anyway, ${remedy}`;
+  },
   precondition_failed: ({ field }) =>
     field === 'If-Match'
       ? 'Nothing was changed, because the network was modified in the meantime: get its new ETag for --if-match from ippool network show NETWORK --json'

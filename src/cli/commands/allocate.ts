@@ -1,5 +1,7 @@
 import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/values/limits.ts';
-import type { AllocationRequest, NetworkAllocation } from '../../client/client.ts';
+import { setAsideOf, termsOf } from '../../base/set-aside.ts';
+import type { AllocationRequest, Client, NetworkAllocation } from '../../client/client.ts';
+import { ApiError } from '../../client/errors.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { allocationFactsOf, ALLOCATIONS, expandAddresses } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
@@ -49,6 +51,11 @@ export const allocate: Command = {
     { name: 'count', short: 'k', kind: 'text', help: 'Number of addresses, as one range (default 1)' },
     { name: 'separate', kind: 'switch', help: 'With --count: addresses need not be adjacent' },
     { name: 'ip', kind: 'text', help: 'Allocate exactly this address' },
+    {
+      name: 'set-aside',
+      kind: 'switch',
+      help: 'With --ip: accept an address outside the ranges, or in a reservation that names no VM',
+    },
     { name: 'claim', kind: 'switch', help: 'With --ip and --vm: take over an allocation that no VM owns' },
     {
       name: 'floating',
@@ -124,13 +131,13 @@ export const allocate: Command = {
     const isQuiet = input.on('quiet');
     const advice = () => import('../advice/mistaken-operand.ts');
     if (vm !== undefined) await (await advice()).refuseMistakenVm(context, vm);
-    const response = await (
-      await client()
-    ).allocations
-      .create(request, { idempotencyKey })
-      .catch(async (error: unknown) => {
+    const { allocations } = await client();
+    const create: Create = (terms) => allocations.create({ ...request, ...terms }, { idempotencyKey });
+    const response = await (input.on('set-aside') ? createSetAside(create) : create({})).catch(
+      async (error: unknown) => {
         throw await (await advice()).withNetworkChoice(context, error);
-      });
+      },
+    );
     if (isQuiet && !out.isJson)
       for (const address of [response].flat().flatMap(expandAddresses)) await out.line(address);
     else if (Array.isArray(response)) await out.list(response, ALLOCATIONS);
@@ -139,6 +146,19 @@ export const allocate: Command = {
     return 0;
   },
 };
+
+type Create = (terms: AllocationRequest) => ReturnType<Client['allocations']['create']>;
+
+/** Sends `in_reservation` only after a refusal has asked for it, because that field needs a higher role and a newer service. */
+async function createSetAside(create: Create): ReturnType<Create> {
+  try {
+    return await create({ outside_ranges: true });
+  } catch (error) {
+    const setAside = error instanceof ApiError ? setAsideOf(error.details) : undefined;
+    if (!setAside) throw error;
+    return create(termsOf(setAside));
+  }
+}
 
 function titleOf({ prefix, end_ip }: NetworkAllocation): string {
   if (prefix !== undefined) return 'Prefix allocated successfully';
@@ -149,6 +169,7 @@ function requestOf(input: Input): AllocationRequest {
   const networks = input.list('network') ?? [];
   const cidr = input.text('cidr');
   if (input.on('separate') && input.text('count') === undefined) throw flagError('separate', 'needs --count');
+  if (input.on('set-aside') && input.text('ip') === undefined) throw flagError('set-aside', 'needs --ip');
   return defined({
     ...(networks.length > 1
       ? { networks }

@@ -30,6 +30,7 @@ export const importing: Command = {
     RENAME_VRF_FLAG,
     { name: 'add-network', kind: 'list', help: 'CIDRs of missing networks to add for the addresses of the file' },
     { name: 'skip-unnamed', kind: 'switch', help: 'Leave out rows that have only an address' },
+    { name: 'set-aside', kind: 'switch', help: 'Also record addresses in reservations that name no VM' },
     { name: 'strict', kind: 'switch', help: "Refuse another program's file if any row is invalid" },
     { name: 'dry-run', kind: 'switch', help: 'Only show what would happen and which rows are refused' },
   ],
@@ -53,12 +54,13 @@ export const importing: Command = {
 async function importFile(context: Context, choices: ReadChoices, warned: readonly string[] = []): Promise<number> {
   const { input, out, client } = context;
   const { operand: file = '' } = input;
-  const [{ openImportFile }, { acceptsNetworks, reportImport }, { checkRows, importRows }, { adviseOnRouters }] =
+  const [{ openImportFile }, { acceptsNetworks, reportImport }, { checkRows, importRows }, { adviseOnRouters }, run] =
     await Promise.all([
       import('../exchange/open-file.ts'),
       import('../exchange/import-summary.ts'),
       import('../../importer/import-rows.ts'),
       import('../../importer/gateways.ts'),
+      import('../../importer/import-run.ts'),
     ]);
   const warnings: string[] = [];
   const warn = (text: string) => {
@@ -82,7 +84,9 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
   const isDry = input.on('dry-run');
   if ('records' in source) return reportImport(out, { file, totals: await restore(context, source), isDry });
 
-  const options = { client: importClientOf(await client()), file, isStrict: input.on('strict'), warn, progress };
+  const plain = importClientOf(await client());
+  const service = input.on('set-aside') ? run.withReservationsOpen(plain) : plain;
+  const options = { client: service, file, isStrict: input.on('strict'), warn, progress };
   const checked = await checkRows(source, options);
   if (!isDry && !choices.networks && (await acceptsNetworks(out, file, source)))
     return importFile(context, { ...choices, networks: source.suggestedNetworks }, warnings);
