@@ -141,6 +141,8 @@ export function Dialog(props: {
   readonly isDangerous?: boolean;
   /** If false, the submit button is disabled. */
   readonly isReady?: boolean;
+  /** If set, an error is shown only until this text changes. */
+  readonly input?: string;
   /** Stays in view above the buttons, however long the form is. */
   readonly note?: ComponentChildren;
   readonly onClose: () => void;
@@ -155,6 +157,7 @@ export function Dialog(props: {
     dialog.current?.showModal();
     dialog.current?.querySelector<HTMLElement>(':is(input, textarea):invalid')?.focus(); // the first field that needs input
   }, []);
+  useEffect(() => setError(undefined), [props.input]);
   const refuse = (problem: unknown) => {
     setError(problem);
     if (dialog.current && problem instanceof ApiError) focusField(dialog.current, problem.details.field);

@@ -1,13 +1,22 @@
 import { useState } from 'preact/hooks';
-import { ApiError, type BulkItem, type Client, type Network } from '../../client/client.ts';
+import {
+  ApiError,
+  type BulkItem,
+  type Client,
+  type ImportRequest,
+  type ImportResult,
+  type Network,
+} from '../../client/client.ts';
 import { formatAddress } from '../../net/address.ts';
 import { parseRange } from '../../net/range.ts';
 import { plural } from '../../base/plural.ts';
-import { useLoaded } from '../live.ts';
-import { CurlCommand, Dialog, ErrorMessage, Field } from '../parts.tsx';
+import { type SetAside, setAsideOf, termsOf } from '../../base/set-aside.ts';
+import { type Loaded, useLoaded } from '../live.ts';
+import { CurlCommand, Dialog, ErrorMessage, Field, STAY_OPEN } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { normalizeRange } from './addresses.ts';
 import { useSettled } from './dry-run.tsx';
+import { SetAsideOffer } from './set-aside.tsx';
 
 /** The maximum number of networks that the network field suggests. */
 const SUGGESTIONS = 10;
@@ -21,6 +30,13 @@ interface AllocateProps {
   readonly onClose: () => void;
 }
 
+/** The offer to record an address that is set aside. It holds only for the network and the addresses in `place`. */
+interface Offer {
+  readonly place: string;
+  readonly setAside: SetAside;
+  readonly isAccepted: boolean;
+}
+
 /** The dialog that allocates addresses for a device, a VM, or several VMs, with a preview of the result. */
 export function Allocate({ client, network, range: selected = '', onClose }: AllocateProps) {
   const [typedNetwork, setNetwork] = useState('');
@@ -30,6 +46,8 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
   const [vms, setVms] = useState('');
   const [mac, setMac] = useState('');
   const [hours, setHours] = useState('');
+  const [lastOffer, setOffer] = useState<Offer>();
+  const [refusedInput, setRefusedInput] = useState<string>();
   const ids = vms.split(/[\s,]+/).filter((id) => id !== '');
   const range = normalizeRange(addresses);
   const shared = {
@@ -43,15 +61,47 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
   const requests: BulkItem[] = ids.length === 0 ? [shared] : ids.map((vm_id) => ({ ...shared, vm_id }));
   const only = requests.length === 1 ? requests[0] : undefined;
   const isAmbiguous = !only && (range !== '' || name.trim() !== '' || !/^(?:auto)?$/.test(mac.trim()));
+  const place = JSON.stringify([shared.network, range]);
+  const offer = lastOffer?.place === place ? lastOffer : undefined;
+  const terms = offer?.isAccepted ? termsOf(offer.setAside) : {};
+  const input = JSON.stringify({ allocations: requests, outside_ranges: false, ...terms } satisfies ImportRequest);
+  const preview = usePreview(client, isAmbiguous || shared.network === '' ? '' : input);
+  const setAside = offer?.setAside ?? setAsideOf(preview.value?.refused[0] ?? {});
   const allocate = async () => {
     if (!only) return client.allocations.bulk({ requests, atomic: true });
-    const { ip } = await client.allocations.create(only);
+    const { ip } = await client.allocations.create({ ...only, ...terms });
     // Filter the network's list by the address that ippool has chosen, because it may be far down the list.
     if (network && range === '') location.hash = linkTo('networks', network.id, { text: ip });
     return undefined;
   };
+  const refuse = (error: unknown) => {
+    const refused = error instanceof ApiError ? setAsideOf(error.details) : undefined;
+    if (refused) {
+      setOffer({ place, setAside: refused, isAccepted: false });
+      return STAY_OPEN;
+    }
+    setRefusedInput(input); // The dialog shows the error, so the preview must not repeat it.
+    throw error;
+  };
+  const isAccepted = offer?.isAccepted === true;
   return (
-    <Dialog title="Allocate addresses" action="Allocate" isReady={!isAmbiguous} onClose={onClose} onSubmit={allocate}>
+    <Dialog
+      title="Allocate addresses"
+      action="Allocate"
+      input={input}
+      isReady={!isAmbiguous && (!setAside || isAccepted)}
+      note={
+        setAside && (
+          <SetAsideOffer
+            setAside={setAside}
+            isChecked={isAccepted}
+            onChange={(isOn) => setOffer({ place, setAside, isAccepted: isOn })}
+          />
+        )
+      }
+      onClose={onClose}
+      onSubmit={() => allocate().catch(refuse)}
+    >
       {!network && <NetworkField client={client} value={typedNetwork} onInput={setNetwork} />}
       <Field name="ip" label="Addresses" value={addresses} onInput={setAddresses} placeholder="the next free address" />
       <Field name="hostname" label="Name" value={name} onInput={setName} placeholder="printer or web-1" />
@@ -74,12 +124,12 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
           Several VMs cannot share an address, a name, or a MAC. Clear those fields, or enter one VM.
         </p>
       ) : (
-        shared.network !== '' && <Outcome client={client} requests={requests} />
+        refusedInput !== input && <Outcome preview={preview} requests={requests} />
       )}
       <CurlCommand
         method="POST"
         path={only ? '/api/v1/allocations' : '/api/v1/allocations/bulk'}
-        body={only ?? { requests, atomic: true }}
+        body={only ? { ...only, ...terms } : { requests, atomic: true }}
       />
     </Dialog>
   );
@@ -129,15 +179,29 @@ function NetworkField(props: {
   );
 }
 
-/** Shows the result of a dry run, which is sent when the user pauses typing. It is the dry run of an import, which not every role may make. */
-function Outcome({ client, requests }: { readonly client: Client; readonly requests: readonly BulkItem[] }) {
-  const asked = useSettled(JSON.stringify(requests), '[]');
-  const allocations = JSON.parse(asked) as readonly BulkItem[];
-  const load = async () => (allocations.length === 0 ? undefined : client.import({ allocations }, { dryRun: true }));
+/**
+ * Sends the dry run of an import, which not every role may make, when the user pauses typing. The result is empty while it is outdated.
+ *
+ * @param input the request as JSON, or an empty text for none
+ */
+function usePreview(client: Client, input: string): Loaded<ImportResult> {
+  const asked = useSettled(input, '');
+  const load = async () =>
+    asked === ''
+      ? undefined
+      : { asked, result: await client.import(JSON.parse(asked) as ImportRequest, { dryRun: true }) };
   const { value, error } = useLoaded(undefined, load, [client, asked]);
+  if (error !== undefined) return asked === input ? { error } : {};
+  return value?.asked === input ? { value: value.result } : {};
+}
+
+/** Shows the result of the dry run, unless {@link SetAsideOffer} does. */
+function Outcome(props: { readonly preview: Loaded<ImportResult>; readonly requests: readonly BulkItem[] }) {
+  const { preview, requests } = props;
+  const { value, error } = preview;
   if (error instanceof ApiError && error.code === 'forbidden') return null;
   if (error !== undefined) return <ErrorMessage error={error} />;
-  if (!value) return null;
+  if (!value || value.refused.some(setAsideOf)) return null;
   const { allocations: added, changed, unchanged, refused } = value;
   const existing = changed + unchanged;
   if (refused.length > 0) {
@@ -145,15 +209,14 @@ function Outcome({ client, requests }: { readonly client: Client; readonly reque
       <ul class="problem">
         {refused.map((row) => (
           <li key={row.index}>
-            {allocations.length > 1 && `${allocations[row.index]?.vm_id ?? ''}: `}
+            {requests.length > 1 && `${requests[row.index]?.vm_id ?? ''}: `}
             {row.error}
           </li>
         ))}
       </ul>
     );
   }
-  if (existing > 0 && allocations[0]?.ip !== undefined)
-    return <p class="problem">This address is already allocated.</p>;
+  if (existing > 0 && requests[0]?.ip !== undefined) return <p class="problem">This address is already allocated.</p>;
   return (
     <p class="outcome" role="status">
       {plural(added, 'new address', 'new addresses')}

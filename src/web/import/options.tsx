@@ -20,7 +20,7 @@ interface OptionsProps {
 /** The advanced import options, which most files do not need. */
 export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
   const sheets = tables.flatMap(({ sheet }) => sheet ?? []);
-  const { dates, skipsUnnamed, isStrict } = choices;
+  const { dates, skipsUnnamed, isStrict, opensReservations } = choices;
   const [vrfs, setVrfs] = useState('');
   const rename = (text: string) => {
     setVrfs(text);
@@ -44,7 +44,10 @@ export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
   };
   return (
     <div class="folds">
-      <Folded title="Options" summary={`${sheets.length > 1 ? 'sheets, ' : ''}dates, VRF names, strictness`}>
+      <Folded
+        title="Options"
+        summary={`${sheets.length > 1 ? 'sheets, ' : ''}dates, VRF names, reservations, strictness`}
+      >
         {sheets.length > 1 &&
           sheets.map((sheet) => (
             <Check
@@ -85,6 +88,12 @@ export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
           onChange={(isOn) => onChange({ skipsUnnamed: isOn })}
         />
         <Check
+          label="Record addresses in reservations"
+          hint="Only in reservations that name no VM."
+          isChecked={opensReservations}
+          onChange={(isOn) => onChange({ opensReservations: isOn })}
+        />
+        <Check
           label="Strict"
           hint="Refuses another program's file if any row is invalid."
           isChecked={isStrict}
@@ -98,7 +107,7 @@ export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
 /** Returns the `ippool import` command that performs the same import. */
 export function commandOf(
   file: string,
-  { columns, sheets, dates, vrfs, networks = [], skipsUnnamed, isStrict }: ImportChoices,
+  { columns, sheets, dates, vrfs, networks = [], skipsUnnamed, isStrict, opensReservations }: ImportChoices,
   server: string,
 ): string {
   const words = [
@@ -110,6 +119,7 @@ export function commandOf(
     ...(dates.order === undefined ? [] : [`--date-order=${dates.order}`]),
     ...(dates.offset === undefined ? [] : [`--utc-offset=${dates.offset}`]),
     ...(skipsUnnamed ? ['--skip-unnamed'] : []),
+    ...(opensReservations ? ['--set-aside'] : []),
     ...(isStrict ? ['--strict'] : []),
     ...['--server', server],
   ];

@@ -2,7 +2,13 @@ import { type ReadChoices, validated } from '../../importer/choices.ts';
 import type { FileRows } from '../../importer/file-rows.ts';
 import { readImportFile } from '../../importer/import-file.ts';
 import { checkRows, importRows } from '../../importer/import-rows.ts';
-import { checkImport, type ImportClient, type ImportStop, runImport } from '../../importer/import-run.ts';
+import {
+  checkImport,
+  type ImportClient,
+  type ImportStop,
+  runImport,
+  withReservationsOpen,
+} from '../../importer/import-run.ts';
 import type { TableLayout } from '../../importer/layout.ts';
 import { describeStop } from '../../importer/outcome.ts';
 import { exportPartsOf } from '../../importer/parts.ts';
@@ -17,6 +23,8 @@ import { fieldTitleOf } from './wording.ts';
 export interface ImportChoices extends ReadChoices {
   /** Whether an invalid row in the file of another program stops the import. */
   readonly isStrict: boolean;
+  /** Whether addresses in reservations for nobody in particular are imported. */
+  readonly opensReservations: boolean;
 }
 
 /** How the importer has interpreted the rows below one header. */
@@ -83,7 +91,8 @@ async function check(client: ImportClient, file: File, preview: ImportPreview): 
       run: (onStop) => runImport({ ...options, stopped: (stop: ImportStop) => onStop(describeStop(stop)) }),
     };
   }
-  const options = { client, file: file.name, isStrict: choices.isStrict, warn, progress: noProgress };
+  const service = choices.opensReservations ? withReservationsOpen(client) : client;
+  const options = { client: service, file: file.name, isStrict: choices.isStrict, warn, progress: noProgress };
   return {
     totals: await checkRows(source, options),
     rows: source,

@@ -32,6 +32,7 @@ const NO_CHOICES: ImportChoices = {
   vrfs: new Map(),
   skipsUnnamed: false,
   isStrict: false,
+  opensReservations: false,
 };
 
 /** An import that the user has confirmed. It has neither totals nor an error while it runs. */
