@@ -131,8 +131,8 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     });
   }
 
-  it("a folder of the host works as the volume with both of the installation page's recipes", async () => {
-    const page = pageText('docs/start/install.md').replaceAll('FOLDER', '/root/ippool/data');
+  it("a folder of the host works as the volume with both of the manual's recipes", async () => {
+    const page = pageText(PAGE).replaceAll('FOLDER', '/root/ippool/data');
     const [, chown, user] = /`(chown -R 10001.*?)`, or pass `(--user .*?)`/.exec(page)!;
     const start = RUN.replace('-v ippool-data', '-v /root/ippool/data');
     await site.run(BUILD, 'mkdir data', chown, start);
