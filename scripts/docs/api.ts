@@ -1,30 +1,35 @@
 import type { Endpoint } from '../../src/api/endpoints.ts';
 import type { Operation } from '../../src/api/operations/operation.ts';
+import type { Parameter } from '../../src/api/operations/parameter.ts';
 import { type Area, AREAS, endpointsOf, linkTo } from './api-areas.ts';
 import { type Example, EXAMPLES, requestOf } from './api-examples.ts';
 import { formatsTable, withFormatLinks } from './formats.ts';
 import { bullets, code, codeList, page, plain, sentence, shell, table } from './markdown.ts';
 import { rolesOf } from './permissions.ts';
-import { descriptionOf, fieldNames, fieldsOf, responseText, type Schema, typeOf, withoutType } from './schema.ts';
+import { fieldsOf, responseText, type Schema, shortDescriptionOf, typeOf } from './schema.ts';
+import { sharedFieldsOf } from './shared-fields.ts';
 import { type Row, SharedRows } from './shared-rows.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 /** The length of the longest body that fits on one line of a wrapped command, with its flag and quotes. */
 const MAX_BODY_LINE = 69;
-/** A response with at least this many fields is spelled out only for the first call that returns it. */
-const MIN_SHARED_FIELDS = 8;
-const INPUT_HEADS = ['name', 'in', 'type', 'description'];
+/** The head of the table for each place in which a call takes input. */
+const PLACE_HEADS: Readonly<Record<Parameter['in'] | 'body', string>> = {
+  path: 'path parameter',
+  query: 'query parameter',
+  header: 'header',
+  body: 'body field',
+};
 /** The index names these statuses once for all calls. */
-const USUAL_ERRORS = [400, 401, 403, 413, 415, 429, 500, 503, 507];
+const USUAL_ERRORS = [400, 401, 403, 404, 409, 413, 415, 429, 500, 503, 507];
 const USUAL_RATE_CLASSES = { get: 'read', other: 'network' };
-const USUAL_GET_ROLES = 'viewer, approver, allocator, operator, admin';
+const USUAL_ROLES = { get: 'viewer, approver, allocator, operator, admin', other: 'operator, admin' };
 
 const placeOf = ([, place = '']: Row) => place;
 /** A call's heading shows the parameters of its path, and the index says which calls take X-Actor. */
 const isImplied = (row: Row) => placeOf(row) === 'path' || row[0] === code('X-Actor');
 
-const IN_READING_ORDER = AREAS.flatMap(endpointsOf);
 const INPUTS = new SharedRows(
   AREAS.flatMap((area) =>
     endpointsOf(area).map((subject) => ({ subject, page: area.name, rows: inputRows(subject.operation) })),
@@ -49,17 +54,14 @@ export function apiIndexPage(): string {
     ),
     '## What all calls have in common',
     bullets([
-      `A call can fail with any of these [statuses](errors.md): ${USUAL_ERRORS.join(', ')}. Its section lists any further ones.`,
+      `A call can fail with any of these [statuses](errors.md): ${USUAL_ERRORS.join(', ')}. Its section lists any further ones, and the OpenAPI document has the exact list.`,
       `A call that needs a token has the [rate limit class](../operate/limits.md#rates) ${code(USUAL_RATE_CLASSES.get)} if it is a GET, and otherwise ${code(USUAL_RATE_CLASSES.other)}. Its section names any other class.`,
-      `A GET needs one of these [roles](roles.md), unless its section says otherwise: ${USUAL_GET_ROLES}.`,
+      `A GET needs one of these [roles](roles.md): ${USUAL_ROLES.get}. Any other call needs one of these: ${USUAL_ROLES.other}. A section names its roles only if they differ.`,
       'A GET that returns an array is also available as [`application/x-ndjson`](api-conventions.md#streaming-a-list).',
     ]),
     '## Common parameters',
     'Many calls accept these parameters. The section of each call names the ones that it accepts, apart from those in its path. Calls that change something accept `X-Actor`.',
-    table(
-      INPUT_HEADS,
-      INPUTS.common.toSorted((a, b) => placeOf(a).localeCompare(placeOf(b))),
-    ),
+    ...inputTables(INPUTS.common),
     '## Formats',
     formatsTable(),
   );
@@ -82,13 +84,22 @@ function section(endpoint: Endpoint): string[] {
     `## ${code(id)}`,
     sentence(operation.summary),
     shell(EXAMPLES.filter(({ call }) => call === id).map(curl)),
-    withFormatLinks(table(INPUT_HEADS, own)),
+    ...inputTables(own).map(withFormatLinks),
     bullets([
       ...borrowed.map(({ from, rows }) => `As in ${linkTo(from)}: ${inputNames(rows)}`),
       ...(named.length > 0 ? [`[Common parameters](../api.md#common-parameters): ${inputNames(named)}`] : []),
       ...facts(endpoint),
     ]),
   ];
+}
+
+function inputTables(rows: readonly Row[]): string[] {
+  return Object.entries(PLACE_HEADS).map(([place, head]) =>
+    table(
+      [head, 'type', 'description'],
+      rows.filter((row) => placeOf(row) === place).map((row) => row.toSpliced(1, 1)),
+    ),
+  );
 }
 
 /** Such as "`limit`, `cursor` (query); `If-Match` (header)". */
@@ -109,7 +120,7 @@ function inputRows({ parameters = [], body }: Operation): string[][] {
       isRequired ? `${code(name)} (required)` : code(name),
       'body',
       typeOf(schema),
-      plain(withoutType(descriptionOf(schema), schema)),
+      plain(shortDescriptionOf(schema, body ?? {})),
     ]),
   ];
 }
@@ -117,9 +128,9 @@ function inputRows({ parameters = [], body }: Operation): string[][] {
 function facts(endpoint: Endpoint): string[] {
   const { bodyLimit, isFrozen, isTolerant, hasETag, errors, rateClass } = endpoint.operation;
   const roles = rolesOf(endpoint);
-  const isGet = endpoint.id.startsWith('GET ');
-  const hasUsualRoles = isGet && roles?.join(', ') === USUAL_GET_ROLES;
-  const usualClass = USUAL_RATE_CLASSES[isGet ? 'get' : 'other'];
+  const kind = endpoint.id.startsWith('GET ') ? 'get' : 'other';
+  const hasUsualRoles = roles?.join(', ') === USUAL_ROLES[kind];
+  const usualClass = USUAL_RATE_CLASSES[kind];
   const furtherErrors = errors.filter((status) => !USUAL_ERRORS.includes(status)).toSorted((a, b) => a - b);
   return [
     ...responses(endpoint),
@@ -155,12 +166,10 @@ function responses(endpoint: Endpoint): string[] {
 }
 
 function fieldsText(endpoint: Endpoint, names: readonly string[]): string {
-  const returnsThem = ({ operation }: Endpoint) =>
-    Object.values<Schema | null>(operation.responses).some(
-      (schema) => schema !== null && fieldNames(schema).join() === names.join(),
-    );
-  const first = names.length < MIN_SHARED_FIELDS ? undefined : IN_READING_ORDER.find(returnsThem);
-  return first && first !== endpoint ? `the same fields as in ${linkTo(first)}` : codeList(names);
+  const shared = sharedFieldsOf(endpoint, names);
+  if (!shared) return `with ${codeList(names)}`;
+  const further = names.filter((name) => !shared.names.includes(name));
+  return `as in ${linkTo(shared.endpoint)}${further.length > 0 ? `, plus ${codeList(further)}` : ''}`;
 }
 
 /** Returns a body as JSON. A body that is too long for one line is indented over several. */

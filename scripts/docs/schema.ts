@@ -30,18 +30,27 @@ export function fieldsOf({ properties = {}, required = [], anyOf = [], allOf = [
 }
 
 /** A nullable field has two descriptions, of which the shorter only states the format, unless it names an alias. */
-export function descriptionOf({ description = '', anyOf = [] }: Schema): string {
+function descriptionOf({ description = '', anyOf = [] }: Schema): string {
   if (description.startsWith('an alias of ')) return description;
   const inner = anyOf.length === 2 && anyOf[1]?.type === 'null' ? (anyOf[0]?.description ?? '') : '';
   return inner.length > description.length ? inner : description;
 }
 
-/** Removes the beginning of a description if it only repeats the type, as "true or false" does. */
-export function withoutType(description: string, schema: Schema): string {
+/** Describes a field of `parent`, without repeating its type or the description of the field whose alias it is. */
+export function shortDescriptionOf(schema: Schema, parent: Schema): string {
+  const description = descriptionOf(schema);
+  const original = fieldsOf(parent).find(
+    (field) => description === `an alias of ${field.name}: ${descriptionOf(field.schema)}`,
+  );
+  return original ? `an alias of ${original.name}` : withoutType(description, schema);
+}
+
+/** Removes the beginning of a description if it only repeats the type, as "true or false" and "a list of" do. */
+function withoutType(description: string, schema: Schema): string {
   const type = typeOf(schema);
   const repeat = type === 'boolean' ? 'true or false' : `one of ${type.replaceAll('`', '')}`;
   const [first, ...rest] = description.split('; ');
-  return first === repeat ? rest.join('; ') : description;
+  return first === repeat ? rest.join('; ') : description.replace(/^a (?:list|string) of (?=at most |\d)/, '');
 }
 
 /** Such as "string", or the allowed values. Null is left out, because it only means "not set". */
@@ -61,7 +70,7 @@ export function fieldNames(schema: Schema): string[] {
   return fieldsOf(schema.items ?? schema).map(({ name }) => name);
 }
 
-/** Describes a response. `fieldsText` names its fields, or says where they are listed. */
+/** Describes a response. `fieldsText` continues "an object" with its fields, or with where they are listed. */
 export function responseText(schema: Schema | null, fieldsText: (names: readonly string[]) => string): string {
   if (schema === null) return 'no body';
   if (schema.anyOf?.some(({ items }) => items)) {
@@ -69,5 +78,5 @@ export function responseText(schema: Schema | null, fieldsText: (names: readonly
   }
   const names = fieldNames(schema);
   if (names.length === 0) return 'JSON';
-  return `${schema.items ? 'an array of objects' : 'an object'} with ${fieldsText(names)}`;
+  return `${schema.items ? 'an array of objects' : 'an object'} ${fieldsText(names)}`;
 }
