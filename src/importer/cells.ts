@@ -69,6 +69,16 @@ export function parseWholeNumber(cell: string | undefined): number | string | un
   return digits === undefined ? cell : Number(digits);
 }
 
+export const MAX_VLAN = 4094;
+
+/** Reads a VLAN such as `12`, `VLAN 12`, `12 - Servers`, or NetBox's `Servers (12)`; undefined for any other text. */
+export function vlanIn(cell: string): number | undefined {
+  const text = cell.replace(/(?<=^|\()(?:vlan(?: id)?|vid)[ _:#-]{0,2}(?=\d)/i, '');
+  const match = /^(\d+):?(?: +(?:[-–] +)?\(?\p{L}\D*)?$/u.exec(text) ?? /\((\d+)\)$/.exec(text);
+  const vlan = parseWholeNumber(match?.[1] ?? text);
+  return typeof vlan === 'number' && vlan >= 1 && vlan <= MAX_VLAN ? vlan : undefined;
+}
+
 /** Restores the number of a VM that a spreadsheet has written as 101.0 or 1.01E+02. */
 export function withWholeVmId(values: Fields): Fields {
   const id = /^[1-9].*\./.test(values.vm_id ?? '') ? parseWholeNumber(values.vm_id) : undefined;

@@ -185,7 +185,7 @@ export function possibleOwnerOf({ list, columns }: TableLayout): string | undefi
 export function guessedFieldsOf({ columns }: TableLayout): string[] {
   return columns.flatMap(({ heading, field, isChosen }) => {
     if (field === undefined || field === 'vm_id' || isChosen) return [];
-    if (REMARKS.includes(field)) return field;
+    if (REMARKS.includes(field) || (field === 'vlan' && heading !== 'vlan')) return field;
     if (field === 'host' && !columns.some((each) => each.field === 'hostname')) return field;
     return [headingKeyOf(field), 'macaddress'].includes(headingKeyOf(heading)) ? [] : field;
   });

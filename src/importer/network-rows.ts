@@ -5,7 +5,7 @@ import { BITS } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, parseCidr } from '../net/cidr.ts';
 import { formatRange } from '../net/range.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { cidrOf, commonOf, FREE, parseWholeNumber, rangeTextOf } from './cells.ts';
+import { cidrOf, commonOf, FREE, rangeTextOf, vlanIn } from './cells.ts';
 import type { Converted } from './file-rows.ts';
 import { asName, type VrfNames } from './foreign-names.ts';
 import type { TableLayout } from './layout.ts';
@@ -42,7 +42,7 @@ export function convertNetworks(
 
 function ownRow(values: Fields, layout: TableLayout, vrfs: VrfNames) {
   const changes: string[] = [];
-  const { kind, status, gateway } = values;
+  const { kind, status, gateway, vlan } = values;
   const item = {
     ...networkOf(values),
     ...commonOf(values, layout, vrfs, changes),
@@ -52,6 +52,7 @@ function ownRow(values: Fields, layout: TableLayout, vrfs: VrfNames) {
     ranges: rangesOf('ranges', values, layout, changes),
     excluded: rangesOf('excluded', values, layout, changes),
     gateway: gateway && (addressIn(gateway) ?? gateway.toLowerCase()),
+    vlan: vlan && (vlanIn(vlan) ?? vlan),
   };
   return { item, changes };
 }
@@ -70,8 +71,6 @@ function listedRow(values: Fields, layout: TableLayout, vrfs: VrfNames): Convert
     kind: isContainer ? 'container' : undefined,
     status: STATUS.test(status) ? status : undefined,
     name: name === '' ? undefined : name,
-    // NetBox shows a VLAN as "Servers (12)".
-    vlan: parseWholeNumber(/\((\d+)\)$/.exec(values.vlan ?? '')?.[1] ?? values.vlan),
   };
   return { item: { ...item, ...known }, changes };
 }

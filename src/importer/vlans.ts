@@ -4,7 +4,7 @@ import { parseAddress } from '../net/address.ts';
 import { contains, formatCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { networkWordsOf } from '../base/remedy.ts';
-import { parseWholeNumber } from './cells.ts';
+import { MAX_VLAN, vlanIn } from './cells.ts';
 import { describePlace, type FileRows, type NetworkOfImport } from './file-rows.ts';
 
 // A sheet of addresses names the VLAN in each row, but in ippool a VLAN belongs to the network.
@@ -15,8 +15,6 @@ export interface VlanCell {
   readonly vrf: string | undefined;
   readonly text: string;
 }
-
-const MAX_VLAN = 4094;
 
 /** Gives each new network the VLAN on which its rows agree. Warns if they do not agree, or if the network has another VLAN. */
 export function assignVlans(rows: FileRows, known: readonly NetworkOfImport[], warn: Warn): void {
@@ -60,11 +58,4 @@ function vlansByNetwork({ vlans }: FileRows, known: readonly NetworkOfImport[]) 
     found.set(last, lines);
   }
   return found;
-}
-
-/** Reads a VLAN such as `12`, `VLAN 12`, `12 - Servers`, or `Servers (12)`. */
-function vlanIn(text: string): number | undefined {
-  const match = /^(?:vlan[ _-]?)?(\d+)(?: +(?:[-–] +)?\(?\p{L}\D*)?$/iu.exec(text) ?? /\((\d+)\)$/.exec(text);
-  const vlan = parseWholeNumber(match?.[1] ?? text);
-  return typeof vlan === 'number' && vlan >= 1 && vlan <= MAX_VLAN ? vlan : undefined;
 }

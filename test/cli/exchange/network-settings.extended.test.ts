@@ -104,7 +104,40 @@ describe('a sheet that lists the router', () => {
   });
 });
 
-describe('a column of VLANs beside addresses', () => {
+describe('a column of VLANs', () => {
+  const forms = [
+    'VLAN 11',
+    'vlan12',
+    '13 - Office',
+    'Office (14)',
+    'Office (VLAN 15)',
+    'VLAN ID: 16',
+    '17: Lab',
+    '18.0',
+  ];
+  for (const [what, header, cells] of [
+    ['a list of networks', 'VLAN,Subnet', '0/24'],
+    ["ippool's own list of networks", 'vlan,cidr,kind', '0/24,network'],
+    ['a sheet of addresses', 'VLAN,IP,Netmask', '5,/24'],
+  ]) {
+    it(`import reads every usual form of a VLAN in ${what}`, async (t) => {
+      const site = await startSite(t);
+      await site.import([header, ...forms.map((form, at) => `${form},10.7.${at}.${cells}`)].join('\n'), '--strict');
+      assert.deepEqual(
+        await site.added('vlan'),
+        forms.map((_, at) => `10.7.${at}.0/24 ${11 + at}`),
+      );
+    });
+  }
+
+  it('import adds a listed network without a VLAN such as "untagged", and says so, unless --strict is set', async (t) => {
+    const site = await startSite(t);
+    const list = 'VLAN,Subnet\nuntagged,10.7.0.0/24';
+    assert.equal((await site.tryImport(list, '--strict')).code, 1);
+    assert.match(await site.import(list), /Changed line 2: without vlan/);
+    assert.deepEqual(await site.added('vlan'), ['10.7.0.0/24']);
+  });
+
   it("import sets a new network's VLAN if all of the network's rows that specify a VLAN agree", async (t) => {
     const site = await startSite(t);
     const cells = ['7', 'VLAN 7', '', '7.0', '7 - Office', 'Office (7)', '-', 'n/a'];
