@@ -6,7 +6,7 @@ import { lineError, quotedExcerpt } from '../input/file-error.ts';
 import { addressIn, completed, endsIn, networkIn, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
 import type { InputRow } from '../input/table.ts';
 import { BITS, parseAddress } from '../net/address.ts';
-import { type Cidr, contains, formatCidr, parseCidr } from '../net/cidr.ts';
+import { type Cidr, contains, parseCidr } from '../net/cidr.ts';
 import type { Warn } from '../input/decode.ts';
 import { parseMetadata } from '../api/metadata/metadata-text.ts';
 import { commonOf, flagOf, FREE, parseWholeNumber } from './cells.ts';
@@ -15,7 +15,7 @@ import type { VrfNames } from './foreign-names.ts';
 import { aliasesAmong, ptrIn } from './further-names.ts';
 import type { TableLayout } from './layout.ts';
 import type { ReadChoices } from './choices.ts';
-import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
+import { type TitledNetwork, titledNetworksOf, whyTitle } from './titled-network.ts';
 import type { VlanCell } from './vlans.ts';
 
 export interface AddressRowsOptions {
@@ -24,8 +24,12 @@ export interface AddressRowsOptions {
   readonly layout: TableLayout;
   readonly choices: ReadChoices;
   readonly vrfs: VrfNames;
-  /** The network that the title or the name of the sheet mentions. */
-  readonly titled: TitledNetwork | undefined;
+  /** The networks that the titles or the name of the sheet mention. */
+  readonly titled: () => readonly TitledNetwork[];
+  /** Called with a row that is the heading of a network. */
+  readonly onHeading: (row: InputRow) => void;
+  /** Called with the gateway of a title, if a row gives that address to a VM. */
+  readonly onVmGateway: (ip: string) => void;
   readonly imply: (network: ImpliedNetwork) => void;
   /** Called with the network of an address that has a prefix length, such as `10.0.1.5/23`. */
   readonly onPrefix: (cidr: Cidr) => void;
@@ -63,18 +67,11 @@ export class AddressRows {
   readonly #hasNames: boolean;
   /** Warnings that may apply to many rows, keyed by their text so that each is reported once. */
   readonly #notes = new Map<string, { readonly line: number; last: number; count: number }>();
-  #titled: TitledNetwork | undefined;
 
   constructor(options: AddressRowsOptions) {
-    this.#titled = options.titled;
     this.#options = options;
     this.#fields = new Set(options.layout.columns.map(({ field }) => field));
     this.#hasNames = NAMING.some((field) => this.#fields.has(field));
-  }
-
-  /** The network of the title, or of the last heading between the rows. */
-  get titled(): TitledNetwork | undefined {
-    return this.#titled;
   }
 
   /** @throws PoolError `import_refused` for a date or a VRF that is ambiguous */
@@ -84,8 +81,8 @@ export class AddressRows {
     const { status = '', vm_id, labels, mac, nic } = values;
     const heading = this.#headingOf(values, line);
     if (heading) {
-      this.#titled = heading;
-      return { skipped: `it is the heading of the network ${formatCidr(heading.cidr)}` };
+      this.#options.onHeading(row);
+      return { skipped: whyTitle(heading) };
     }
     const block = this.#blockOf(values, line);
     if ('skipped' in block || 'invalid' in block) return block;
@@ -180,7 +177,7 @@ export class AddressRows {
   #headingOf(values: Fields, line: number): TitledNetwork | undefined {
     const [text = '', other] = Object.values(values);
     if (other !== undefined || !this.#fields.has('ip') || !/\p{L}/u.test(text) || !text.includes(' ')) return undefined;
-    return titledNetworkOf({ titles: [{ line, cells: [text] }] });
+    return titledNetworksOf([{ line, cells: [text] }])[0];
   }
 
   /** The address, range, or prefix of a row. */
@@ -218,7 +215,8 @@ export class AddressRows {
     const network = values.network ?? values.network_id ?? (this.#fields.has('ip') ? undefined : subnet);
     if (ip === undefined) return { network, cidr };
     const mask = netmask ?? [subnet, values.cidr, prefix].find(isLength);
-    const titled = this.#titled;
+    const titled = this.#options.titled().find((each) => isAround(each.cidr, ip));
+    if (titled?.gateway === ip && values.vm_id !== undefined) this.#options.onVmGateway(ip);
     const masked = mask === undefined ? undefined : networkIn(isLength(mask) ? `${ip}/${mask}` : mask);
     if (mask !== undefined && !masked)
       changes.push(`without the netmask ${quotedExcerpt(mask)}: expected one such as 255.255.255.0 or /24`);
@@ -230,6 +228,7 @@ export class AddressRows {
       this.#options.imply({
         line,
         cidr: around,
+        isTentative: around === titled?.cidr && titled.isTentative,
         vrf,
         gateway: router !== undefined && isAround(around, router) ? router : undefined,
       });

@@ -1,5 +1,5 @@
 import type { RouterAllocation } from '../base/remedy.ts';
-import type { OtherAddress } from '../input/hosts/other-addresses.ts';
+import type { Mention } from '../input/mentions.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import type { Range } from '../net/range.ts';
 import { RowList } from './row-list.ts';
@@ -19,6 +19,8 @@ export interface ImpliedNetwork {
   readonly cidr: Cidr;
   readonly vrf?: string | undefined;
   readonly gateway?: string | undefined;
+  /** Whether it is one of several in a text. It then gives way to any network that overlaps it, without a warning. */
+  readonly isTentative?: boolean | undefined;
 }
 
 /** A network of the service or of the file. */
@@ -80,11 +82,13 @@ export class FileRows {
   readonly merged = new Map<number, readonly string[]>();
   /** The gateways that rows name without their network. */
   readonly gateways = new Set<string>();
+  /** The gateways of titles that a row gives to a VM. */
+  readonly vmGateways = new Set<string>();
   readonly routers: PossibleRouter[] = [];
   /** The cells of a column of VLANs in a table of addresses; see vlans.ts. */
   readonly vlans = new RowList();
-  /** The addresses that a configuration mentions outside of its hosts. */
-  otherAddresses: readonly OtherAddress[] = [];
+  /** The addresses in titles, notes, skipped tables, and options; see unused-addresses.ts. */
+  readonly mentions: Mention[] = [];
   /** The networks implied by the prefix lengths of addresses, by first address. They are only suggested, never added automatically. */
   readonly prefixes = new Map<bigint, Cidr>();
   /** The addresses that the service has found in no network, by their lines. */
@@ -154,7 +158,16 @@ export class FileRows {
     const { family, base, prefixLength } = network.cidr;
     const key = `${network.vrf ?? ''} ${family} ${base}/${prefixLength}`;
     const known = this.#implied.get(key) ?? network;
-    this.#implied.set(key, { ...known, gateway: known.gateway ?? network.gateway });
+    this.#implied.set(key, {
+      ...known,
+      gateway: known.gateway ?? network.gateway,
+      isTentative: known.isTentative && network.isTentative,
+    });
+  }
+
+  /** @param offset the number of lines in earlier sheets */
+  mention(mentions: readonly Mention[], offset = 0): void {
+    for (const each of mentions) this.mentions.push({ ...each, line: offset + each.line });
   }
 
   /** Adds an implied network to the rows. */

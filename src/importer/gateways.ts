@@ -10,12 +10,12 @@ import type { FileRows, PossibleRouter } from './file-rows.ts';
 import type { ImportClient } from './import-run.ts';
 import type { Totals } from './totals.ts';
 
-/** A new network without a gateway, or an existing network that does not have the gateway of the file. */
+/** A new network without a gateway, or a network that does not have the gateway of the file. */
 export interface GatewayGap {
   readonly cidr: Cidr;
   readonly vrf: string | undefined;
   /** The gateway that the file names. */
-  readonly gateway?: string;
+  readonly gateway?: string | undefined;
 }
 
 /** A row with one address. */
@@ -42,7 +42,7 @@ export function warnOfGateways(rows: FileRows, gaps: readonly GatewayGap[], chec
     const problem =
       gateway === undefined
         ? `The file names no gateway for the new network ${cidr}`
-        : `The file's gateway ${gateway} is not that of the existing network`;
+        : `The file's gateway ${gateway} is ${rows.vmGateways.has(gateway) ? 'not set, because a VM has that address' : 'not that of the existing network'}`;
     const warning = `${problem}: ${plain}`;
     if (warnings.has(warning)) continue;
     warnings.add(warning);

@@ -1,7 +1,7 @@
 import { IGNORE } from '../input/columns.ts';
 import { fileError, quotedExcerpt } from '../input/file-error.ts';
-import type { OtherAddress } from '../input/hosts/other-addresses.ts';
 import type { StaticHost, StaticHosts } from '../input/hosts/static-hosts.ts';
+import type { Mention } from '../input/mentions.ts';
 import { addressIn, parseLooseMac, withoutPadding } from '../input/spelling.ts';
 import { parseCidr } from '../net/cidr.ts';
 import { choiceError } from './choices.ts';
@@ -17,7 +17,7 @@ import type { ReadOptions } from './table-rows.ts';
  */
 export function rowsOfHosts(
   { hosts, networks, skipped }: StaticHosts,
-  others: readonly OtherAddress[],
+  others: readonly Mention[],
   options: ReadOptions,
 ): FileRows {
   const { file, choices, warn } = options;
@@ -27,7 +27,7 @@ export function rowsOfHosts(
   const isOwner = choices.columns.some(({ field }) => field === 'vm_id');
   const rows = new FileRows();
   rows.isForeign = true;
-  rows.otherAddresses = others;
+  rows.mention(others);
   for (const network of networks) rows.imply({ ...network, gateway: addressIn(network.gateway ?? '') });
   for (const { line, reason } of skipped) rows.add('allocations', line, { skipped: reason });
   for (const host of hosts) rows.add('allocations', host.line, requestOf(host, isOwner ? host.name : undefined));

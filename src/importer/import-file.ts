@@ -6,7 +6,8 @@
  *
  * Most of the code interprets tables, starting in table-rows.ts: vocabulary.ts lists the known headings, inferred-columns.ts
  * chooses among the columns that fit a field, layout.ts combines both into a `TableLayout`, and address-rows.ts and network-rows.ts convert
- * each row. safeguards.ts limits the harm of a wrong choice. Totals and notes are reported through totals.ts and outcome.ts.
+ * each row. titled-network.ts reads the text around a table, and unused-addresses.ts names the addresses that are only mentioned there.
+ * safeguards.ts limits the harm of a wrong choice. Totals and notes are reported through totals.ts and outcome.ts.
  */
 
 import { countLines } from '../input/csv.ts';

@@ -32,7 +32,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
   await completeVms(rows, client);
   await matchHosts(rows, client, warn);
   await networks.assignVlans(warn);
-  await networks.listOtherAddresses();
+  await networks.listUnusedAddresses();
   await networks.checkBareRanges(warn);
   const expendable = isStrict ? new Set<string>() : rows.guessed;
   const check = {

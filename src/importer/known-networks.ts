@@ -8,12 +8,13 @@ import { parseRange } from '../net/range.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Warn } from '../input/decode.ts';
 import { MAX_NETWORKS } from './batches.ts';
-import { describePlace, type FileRows, type NetworkOfImport } from './file-rows.ts';
+import { describePlace, type FileRows, type ImpliedNetwork, type NetworkOfImport } from './file-rows.ts';
 import { type GatewayGap, warnOfGateways } from './gateways.ts';
 import type { ImportClient } from './import-run.ts';
 import { suggestNetworks } from './missing-networks.ts';
 import { requestedRangeOf } from './overlapping-rows.ts';
 import type { Totals } from './totals.ts';
+import { listUnusedAddresses } from './unused-addresses.ts';
 import { assignVlans } from './vlans.ts';
 
 /** The networks in the service and in a file. The service is queried at most once, and only if the file needs it. */
@@ -31,8 +32,9 @@ export class KnownNetworks {
 
   /** Adds the networks that the file implies, unless a known one overlaps them. */
   async addImplied(warn: Warn): Promise<void> {
-    // Largest first: if implied networks are nested, the largest one contains all of their addresses.
-    const implied = this.#rows.implied.sort((a, b) => a.cidr.prefixLength - b.cidr.prefixLength);
+    // Largest first: if implied networks are nested, the largest one contains all of their addresses. Tentative ones come last.
+    const rankOf = ({ cidr, isTentative }: ImpliedNetwork) => cidr.prefixLength + (isTentative ? BITS[6] : 0);
+    const implied = this.#rows.implied.sort((a, b) => rankOf(a) - rankOf(b));
     if (implied.length === 0) return;
     const known = await this.#all();
     const limit = this.#rows.allocations.indexes().length > 0 ? known.length + MAX_NETWORKS : Infinity;
@@ -45,13 +47,16 @@ export class KnownNetworks {
           (each.vrf === (vrf ?? DEFAULT_VRF) || (vrf === undefined && hasAddressIn(each, cidr))),
       );
       const text = formatCidr(cidr);
-      if (other && other.cidr.prefixLength !== cidr.prefixLength)
+      if (other && other.cidr.prefixLength !== cidr.prefixLength && !network.isTentative)
         warn(`The file's network ${text} is not added, because it overlaps ${formatCidr(other.cidr)}`);
       else if (other && gateway !== undefined && other.gateway !== gateway) this.#addGap(other, gateway);
       if (other) continue;
-      this.#rows.addNetwork(network);
-      known.push({ cidr, vrf: vrf ?? DEFAULT_VRF, gateway });
-      if (gateway === undefined) this.#gaps.push({ cidr, vrf });
+      // A gateway cannot be allocated, so the user has to choose between the gateway and the row of a router that is a VM.
+      const isSet = gateway !== undefined && !this.#rows.vmGateways.has(gateway);
+      const added = { ...network, gateway: isSet ? gateway : undefined };
+      this.#rows.addNetwork(added);
+      known.push({ cidr, vrf: vrf ?? DEFAULT_VRF, gateway: added.gateway });
+      if (!isSet) this.#gaps.push({ cidr, vrf, gateway });
     }
   }
 
@@ -105,19 +110,11 @@ export class KnownNetworks {
     this.#gaps.push({ cidr, vrf: vrf === DEFAULT_VRF ? undefined : String(vrf), gateway });
   }
 
-  /** Lists a configuration's other addresses as left out, if they are in a known network and so could go to a VM. */
-  async listOtherAddresses(): Promise<void> {
-    const rows = this.#rows;
-    if (rows.otherAddresses.length === 0) return;
-    const isInNetwork = await this.#membership();
-    for (const { line, ip } of rows.otherAddresses) {
-      const address = parseAddress(ip);
-      if (!address || !isInNetwork(address) || (await this.roleOf(ip)) !== undefined) continue;
-      const remedy = `unless it is already allocated or reserved, run ippool reservation add ${ip} --reason server`;
-      rows.add('allocations', line, {
-        skipped: `${ip} is in an option or a DNS record, not in a static host: ${remedy}`,
-      });
-    }
+  /** Lists the addresses that the file only mentions. */
+  async listUnusedAddresses(): Promise<void> {
+    if (this.#rows.mentions.length === 0) return;
+    const gateways = [...this.#rows.gateways, ...this.#gaps.flatMap(({ gateway }) => gateway ?? [])];
+    listUnusedAddresses(this.#rows, await this.#all(), gateways);
   }
 
   /**

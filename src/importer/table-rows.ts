@@ -3,7 +3,7 @@ import { saysNoAddress } from '../input/address-list.ts';
 import { ColumnReader, type Fields, headingKeyOf, type InputColumn } from '../input/columns.ts';
 import { fileError, quotedExcerpt } from '../input/file-error.ts';
 import { hasAddress, networkIn } from '../input/spelling.ts';
-import type { HeadingCounter, InputRow, InputTable } from '../input/table.ts';
+import { HEADER_WITHIN, type HeadingCounter, type InputRow, type InputTable, isTitleRow } from '../input/table.ts';
 import type { Warn } from '../input/decode.ts';
 import type { Progress } from './progress.ts';
 import { AddressRows } from './address-rows.ts';
@@ -38,7 +38,14 @@ import { conflictingLinesOf, isRvTools, rvToolsColumns } from './rvtools.ts';
 import { type KnownNetwork, Safeguards } from './safeguards.ts';
 import { splitByAddress } from './split-row.ts';
 import { checkChoices, headingsOf, tableNameOf, warnOfUnused } from './tables.ts';
-import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
+import {
+  beginsTitles,
+  continuesTitles,
+  mentionsOf,
+  type TitledNetwork,
+  titledNetworksOf,
+  whyTitle,
+} from './titled-network.ts';
 
 /** Matches the name of a bridge or port group. Under ippool's own headings, any other unknown network is an error. */
 const BRIDGE_OR_PORT_GROUP = /^(?:vm|vir|lxd|incus|xen|ovs)?br(?:idge)?[\d-]|\s/;
@@ -69,40 +76,62 @@ export async function rowsOfTables(
   checkChoices(choices.columns, tables, [...MAPPABLE_FIELDS, ANY_LABEL]);
   const known = tables.filter(({ header }) => count(header.cells) > 0);
   if (known.length === 0) throw noColumnError(tables, file);
-  for (const table of tables)
-    if (count(table.header.cells) === 0) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
   const rows = new FileRows();
   rows.isForeign = true;
   rows.hasLabelColumns = choices.columns.some(({ field }) => labelKeyOf(field) !== undefined);
   const vrfs = new VrfNames(file, choices.vrfs, warn);
   let offset = 0;
   let hasSections = false;
-  for (const table of known) {
-    if (table.sheet !== undefined) rows.beginSheet(table.sheet, offset);
-    const progress = await options.progress?.(table.lines);
-    const sections: Section[] = [];
-    try {
-      for (const part of partsOf(table, count)) {
-        if ('sample' in part) {
-          const titled = sections.length === 0 ? titledNetworkOf(table) : sections.at(-1)?.titled();
-          const networks = needsNetworks(part) ? ((await options.listNetworks?.()) ?? []) : [];
-          const section = startSection({ table, ...part, titled, networks, offset, rows, vrfs }, options);
-          if (section) sections.push(section);
-          else if (known.length > 1)
-            warn(`Ignored ${tableNameOf(table, file)}: it has no column of addresses or networks`);
-        } else sections.at(-1)?.add(part);
-        progress?.advance(1);
-      }
-    } finally {
-      progress?.stop();
+  let titled: readonly TitledNetwork[] = [];
+  for (const table of tables) {
+    const { sheet, prose } = table;
+    if (sheet !== undefined) rows.beginSheet(sheet, offset);
+    const mention = (text: readonly InputRow[]) => rows.mention(mentionsOf(text, titled), offset);
+    const retitle = (text: readonly InputRow[], name?: string) => {
+      mention(text);
+      titled = titledNetworksOf(text, name, titled);
+    };
+    // The name of a sheet may be the only place that names its network, and the sheets of a workbook are independent.
+    if (sheet !== undefined) titled = titledNetworksOf([], sheet);
+    retitle([...(prose?.above ?? []), ...table.titles], sheet);
+    const text = { titled: () => titled, mention, retitle };
+    const isRead = known.includes(table) && (await readTable({ table, text, offset, rows, vrfs }, options, count));
+    if (!isRead) {
+      if (tables.length > 1) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
+      if (!known.includes(table)) mention([table.header, ...table.rows]);
     }
-    for (const { finish } of sections) finish();
-    hasSections ||= sections.length > 0;
-    if (table.sheet !== undefined) offset += table.lines;
+    mention(prose?.below ?? []);
+    hasSections ||= isRead;
+    if (sheet !== undefined) offset += table.lines;
   }
   if (!hasSections) throw noColumnError(tables, file);
   rows.appendSeconds();
   return rows;
+}
+
+/** Reads the sections of a table, and returns whether it has any. */
+async function readTable(reading: Reading, options: ReadOptions, count: HeadingCounter): Promise<boolean> {
+  const progress = await options.progress?.(reading.table.lines);
+  const sections: Section[] = [];
+  try {
+    for (const part of partsOf(reading.table, count)) {
+      if ('sample' in part) {
+        const networks = needsNetworks(part) ? ((await options.listNetworks?.()) ?? []) : [];
+        const section = startSection({ ...reading, ...part, networks }, options);
+        if (section) sections.push(section);
+      } else if ('titles' in part) {
+        reading.text.retitle(part.titles);
+        const skipped = whyTitle(reading.text.titled()[0]);
+        for (const { line } of part.titles) reading.rows.add('allocations', reading.offset + line, { skipped });
+      } else if (sections.length === 0) reading.text.mention([part]);
+      else sections.at(-1)?.add(part);
+      progress?.advance(1);
+    }
+  } finally {
+    progress?.stop();
+  }
+  for (const { finish } of sections) finish();
+  return sections.length > 0;
 }
 
 /** Whether rows name their networks, and have addresses under an unknown heading. */
@@ -127,22 +156,50 @@ function whyIgnored({ header, rows }: InputTable): string {
     : 'it has no column of addresses or networks';
 }
 
+/** The rows between two tables that describe the network of the second. */
+type Titles = Pick<InputTable, 'titles'>;
+
 /** The beginning of each section of a table, followed by all of its rows. */
-function* partsOf(table: InputTable, count: HeadingCounter): Generator<TableSample | InputRow> {
+function* partsOf(table: InputTable, count: HeadingCounter): Generator<TableSample | Titles | InputRow> {
   let { header } = table;
-  /** The rows buffered for the section's sample; undefined once the section's beginning has been yielded. */
-  let sample: InputRow[] | undefined = [];
-  for (const { previous, row, next } of withNeighbors(table)) {
-    const isHeader = isAddressHeader({ previous, row, next }, count) && !isSame(row, header);
-    if (sample && (isHeader || sample.length === SAMPLE_ROWS)) {
-      yield* [{ header, sample }, ...sample];
-      sample = undefined;
+  /** The parts buffered for the section's sample; undefined once the section's beginning has been yielded. */
+  let buffer: (Titles | InputRow)[] | undefined = [];
+  const begin = (parts: readonly (Titles | InputRow)[]) => [
+    { header, sample: parts.filter((part) => 'cells' in part) },
+    ...parts,
+  ];
+  for (const part of withTitles(table, count)) {
+    const isHeader = 'header' in part && !isSame(part.header, header);
+    if (buffer && (isHeader || buffer.length === SAMPLE_ROWS)) {
+      yield* begin(buffer);
+      buffer = undefined;
     }
-    if (isHeader) [header, sample] = [row, []];
-    else if (sample) sample.push(row);
-    else yield row;
+    const plain = 'header' in part ? part.header : part;
+    if (isHeader) [header, buffer] = [part.header, []];
+    else if (buffer) buffer.push(plain);
+    else yield plain;
   }
-  if (sample) yield* [{ header, sample }, ...sample];
+  if (buffer) yield* begin(buffer);
+}
+
+/** Tells the headers and their titles apart from the other rows. Rows that resemble titles are data unless a header follows them. */
+function* withTitles(table: InputTable, count: HeadingCounter): Generator<{ header: InputRow } | Titles | InputRow> {
+  let { header } = table;
+  let titles: InputRow[] = [];
+  for (const context of withNeighbors(table)) {
+    const { previous, row } = context;
+    if (isAddressHeader(context, count)) {
+      if (titles.length > 0) yield { titles: titles.splice(0) };
+      header = row;
+      yield { header };
+    } else if (titles.length > 0 && titles.length < HEADER_WITHIN && continuesTitles(row)) titles.push(row);
+    else {
+      yield* titles;
+      titles = previous !== header && beginsTitles(row, previous) ? [row] : [];
+      if (titles.length === 0) yield row;
+    }
+  }
+  yield* titles;
 }
 
 function* withNeighbors({ header, rows }: InputTable): Generator<RowInContext> {
@@ -155,11 +212,19 @@ function* withNeighbors({ header, rows }: InputTable): Generator<RowInContext> {
   if (row) yield { previous, row, next: undefined };
 }
 
-interface Reading extends TableSample {
+/** The text of a file that is not data: titles, headings between rows, and notes. */
+interface TextAround {
+  /** The networks of the titles so far. */
+  readonly titled: () => readonly TitledNetwork[];
+  /** Notes the addresses in rows of text. */
+  readonly mention: (rows: readonly InputRow[]) => void;
+  /** Like `mention`, for rows that also name the networks of the data below them. */
+  readonly retitle: (rows: readonly InputRow[]) => void;
+}
+
+interface Reading {
   readonly table: InputTable;
-  /** The network of the last title or heading. */
-  readonly titled: TitledNetwork | undefined;
-  readonly networks: readonly KnownNetwork[];
+  readonly text: TextAround;
   /** The number of lines in earlier sheets. */
   readonly offset: number;
   readonly rows: FileRows;
@@ -168,7 +233,6 @@ interface Reading extends TableSample {
 
 /** The rows below one header. A sheet may have several, such as a list of subnets above a list of addresses. */
 interface Section {
-  readonly titled: () => TitledNetwork | undefined;
   readonly add: (row: InputRow) => void;
   /** Call this after the last row. It adds the networks, which depend on each other, and prints the warnings. */
   readonly finish: () => void;
@@ -176,12 +240,22 @@ interface Section {
 
 /** Returns undefined for a sheet without addresses and networks. */
 function startSection(
-  { table, header, sample, titled, networks: known, offset, rows, vrfs }: Reading,
+  {
+    table,
+    header,
+    sample,
+    text,
+    networks: known,
+    offset,
+    rows,
+    vrfs,
+  }: Reading & TableSample & { readonly networks: readonly KnownNetwork[] },
   options: ReadOptions,
 ): Section | undefined {
   const { purpose, choices, warn } = options;
   const file = tableNameOf(table, options.file);
-  const isAllInUse = saysInUse([table.sheet ?? '', ...table.titles.flatMap(({ cells }) => cells)]);
+  const titles = [...(table.prose?.above ?? []), ...table.titles];
+  const isAllInUse = saysInUse([table.sheet ?? '', ...titles.flatMap(({ cells }) => cells)]);
   const isInUse = (row: InputRow) => isAllInUse || saysInUse(row.cells);
   const isImport = purpose === 'import';
   const preset = isImport && isRvTools(table) ? rvToolsColumns(table, choices.columns) : undefined;
@@ -205,7 +279,9 @@ function startSection(
   for (const field of guessedFieldsOf(layout)) rows.guessed.add(field);
   const reader = new ColumnReader(layout.columns);
   const addresses = new AddressRows({
-    ...{ file, layout, choices, vrfs, titled, isInUse },
+    ...{ file, layout, choices, vrfs, titled: text.titled, isInUse },
+    onHeading: (row) => text.retitle([row]),
+    onVmGateway: (ip) => rows.vmGateways.add(ip),
     imply: (network) => rows.imply({ ...network, line: offset + network.line }),
     onPrefix: (cidr) => rows.prefixes.set(cidr.base, cidr),
     onGateway: (ip) => rows.gateways.add(ip),
@@ -251,6 +327,7 @@ function startSection(
     const isOpen = isImport && !('skipped' in converted);
     const outcome = (isOpen ? withoutAddress(first, hasIps) : undefined) ?? converted;
     if ('item' in outcome) safeguards?.check(first, row, line);
+    else if (first.ip === undefined && isTitleRow(row)) text.mention([row]);
     rows.add('allocations', line, outcome);
     for (const other of others) rows.addSecond(line, addresses.convert(other, row));
   };
@@ -267,8 +344,10 @@ function startSection(
         line,
         row.merged.flatMap((index) => layout.columns[index]?.field ?? []),
       );
-    if (skipped !== undefined) rows.add(layout.list, line, { skipped });
-    else if (isPlan && values.ranges !== undefined && isInUse(row)) {
+    if (skipped !== undefined) {
+      rows.add(layout.list, line, { skipped });
+      if (isTitleRow(row)) text.mention([row]);
+    } else if (isPlan && values.ranges !== undefined && isInUse(row)) {
       warn(`${file}: line ${row.line} says that its range is in use, so that range is excluded from the new network`);
       networks.push({ line, values: withRangeExcluded(values) });
     } else if (layout.list === 'networks') networks.push({ line, values });
@@ -278,7 +357,9 @@ function startSection(
     for (const { line, row } of convertNetworks(networks, layout, vrfs)) rows.add('networks', line, row);
     const isLater = header !== table.header;
     if (isLater) warn(`${file}: took line ${header.line} for the header of another table`);
-    warnOfUnused(isLater ? { ...table, titles: [], remarks: [] } : table, reader.ignored, warn);
+    // An import names the addresses in the prose by unused-addresses.ts.
+    const unused = { ...table, ...(isImport && { prose: undefined }) };
+    warnOfUnused(isLater ? { ...unused, titles: [], remarks: [] } : unused, reader.ignored, warn);
     const owner = possibleOwnerOf(layout);
     if (owner !== undefined) warn(`If the column ${owner} has the IDs of VMs, add --map '${owner}=vm_id'`);
     if (isImport) for (const column of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(column, layout)}`);
@@ -286,7 +367,7 @@ function startSection(
     if (isPlan) warn(`${file} ${readAsPlan(layout)}`);
     addresses.warnOfRows(warn);
   };
-  return { titled: () => addresses.titled, add, finish };
+  return { add, finish };
 }
 
 function withRangeExcluded({ ranges, end_ip, excluded, ...others }: Fields): Fields {

@@ -5,6 +5,7 @@ import { fileError, quotedExcerpt, reading } from '../input/file-error.ts';
 import { type TextFormat, textFormatOf } from '../input/format.ts';
 import { textProblemOf } from '../input/other-kinds.ts';
 import { readPrintedTables } from '../input/printed-table.ts';
+import { hasAddress } from '../input/spelling.ts';
 import type { HeadingCounter, InputTable } from '../input/table.ts';
 import { inflect } from '../base/plural.ts';
 import { choiceError } from './choices.ts';
@@ -93,15 +94,17 @@ export function headingsOf(table: InputTable | undefined): string {
   return `found: ${headings.join(', ').slice(0, 200) || 'nothing'}`;
 }
 
-/** Warns of the columns that were ignored, and of the rows above the header that were taken for titles. */
+/** Warns of the columns that were ignored, of the rows that were taken for titles, and of the text around the table that has addresses. */
 export function warnOfUnused(
-  { sheet, titles, remarks = [] }: InputTable,
+  { sheet, prose, titles, remarks = [] }: InputTable,
   ignored: readonly string[],
   warn: Warn,
 ): void {
   const where = sheet === undefined ? '' : ` in sheet ${quotedExcerpt(sheet)}`;
   const lines = titles.map(({ line }) => line).join(', ');
   if (titles.length > 0) warn(`Took ${inflect(titles.length, 'line')} ${lines}${where} for a title above the header`);
+  for (const { line, cells } of prose ? [...prose.above, ...prose.below] : [])
+    if (cells.some(hasAddress)) warn(`Ignored line ${line}: it has an address, but is not in a table`);
   for (const remark of remarks) warn(sheet === undefined ? remark : `Sheet ${quotedExcerpt(sheet)}: ${remark}`);
   if (ignored.length > 0) warn(`Ignored unknown columns${where}: ${ignored.join(', ').slice(0, 1000)}`);
 }

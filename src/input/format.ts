@@ -2,7 +2,8 @@
  * This folder reads the files that users bring, without any knowledge of the pool. decode.ts turns bytes into text, and `textFormatOf` in
  * this file recognizes the format from the content. A CSV file (csv.ts), a workbook (workbook.ts), or a printed table
  * (printed-table.ts) becomes an `InputTable` of rows, and columns.ts maps its headings to fields. hosts/ reads the static hosts of DHCP
- * servers and similar files. spelling.ts and date.ts normalize values, and other-kinds.ts explains files that cannot be imported.
+ * servers and similar files. spelling.ts and date.ts normalize values, mentions.ts finds addresses in free text, and other-kinds.ts
+ * explains files that cannot be imported.
  */
 
 import { NETSH_LINE } from './other-kinds.ts';

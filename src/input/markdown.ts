@@ -1,6 +1,6 @@
 import { countLines, readCsv } from './csv.ts';
 import { addressIn, hasAddress } from './spelling.ts';
-import { type HeadingCounter, type InputRow, inputRowOf, type InputTable } from './table.ts';
+import { HEADER_WITHIN, type HeadingCounter, type InputRow, inputRowOf, type InputTable, isSetting } from './table.ts';
 
 /** The rule below the header of a table, such as `|:--|--:|`. */
 const RULE = /^(?=.*\|)(?=.*-)[ \t|:+-]+$/;
@@ -19,29 +19,34 @@ export function isMarkdown(text: string): boolean {
   return lines.some((line, at) => BORDERED_ROW.test(line) || isAboveRule(lines, at));
 }
 
-/** Reads each table of a page. The text above a table is its title, which may name its network. */
+/** Reads each table of a page. The text above a table may name its network, so a table of settings counts as text. */
 export function readMarkdown(text: string, file: string, count: HeadingCounter): InputTable[] {
   countLines(text, file);
   const lines = text.replaceAll('\\|', BAR).split('\n');
   const textRows = (start: number, end?: number): InputRow[] =>
-    lines.slice(start, end).flatMap((line, at) => inputRowOf(start + at + 1, [line]) ?? []);
-  return extentsOf(lines).map(({ start, end }, index, all) => {
+    lines
+      .slice(start, end)
+      .flatMap((line, at) => inputRowOf(start + at + 1, line.replaceAll(/[`*]/g, '').split('|')) ?? []);
+  const hasSettings = ({ start, end }: Extent): boolean => {
+    const rows = textRows(start, Math.min(end, start + HEADER_WITHIN));
+    // The label of a setting, such as `Network`, may be a known heading by chance.
+    const isHeader = (row: InputRow, at: number) => count(row.cells) > (at > 0 && isSetting(row) ? 1 : 0);
+    return !rows.some(isHeader) && rows.some((row) => isSetting(row) && row.cells.some(hasAddress));
+  };
+  const extents = extentsOf(lines);
+  const tables = extents.filter((extent) => !hasSettings(extent));
+  return (tables.length > 0 ? tables : extents).map(({ start, end }, index, all) => {
     const body = lines.slice(start, end).map((line) => (RULE.test(line) ? '' : line));
     const table = readCsv(body.join('\n'), file, count, start + 1);
     function* rows(): Generator<InputRow> {
       for (const row of table.rows) yield plainRow(row);
     }
-    const next = all[index + 1]?.start;
-    const unread = textRows(end, next).filter(({ cells }) =>
-      cells.some(next === undefined ? hasAddress : hasHostAddress),
-    );
     return {
+      ...table,
       isOneOfSeveral: all.length > 1,
-      titles: [...textRows(all[index - 1]?.end ?? 0, start), ...table.titles],
+      prose: { above: textRows(all[index - 1]?.end ?? 0, start), below: all[index + 1] ? [] : textRows(end) },
       header: plainRow(table.header),
       rows: { [Symbol.iterator]: rows },
-      lines: table.lines,
-      remarks: unread.map(({ line }) => `Ignored line ${line}: it has an address, but is not in a table`),
     };
   });
 }

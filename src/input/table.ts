@@ -15,6 +15,8 @@ export interface InputTable {
   readonly sheet?: string;
   /** Whether it is on a page with other tables. */
   readonly isOneOfSeveral?: boolean;
+  /** The text of a page between the previous table and this one, and below this one if it is the last. */
+  readonly prose?: { readonly above: readonly InputRow[]; readonly below: readonly InputRow[] } | undefined;
   /** The rows above the header. */
   readonly titles: readonly InputRow[];
   /** The header row; if no row has a known heading, the first row. */
@@ -58,6 +60,15 @@ function headsAddresses(row: InputRow | undefined, next: InputRow | undefined): 
 /** Whether a row has only one value, as a title does. */
 export function isTitleRow({ cells }: InputRow): boolean {
   return cells.filter((cell) => cell !== '').length < 2;
+}
+
+const SETTING =
+  /^(?:(?:ipv[46]|default|primary|secondary) )?(?:subnet|network|cidr|prefix|(?:net)?mask|gateway|gw|router|broadcast|vlan|domain|dns|name ?servers?|ntp|dhcp|reserved|usable|static|range|pool)(?: [a-z]+)? ?\d?:?$/i;
+
+/** Whether a row gives a setting of a network, such as `Gateway, 10.0.1.1`. */
+export function isSetting({ cells }: InputRow): boolean {
+  const [label = '', value] = cells.filter((cell) => cell !== '');
+  return value !== undefined && SETTING.test(label);
 }
 
 /** Builds a row from raw cells, or returns undefined if all of them are empty. */

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { textFormatOf } from '../../src/input/format.ts';
 import { otherAddressesIn } from '../../src/input/hosts/other-addresses.ts';
 import { readStaticHosts } from '../../src/input/hosts/read.ts';
+import { formatRange } from '../../src/net/range.ts';
 
 const MAC = '52:54:00:00:07:0a';
 const read = (text: string) => readStaticHosts(textFormatOf(text), text, 'f');
@@ -80,7 +81,11 @@ it("an import of static hosts reports IP addresses that appear elsewhere in the 
     '<network><!-- 10.7.0.9\n--><dns><host ip="10.7.0.2"/></dns><ip address="10.7.0.1" prefix="24"/></network>',
     '[all:vars]\nntp=10.7.0.2\n; 10.7.0.9',
   ])
-    assert.deepEqual(otherAddressesIn(textFormatOf(text), text, read(text)!), [{ line: 2, ip: '10.7.0.2' }], text);
+    assert.deepEqual(
+      otherAddressesIn(textFormatOf(text), text, read(text)!).map(({ line, range }) => [line, formatRange(range)]),
+      [[2, '10.7.0.2']],
+      text,
+    );
 });
 
 describe('a list of hosts', () => {

@@ -1,12 +1,8 @@
+import { formatAddress } from '../../net/address.ts';
 import type { TextFormat } from '../format.ts';
+import { type Mention, mentionsIn } from '../mentions.ts';
 import { addressesWithin } from '../spelling.ts';
 import type { StaticHosts } from './static-hosts.ts';
-
-/** An address that a configuration mentions outside of its hosts, such as a server in an option or the target of a DNS name. */
-export interface OtherAddress {
-  readonly line: number;
-  readonly ip: string;
-}
 
 /** The comments of each format that has options. The first group matches a string, in which no comment can begin. */
 const COMMENTS: Readonly<Partial<Record<TextFormat, RegExp>>> = {
@@ -18,7 +14,7 @@ const COMMENTS: Readonly<Partial<Record<TextFormat, RegExp>>> = {
 };
 
 /** Finds the addresses that a reader has neither returned nor reported. It searches the text, because any option may have an address. */
-export function otherAddressesIn(format: TextFormat, text: string, found: StaticHosts): OtherAddress[] {
+export function otherAddressesIn(format: TextFormat, text: string, found: StaticHosts): Mention[] {
   const comment = COMMENTS[format];
   if (!comment) return [];
   const reported = [
@@ -27,15 +23,10 @@ export function otherAddressesIn(format: TextFormat, text: string, found: Static
     ...found.skipped.map(({ reason }) => reason),
   ];
   const seen = new Set(reported.flatMap(addressesWithin));
-  const others: OtherAddress[] = [];
-  const lines = text
+  return text
     .replaceAll(new RegExp(comment, 'g'), (match, quoted?: string) => quoted ?? match.replaceAll(/[^\n]/g, ''))
-    .split('\n');
-  for (const [index, content] of lines.entries()) {
-    for (const ip of content.split(/[^\w.:]+/).flatMap(addressesWithin)) {
-      if (!seen.has(ip)) others.push({ line: index + 1, ip });
-      seen.add(ip);
-    }
-  }
-  return others;
+    .split('\n')
+    .flatMap((content, index) =>
+      mentionsIn(index + 1, content).filter(({ range }) => !seen.has(formatAddress(range.family, range.first))),
+    );
 }

@@ -47,12 +47,21 @@ const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] =
   [/add --utc-offset/, () => 'enter a "Time zone offset" in the options'],
   [/add --rename-vrf '(.*)=NAME'/, (_, vrf) => `enter ${vrf}=NAME as "New VRF names" in the options`],
   [/ippool import --skip-unnamed leaves it out/, () => 'the option "Leave out unnamed addresses" skips it'],
+  [/ippool import --set-aside records it/, () => 'the option "Record addresses in reservations" imports it'],
   [/^--utc-offset/, () => '"Time zone offset"'],
   [/^--add-network/, () => 'Each of the "Networks to add"'],
   [/^--rename-vrf/, () => '"New VRF names"'],
   [
     /set it with ippool network update (\S+)(?: --vrf \S+)? --(?:gateway|vlan) \S+$/,
     (_, cidr) => `set it with "Edit" on the page of the network ${cidr}`,
+  ],
+  [
+    /run ippool reservation add \S+ --network (\S+).*$/,
+    (_, cidr) => `use "Reserve a range" on the page of the network ${cidr}`,
+  ],
+  [
+    /add it to the list in ippool network update (\S+).*$/,
+    (_, cidr) => `exclude it on the page of the network ${cidr}`,
   ],
   [/Run the same command again/, () => 'Import the file again'],
 ];

@@ -31,13 +31,13 @@ const IMPORTED: [input: string, held: string[], output?: RegExp][] = [
   [
     `|VM|Day|\n|-|-|\n|fir|1|\n\n|VM|IP|\n|-|-|\n|alder|${A}|\n\nRun "a | b.\n\nIP|Port|VM\n-|-|-\n${B}|80|birch\n\nAsk ${C}.`,
     VMS,
-    /Ignored line 15: it has an address/,
+    /Left out line 15: 10.0.1.52 is only mentioned/,
   ],
   [`${'Text\n'.repeat(60)}|VM|IP|\n|-|-|\n|alder|${A}|\n\n|birch|${B}|\n\nThe end`, VMS],
   [
     `|VM|IP|\n|-|-|\n|alder|${A}|\n\nThe printer has ${C}.\n\n|IP (10.0.1.0/24)|VM|\n|-|-|\n|${B}|birch|`,
     VMS,
-    /Ignored line 5: it has an address/,
+    /Left out line 5: 10.0.1.52 is only mentioned/,
   ],
   ['19-second-header.csv', [`${A} alder alder pve1`, B, C], /line 4 for the header/],
   [`VM,IP\nalder,${A}\nService,Port,IP\nweb,80,${B}`, [VMS[0]!, B]],
