@@ -3,33 +3,25 @@ import { saysNoAddress } from '../input/address-list.ts';
 import { ColumnReader, type Fields, headingKeyOf, type InputColumn } from '../input/columns.ts';
 import { fileError, quotedExcerpt } from '../input/file-error.ts';
 import { hasAddress, networkIn } from '../input/spelling.ts';
-import { HEADER_WITHIN, type HeadingCounter, type InputRow, type InputTable, isTitleRow } from '../input/table.ts';
+import { type HeadingCounter, type InputRow, type InputTable, isTitleRow } from '../input/table.ts';
 import type { Warn } from '../input/decode.ts';
 import type { Progress } from './progress.ts';
 import { AddressRows } from './address-rows.ts';
 import { cellValuesOf, rangeTextOf, saysInUse, withWholeVmId } from './cells.ts';
 import { type Converted, FileRows } from './file-rows.ts';
 import { VrfNames } from './foreign-names.ts';
-import {
-  type DescribeReading,
-  inferColumns,
-  type Inferred,
-  SAMPLE_ROWS,
-  type TableSample,
-} from './inferred-columns.ts';
+import { type DescribeReading, inferColumns, type Inferred, type TableSample } from './inferred-columns.ts';
 import { ANY_LABEL, labelKeyOf, withLabels } from './label-columns.ts';
 import {
   counterOf,
   guessedFieldsOf,
   hasPlaces,
   hasVmNames,
-  isAddressHeader,
   isExportHeader,
   layoutOf,
   MAPPABLE_FIELDS,
   possibleOwnerOf,
   type Purpose,
-  type RowInContext,
   type TableLayout,
 } from './layout.ts';
 import { convertNetworks } from './network-rows.ts';
@@ -37,15 +29,9 @@ import { mapFlag, type ReadChoices } from './choices.ts';
 import { conflictingLinesOf, isRvTools, rvToolsColumns } from './rvtools.ts';
 import { type KnownNetwork, Safeguards } from './safeguards.ts';
 import { splitByAddress } from './split-row.ts';
+import { isSame, partsOf } from './table-parts.ts';
 import { checkChoices, headingsOf, tableNameOf, warnOfUnused } from './tables.ts';
-import {
-  beginsTitles,
-  continuesTitles,
-  mentionsOf,
-  type TitledNetwork,
-  titledNetworksOf,
-  whyTitle,
-} from './titled-network.ts';
+import { mentionsOf, type TitledNetwork, titledNetworksOf, whyTitle } from './titled-network.ts';
 
 /** Matches the name of a bridge or port group. Under ippool's own headings, any other unknown network is an error. */
 const BRIDGE_OR_PORT_GROUP = /^(?:vm|vir|lxd|incus|xen|ovs)?br(?:idge)?[\d-]|\s/;
@@ -154,62 +140,6 @@ function whyIgnored({ header, rows }: InputTable): string {
   return [header, ...rows].some(({ cells }) => cells.some(hasAddress))
     ? "it contains addresses, but no known heading: add a header, or name the column with --map 'HEADING=ip'"
     : 'it has no column of addresses or networks';
-}
-
-/** The rows between two tables that describe the network of the second. */
-type Titles = Pick<InputTable, 'titles'>;
-
-/** The beginning of each section of a table, followed by all of its rows. */
-function* partsOf(table: InputTable, count: HeadingCounter): Generator<TableSample | Titles | InputRow> {
-  let { header } = table;
-  /** The parts buffered for the section's sample; undefined once the section's beginning has been yielded. */
-  let buffer: (Titles | InputRow)[] | undefined = [];
-  const begin = (parts: readonly (Titles | InputRow)[]) => [
-    { header, sample: parts.filter((part) => 'cells' in part) },
-    ...parts,
-  ];
-  for (const part of withTitles(table, count)) {
-    const isHeader = 'header' in part && !isSame(part.header, header);
-    if (buffer && (isHeader || buffer.length === SAMPLE_ROWS)) {
-      yield* begin(buffer);
-      buffer = undefined;
-    }
-    const plain = 'header' in part ? part.header : part;
-    if (isHeader) [header, buffer] = [part.header, []];
-    else if (buffer) buffer.push(plain);
-    else yield plain;
-  }
-  if (buffer) yield* begin(buffer);
-}
-
-/** Tells the headers and their titles apart from the other rows. Rows that resemble titles are data unless a header follows them. */
-function* withTitles(table: InputTable, count: HeadingCounter): Generator<{ header: InputRow } | Titles | InputRow> {
-  let { header } = table;
-  let titles: InputRow[] = [];
-  for (const context of withNeighbors(table)) {
-    const { previous, row } = context;
-    if (isAddressHeader(context, count)) {
-      if (titles.length > 0) yield { titles: titles.splice(0) };
-      header = row;
-      yield { header };
-    } else if (titles.length > 0 && titles.length < HEADER_WITHIN && continuesTitles(row)) titles.push(row);
-    else {
-      yield* titles;
-      titles = previous !== header && beginsTitles(row, previous) ? [row] : [];
-      if (titles.length === 0) yield row;
-    }
-  }
-  yield* titles;
-}
-
-function* withNeighbors({ header, rows }: InputTable): Generator<RowInContext> {
-  let previous = header;
-  let row: InputRow | undefined;
-  for (const next of rows) {
-    if (row) yield { previous, row, next };
-    [previous, row] = [row ?? header, next];
-  }
-  if (row) yield { previous, row, next: undefined };
 }
 
 /** The text of a file that is not data: titles, headings between rows, and notes. */
@@ -410,11 +340,4 @@ function whyNoData(row: InputRow, header: InputRow, values: Fields): string | un
   const [first = '', ...others] = row.cells;
   const isTotal = /^(?:Grand )?Total:?$/.test(first) && others.every((cell) => /^\d*$/.test(cell));
   return isTotal ? 'it is a total' : undefined;
-}
-
-function isSame({ cells }: InputRow, header: InputRow): boolean {
-  return header.cells.every((heading, index) => {
-    const cell = cells[index] ?? '';
-    return cell.length === heading.length && headingKeyOf(cell) === headingKeyOf(heading);
-  });
 }

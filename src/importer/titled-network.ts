@@ -2,7 +2,7 @@
 
 import { type Mention, mentionsIn } from '../input/mentions.ts';
 import { addressIn, networkIn, prefixLengthIn } from '../input/spelling.ts';
-import { type InputRow, isSetting } from '../input/table.ts';
+import { filledCellsOf, type InputRow } from '../input/table.ts';
 import { formatAddress } from '../net/address.ts';
 import { type Cidr, formatCidr, overlaps } from '../net/cidr.ts';
 import type { ImpliedNetwork } from './file-rows.ts';
@@ -91,31 +91,13 @@ export function mentionsOf(rows: readonly InputRow[], earlier: readonly TitledNe
   });
 }
 
-/** Whether a row among the data may be the first title of another table, because it names a network. */
-export function beginsTitles(row: InputRow, previous: InputRow): boolean {
-  const [first = '', second] = filledOf(row);
-  const isHeading =
-    second === undefined ? first.includes(' ') && /\p{L}/u.test(first) : row.line > previous.line + 1 && isSetting(row);
-  return isHeading && cidrsIn(textOf(row)).length > 0;
-}
-
-/** Whether a row may be a further title: a setting such as `Gateway, 10.0.1.1`, or a sentence. */
-export function continuesTitles(row: InputRow): boolean {
-  const [first = '', second] = filledOf(row);
-  return second === undefined ? /^#*\s*\p{L}\S* /u.test(first) : isSetting(row);
-}
-
 /** Says why a title between rows is left out. */
 export function whyTitle(network: TitledNetwork | undefined): string {
   return network ? `it is the heading of the network ${formatCidr(network.cidr)}` : 'it is a heading';
 }
 
-function filledOf({ cells }: InputRow): string[] {
-  return cells.filter((cell) => cell !== '');
-}
-
 function textOf(row: InputRow): string {
-  return filledOf(row).join(' ');
+  return filledCellsOf(row).join(' ');
 }
 
 function cidrsIn(text: string): Cidr[] {

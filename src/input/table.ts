@@ -58,16 +58,20 @@ function headsAddresses(row: InputRow | undefined, next: InputRow | undefined): 
 }
 
 /** Whether a row has only one value, as a title does. */
-export function isTitleRow({ cells }: InputRow): boolean {
-  return cells.filter((cell) => cell !== '').length < 2;
+export function isTitleRow(row: InputRow): boolean {
+  return filledCellsOf(row).length < 2;
+}
+
+export function filledCellsOf({ cells }: InputRow): string[] {
+  return cells.filter((cell) => cell !== '');
 }
 
 const SETTING =
   /^(?:(?:ipv[46]|default|primary|secondary) )?(?:subnet|network|cidr|prefix|(?:net)?mask|gateway|gw|router|broadcast|vlan|domain|dns|name ?servers?|ntp|dhcp|reserved|usable|static|range|pool)(?: [a-z]+)? ?\d?:?$/i;
 
 /** Whether a row gives a setting of a network, such as `Gateway, 10.0.1.1`. */
-export function isSetting({ cells }: InputRow): boolean {
-  const [label = '', value] = cells.filter((cell) => cell !== '');
+export function isSetting(row: InputRow): boolean {
+  const [label = '', value] = filledCellsOf(row);
   return value !== undefined && SETTING.test(label);
 }
 
