@@ -1,4 +1,4 @@
-// `npm run docs`: writes the reference pages that are generated from the code.
+// `npm run docs`: writes the reference pages and config/default.json, which are generated from the code.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { GENERATED_FOLDERS, generatedPages } from './pages.ts';
 

@@ -1,9 +1,9 @@
-import { SERVE_SETTINGS, type ServeSetting } from '../../src/config/settings.ts';
+import { SERVE_SETTINGS, type ServeSetting, type SettingName } from '../../src/config/settings.ts';
 import { flagName } from './cli.ts';
 import { code, page, sentence, shell, table } from './markdown.ts';
 
 /** What does not fit in a setting's line of help. */
-const NOTES: Readonly<Record<string, string>> = {
+const NOTES: Readonly<Partial<Record<SettingName, string>>> = {
   'default-gateway': 'Imported networks, and networks of one or two addresses, get none.',
   host: 'Create a [token](../operate/security.md) before other hosts can connect.',
   socket: 'The socket has mode 0660. A stale socket is replaced; one in use is refused.',
@@ -44,8 +44,6 @@ const STORED = `The network \`default\` is stored with its gateway, exclusions, 
 - If you delete the network through the API, it stays deleted until \`--network\` names it again.`;
 
 export function settingsPage(): string {
-  const unknown = Object.keys(NOTES).find((name) => !SERVE_SETTINGS.some((setting) => setting.name === name));
-  if (unknown !== undefined) throw new Error(`There is no setting ${unknown}: remove it from scripts/docs/settings.ts`);
   return page(
     'Settings',
     'Each setting of `ippool serve` is a flag, an environment variable, or a key in the JSON file that `--config` names. These three are equivalent:',

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type Config, DEFAULT_STICKY, DEFAULT_STRATEGY } from '../config/config.ts';
+import type { Config } from '../config/config.ts';
+import { defaultOf } from '../config/setting-values.ts';
 import { clusterBackend } from '../config/cluster-backend.ts';
 import { formatAddress } from '../net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, overlaps } from '../net/cidr.ts';
@@ -131,9 +132,9 @@ export class DefaultNetwork {
       network: cidr = this.#config.initialNetwork,
       gateway,
       exclude = [],
-      strategy = DEFAULT_STRATEGY,
+      strategy = defaultOf('strategy'),
     } = this.#config;
-    const { sticky = DEFAULT_STICKY, cooldown, subnetLength } = this.#config;
+    const { sticky = defaultOf('sticky'), cooldown, subnetLength } = this.#config;
     if (!cidr) return [];
     const spec = {
       cidr,

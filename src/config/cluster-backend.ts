@@ -57,12 +57,6 @@ export function backendSetting(
   throw new PoolError('usage', rule, { field: setting });
 }
 
-export const SCHEMA_RULE = 'must be a name of up to 40 letters, digits, and _ that starts with a letter';
-
-export function parseSchema(text: string): string | undefined {
-  return /^[a-z]\w{0,39}$/i.test(text) && !/^pg_/i.test(text) ? text : undefined;
-}
-
 /**
  * Whether the node was set up as a single-node cluster. Such a node searches for free addresses from the lowest one, like a single server,
  * instead of from a random position.

@@ -5,6 +5,7 @@ import { CA_CERTIFICATE, CA_FOLDER, MEMBER_CERTIFICATE, PUBLIC_CA } from './auto
 import { type ClusterFile, memberClientAddress, parseHostPort, memberUrlOf } from './cluster-file.ts';
 import type { MemberSettings } from './member-settings.ts';
 import { nodeFolder } from './node-folder.ts';
+import type { SettingValues } from './setting-values.ts';
 
 /** The settings that a cluster file implies, by name. Flags, variables, and the settings file take precedence. */
 export function settingsOfFile({ node_id, api_addr }: ClusterFile): Readonly<Record<string, string>> {
@@ -34,33 +35,28 @@ export function hostsOf({ file }: MemberSettings): string[] {
  * The settings of a node's own etcd member.
  *
  * @param path where the cluster file is
- * @param textOf returns a setting as it was written
  * @throws PoolError `usage` when another setting contradicts the cluster file
  */
-export function memberOf(
-  path: string,
-  written: ClusterFile,
-  textOf: (name: string) => string | undefined,
-): MemberSettings {
+export function memberOf(path: string, written: ClusterFile, values: SettingValues): MemberSettings {
   const file = { ...written, data_dir: nodeFolder(path, written) };
-  if (textOf('etcd') !== undefined) {
+  if (values.written('etcd') !== undefined) {
     throw new PoolError('usage', '--cluster starts its own etcd and cannot be combined with --etcd: omit one of them', {
       field: 'etcd',
     });
   }
-  const id = textOf('node-id');
+  const id = values.written('node-id');
   if (id !== String(file.node_id)) {
     const rule = `differs from the node ID in the cluster file, ${file.node_id}: omit the flag`;
     throw new PoolError('usage', `--node-id ${JSON.stringify(id)} ${rule}`, { field: 'node-id' });
   }
-  const [ca, cert, key] = [textOf('etcd-ca'), textOf('etcd-cert'), textOf('etcd-key')];
-  const binary = textOf('etcd-binary') ?? 'etcd';
+  const [ca, cert, key] = [values.written('etcd-ca'), values.written('etcd-cert'), values.written('etcd-key')];
+  const binary = values.get('etcd-binary');
   if (file.tls_auto) {
     if ((ca ?? cert ?? key) !== undefined) {
       const rule = 'cannot be combined with "tls_auto" in the cluster file: omit them';
       throw new PoolError('usage', `--etcd-ca, --etcd-cert and --etcd-key ${rule}`, { field: 'etcd-ca' });
     }
-    const authorityDir = resolve(textOf('tls-dir') ?? join(file.data_dir, CA_FOLDER));
+    const authorityDir = resolve(values.written('tls-dir') ?? join(file.data_dir, CA_FOLDER));
     const own = join(file.data_dir, MEMBER_CERTIFICATE);
     const tls = { ca: join(authorityDir, CA_CERTIFICATE), cert: own, key: own };
     const isBesideSetup = existsSync(join(dirname(path), PUBLIC_CA));

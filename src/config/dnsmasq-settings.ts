@@ -1,7 +1,6 @@
 import { PoolError } from '../errors.ts';
-import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../net/vrf.ts';
 import type { BackendSetting } from './cluster-backend.ts';
-import type { SettingValues } from './setting-values.ts';
+import { defaultOf, type SettingValues } from './setting-values.ts';
 
 export interface DnsmasqSettings {
   /** The folder that ippool shares with dnsmasq. */
@@ -19,13 +18,13 @@ export function dnsmasqSettings(
   values: SettingValues,
   backend: BackendSetting | undefined,
 ): DnsmasqSettings | undefined {
-  const dir = values.text('dnsmasq', (text) => (/^\P{Cc}+$/u.test(text) ? text : undefined), 'must be a folder');
-  const vrf = values.text('dnsmasq-vrf', (text) => (isVrfName(text) ? text : undefined), `must be ${VRF_RULE}`);
+  const dir = values.get('dnsmasq');
+  const vrf = values.get('dnsmasq-vrf');
   if (dir === undefined) {
     if (vrf === undefined) return undefined;
     throw refusal('--dnsmasq-vrf has no effect without --dnsmasq. Add --dnsmasq DIR, or omit it');
   }
-  if (backend === undefined) return { dir, vrf: vrf ?? DEFAULT_VRF };
+  if (backend === undefined) return { dir, vrf: vrf ?? defaultOf('dnsmasq-vrf') };
   const [mode, danger] =
     backend === 'memory'
       ? ['with --memory', 'after a restart, ippool would allocate the addresses of running guests again']

@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs';
 import { getSystemErrorMap } from 'node:util';
 import { PoolError } from '../errors.ts';
 import { decode } from '../input/decode.ts';
@@ -73,4 +73,12 @@ export function readError(path: string, field: string, cause: unknown): PoolErro
 /** Whether an error of {@link readSettingsText} says that the file does not exist. */
 export function isMissingFile(error: unknown): boolean {
   return ((error as Error).cause as NodeJS.ErrnoException | undefined)?.code === 'ENOENT';
+}
+
+export function readPem(file: string): Buffer | undefined {
+  try {
+    return readFileSync(file);
+  } catch {
+    return undefined;
+  }
 }

@@ -1,6 +1,6 @@
 import { PoolError } from '../errors.ts';
 import { setIn } from './environment.ts';
-import { readPem } from './setting-parsers.ts';
+import { readPem } from './input-file.ts';
 
 export const POSTGRES_RULE =
   'must be a URL such as postgresql://ippool@db.example.com/ippool; list several servers as host1:5432,host2:5432';

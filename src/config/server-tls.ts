@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import type { SettingValues } from './setting-values.ts';
 import { checkAuthorities, checkedPair, refused, type Tls } from './tls.ts';
 
 /** Paths of PEM files. */
@@ -24,15 +25,12 @@ const ON_SOCKET = 'has no effect on a Unix socket: omit either this flag or --so
 /**
  * Returns the certificate files that the settings name, or undefined without TLS.
  *
- * @param pathOf the value of a setting
  * @throws PoolError `usage` if the settings conflict or are incomplete
  */
-export function certificateFiles(
-  pathOf: (setting: string) => string | undefined,
-  { socket, isAuto }: { readonly socket: string | undefined; readonly isAuto: boolean },
-): CertificateFiles | undefined {
-  const [cert, key, clientCa] = [pathOf(SETTINGS.cert), pathOf(SETTINGS.key), pathOf(SETTINGS.ca)];
-  if (isAuto) {
+export function certificateFiles(values: SettingValues): CertificateFiles | undefined {
+  const socket = values.get('socket');
+  const [cert, key, clientCa] = [values.get(SETTINGS.cert), values.get(SETTINGS.key), values.get(SETTINGS.ca)];
+  if (values.get('tls-auto')) {
     if ((cert ?? key) !== undefined)
       throw refused(
         'tls-auto',

@@ -1,6 +1,7 @@
 import { PoolError } from '../errors.ts';
 import { setIn } from './environment.ts';
-import { SERVE_SETTINGS, type ServeSetting } from './settings.ts';
+import { PARSERS, type SettingParser } from './setting-parsers.ts';
+import { SERVE_SETTINGS, SETTING_ROWS, type SettingName, type SettingRow, type SettingRows } from './settings.ts';
 
 /** Unparsed settings by name, as text or booleans. A value of undefined means not set. */
 export type Raw = Readonly<Record<string, string | boolean | undefined>>;
@@ -9,9 +10,9 @@ export type Raw = Readonly<Record<string, string | boolean | undefined>>;
 export interface SettingSources {
   readonly flags: Raw;
   readonly env: NodeJS.ProcessEnv;
-  readonly file: FileValues | undefined;
+  readonly file?: FileValues | undefined;
   /** The settings that a cluster file implies. */
-  readonly cluster: FileValues | undefined;
+  readonly cluster?: FileValues | undefined;
 }
 
 interface FileValues {
@@ -25,21 +26,31 @@ interface Found {
   readonly rank: number;
   readonly value: unknown;
   readonly source: string;
-  readonly kind: ServeSetting['kind'];
+  readonly kind: SettingParser['kind'];
 }
 
-const SWITCH: ReadonlyMap<string, boolean> = new Map([
-  ['true', true],
-  ['1', true],
-  ['yes', true],
-  ['false', false],
-  ['0', false],
-  ['no', false],
-]);
+type Parsed<Name extends SettingName> = SettingRows[Name] extends { parser: { parse: (text: string) => infer T } }
+  ? NonNullable<T>
+  : never;
+type WithDefault = { fallback: string; isConditional?: never } | { parser: { kind: 'switch' } | { unset: unknown } };
+export type SettingValue<Name extends SettingName> = SettingRows[Name] extends WithDefault
+  ? Parsed<Name>
+  : Parsed<Name> | undefined;
+
+type NameWithFallback = {
+  [Name in SettingName]: SettingRows[Name] extends { fallback: string } ? Name : never;
+}[SettingName];
+
+/** The part of `Config` that the rows of settings.ts declare. */
+export type SettingFields = {
+  readonly [
+    Name in SettingName as SettingRows[Name] extends { field: infer Field extends string } ? Field : never
+  ]: SettingValue<Name>;
+};
 
 /** The value of each setting from the source that takes precedence. */
 export class SettingValues {
-  readonly #values = new Map<string, Found>();
+  readonly #values = new Map<SettingName, Found>();
 
   constructor({ flags, env, file, cluster }: SettingSources) {
     for (const { name, kind, variable: alias } of SERVE_SETTINGS) {
@@ -57,46 +68,70 @@ export class SettingValues {
   }
 
   /** A value as it was read; undefined when it is not set. */
-  valueOf(name: string): unknown {
+  valueOf(name: SettingName): unknown {
     return this.#values.get(name)?.value;
   }
 
   /** Returns those of `names` that are set and not false, each with the rank of its source; 0 has the highest precedence. */
-  ranked<Name extends string>(names: readonly Name[]): (readonly [Name, number])[] {
+  ranked<Name extends SettingName>(names: readonly Name[]): (readonly [Name, number])[] {
     return names.flatMap((name) => {
       const found = this.#values.get(name);
-      return found && !(found.kind === 'switch' && !this.flag(name)) ? [[name, found.rank] as const] : [];
+      return found && !(found.kind === 'switch' && this.#parse(name, PARSERS.switch) === false)
+        ? [[name, found.rank] as const]
+        : [];
     });
   }
 
-  /**
-   * A value as text, parsed; undefined when it is not set.
-   *
-   * @param parse returns undefined or NaN for a text that it refuses
-   * @param rule  completes an error message that begins with the source and the value, such as `must be a folder`
-   * @throws PoolError `usage`
-   */
-  text<T>(name: string, parse: (text: string) => T | undefined, rule: string): T | undefined {
+  /** The parsed value, or its default unless that is conditional. @throws PoolError `usage` */
+  get<Name extends SettingName>(name: Name): SettingValue<Name> {
+    const row: SettingRow = SETTING_ROWS[name];
+    return (this.given(name) ?? (row.isConditional ? undefined : rowDefault(row))) as SettingValue<Name>;
+  }
+
+  /** The parsed value; undefined when it is not set. @throws PoolError `usage` */
+  given<Name extends SettingName>(name: Name): Parsed<Name> | undefined {
+    const row: SettingRow = SETTING_ROWS[name];
+    return this.#parse(name, row.parser) as Parsed<Name> | undefined;
+  }
+
+  /** The value as one text, such as the path of a file instead of its content. @throws PoolError `usage` */
+  written(name: SettingName): string | undefined {
+    return this.#parse(name, PARSERS.text);
+  }
+
+  /** The values of the rows that have a `field`. @throws PoolError `usage` */
+  fields({ isCluster }: { readonly isCluster: boolean }): SettingFields {
+    const entries = SERVE_SETTINGS.flatMap(({ name, field, parser, fallbackInCluster }) => {
+      if (field === undefined) return [];
+      const differs = isCluster && fallbackInCluster !== undefined && !this.#values.has(name);
+      return [[field, differs ? parser.parse(fallbackInCluster) : this.get(name)]];
+    });
+    return Object.fromEntries(entries) as SettingFields;
+  }
+
+  #parse<T>(name: SettingName, { parse, rule }: SettingParser<T>): T | undefined {
     const found = this.#values.get(name);
     if (!found) return undefined;
     const text = settingText(found);
     const parsed = text === undefined ? undefined : parse(text);
-    if (parsed === undefined || Number.isNaN(parsed)) throw usage(found, rule);
+    if (parsed === undefined) throw usage(found, typeof rule === 'string' ? rule : rule(found.value));
     return parsed;
   }
+}
 
-  /** A value as true or false; false when it is not set. @throws PoolError `usage` */
-  flag(name: string): boolean {
-    const found = this.#values.get(name);
-    const value = found && SWITCH.get(String(found.value).toLowerCase());
-    if (found && value === undefined) throw usage(found, 'must be true or false');
-    return value ?? false;
-  }
+/** The parsed default of a setting, even if it is conditional. */
+export function defaultOf<Name extends NameWithFallback>(name: Name): Parsed<Name> {
+  return rowDefault(SETTING_ROWS[name]) as Parsed<Name>;
+}
+
+function rowDefault({ parser, fallback }: SettingRow): unknown {
+  if (parser.kind === 'switch') return fallback === 'on';
+  return fallback === undefined ? parser.unset : parser.parse(fallback);
 }
 
 /** Converts a value to one string, or returns undefined if it cannot. Only a list setting may be an array or be repeated. */
 function settingText({ value, kind }: Pick<Found, 'value' | 'kind'>): string | undefined {
-  if (typeof value === 'string' || typeof value === 'number') return String(value);
+  if (kind === 'switch' || typeof value === 'string' || typeof value === 'number') return String(value);
   if (kind !== 'list' || !Array.isArray(value)) return undefined;
   const texts = value.map((part: unknown) => settingText({ value: part, kind: 'text' }));
   if (texts.includes(undefined)) return undefined;

@@ -15,7 +15,7 @@ export function readSettingsFile(path: string): Readonly<Record<string, unknown>
     throw new PoolError('usage', `${path} must contain one JSON object`, { field: 'config' });
   }
   const settings = Object.entries(parsed).filter(([key]) => !key.startsWith('//'));
-  const known = new Set(SERVE_SETTINGS.map(({ name }) => name));
+  const known = new Set<string>(SERVE_SETTINGS.map(({ name }) => name));
   const unknown = settings.find(([key]) => !known.has(key));
   if (unknown) {
     throw new PoolError('usage', `Unknown key "${unknown[0]}" in ${path}: see config/default.json for all keys`);

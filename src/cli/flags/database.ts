@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
+import { settingsNamed } from '../../config/settings.ts';
 import type { Context } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input } from '../parse/input.ts';
-import { settingFlags } from './setting-flags.ts';
 
 /** Settings of `serve` that say how to reach a database. */
-export const DATABASE_FLAGS: readonly Flag[] = settingFlags(
+export const DATABASE_FLAGS: readonly Flag[] = settingsNamed(
   'etcd-ca',
   'etcd-cert',
   'etcd-key',

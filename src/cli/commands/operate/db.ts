@@ -3,11 +3,11 @@ import { PoolError } from '../../../errors.ts';
 import type { Command, Context } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
 import { defined } from '../../parse/input.ts';
-import { settingFlags } from '../../flags/setting-flags.ts';
+import { settingsNamed } from '../../../config/settings.ts';
 
 const FLAGS: readonly Flag[] = [
   { name: 'postgres', kind: 'text', help: 'URL of the database, postgresql://user@host/database' },
-  ...settingFlags('postgres-schema'),
+  ...settingsNamed('postgres-schema'),
   { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
 ];
 

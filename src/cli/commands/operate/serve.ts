@@ -1,15 +1,17 @@
+import { SERVE_SETTINGS } from '../../../config/settings.ts';
 import type { Cidr } from '../../../net/cidr.ts';
 import type { Command, Context } from '../../command.ts';
+import { USUAL_GROUP } from '../../help/flag-groups.ts';
 import type { Flag } from '../../parse/flag.ts';
-import { SETTING_FLAGS } from '../../flags/setting-flags.ts';
 
 /** The flags of `serve` that do not correspond to a setting of the same name. */
-const OTHER_FLAGS: readonly Flag[] = [
-  { name: 'config', short: 'c', kind: 'text', completes: 'file', help: 'JSON file with settings' },
-  { name: 'address', short: 'a', kind: 'text', help: 'Address to listen on, as host:port' },
-  { name: 'db', kind: 'text', completes: 'folder', help: 'Same as --data' },
+const OTHER_FLAGS: readonly (Flag & { readonly group: string })[] = [
+  { name: 'config', group: USUAL_GROUP, short: 'c', kind: 'text', completes: 'file', help: 'JSON file with settings' },
+  { name: 'address', group: 'Listening', short: 'a', kind: 'text', help: 'Address to listen on, as host:port' },
+  { name: 'db', group: 'Storage', kind: 'text', completes: 'folder', help: 'Same as --data' },
   {
     name: 'cluster',
+    group: 'Cluster',
     kind: 'switch',
     help: 'Run as a cluster node with its own etcd member; --config names its cluster.json',
   },
@@ -19,43 +21,8 @@ export const serve: Command = {
   words: 'serve',
   group: 'Service',
   help: 'Run the service; this is the default command',
-  flags: [...SETTING_FLAGS, ...OTHER_FLAGS],
-  flagGroups: {
-    Addresses: ['exclude', 'strategy', 'sticky', 'cooldown', 'subnet-length', 'default-gateway', 'templates'],
-    Listening: ['address', 'socket', 'allow-host', 'allow-origin', 'trusted-proxy', 'limits', 'redis'],
-    TLS: ['tls-auto', 'tls-name', 'tls-dir', 'tls-cert', 'tls-key', 'tls-client-ca'],
-    Tokens: ['admin-token-file', 'require-token', 'insecure-no-auth'],
-    'Single sign-on': [
-      'oidc-issuer',
-      'oidc-audience',
-      'oidc-role-claim',
-      'oidc-roles',
-      'oidc-tenant-claim',
-      'oidc-identity-claim',
-      'oidc-client-id',
-      'oidc-client-secret',
-      'public-url',
-    ],
-    'DHCP and DNS': ['dnsmasq', 'dnsmasq-vrf', 'dns-server', 'dns-key-file', 'dns-zones', 'dns-owner', 'dns-vrf'],
-    Storage: ['db', 'require-existing', 'compact-bytes', 'audit-retention', 'deleted-retention'],
-    Cluster: [
-      'cluster',
-      'node-id',
-      'advertise-url',
-      'etcd',
-      'etcd-binary',
-      'etcd-ca',
-      'etcd-cert',
-      'etcd-key',
-      'etcd-prefix',
-      'postgres',
-      'postgres-read',
-      'postgres-schema',
-    ],
-    Integrations: ['console', 'netbox', 'ovn', 'webhook-allow', 'secrets'],
-    'Checks and jobs': ['checks', 'network-names', 'jobs'],
-    Monitoring: ['metrics-port', 'otlp', 'log-level', 'log-format', 'debug'],
-  },
+  flags: [...SERVE_SETTINGS, ...OTHER_FLAGS],
+  flagGroups: serveGroups(),
   examples: [
     'serve --network 10.1.0.0/16 --gateway 10.1.0.1 --port 8080',
     'serve --network 10.1.0.0/16 --data /var/lib/ippool',
@@ -76,6 +43,13 @@ export const server: Command = {
   examples: ['server --host 0.0.0.0 --port 8080 --db ipam-data', 'server --cluster --config node1-data/cluster.json'],
   run: (context) => runWith(context, undefined),
 };
+
+function serveGroups(): Record<string, string[]> {
+  const flags = [...OTHER_FLAGS, ...SERVE_SETTINGS];
+  const namesIn = (title: string) => flags.filter(({ group }) => group === title).map(({ name }) => name);
+  const titles = SERVE_SETTINGS.map(({ group }) => group).filter((title) => title !== USUAL_GROUP);
+  return Object.fromEntries([...new Set(titles)].map((title) => [title, namesIn(title)]));
+}
 
 async function runWith(context: Context, initialNetwork: Cidr | undefined): Promise<number> {
   const [{ serveFlags }, { runServer }] = await Promise.all([

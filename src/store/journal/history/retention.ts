@@ -1,7 +1,6 @@
 import { open, rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../../errors.ts';
-import { DAY_MS } from '../../../base/time-units.ts';
 import type { DomainEvent } from '../../reducers.ts';
 import { indexName, isOutOfDescriptors, listFolder, type Numbered, segmentName, syncDataFolder } from '../folder.ts';
 import { recordsBackwards } from './file.ts';
@@ -12,11 +11,10 @@ export interface RetentionOptions extends ThinOptions {
   readonly log: (level: 'info' | 'warn' | 'error', facts: Record<string, unknown>, message: string) => void;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** How long the history is kept, in milliseconds. The journals of the two newest generations are kept however old they are. */
+  /** How long the history is kept, in milliseconds; forever if absent. The journals of the two newest generations are always kept. */
   readonly auditRetentionMs?: number;
 }
 
-const RETENTION_MS = 400 * DAY_MS;
 /** Bytes per read when looking for the last record of a file. */
 const CHUNK = 1 << 16;
 
@@ -76,7 +74,7 @@ export class HistoryRetention {
   }
 
   async #index(): Promise<void> {
-    const { dir, log, now, auditRetentionMs = RETENTION_MS } = this.#options;
+    const { dir, log, now, auditRetentionMs = Infinity } = this.#options;
     const { journals, segments, indexes } = await listFolder(dir);
     // Delete the indexes that belong to no file. The current journal is not indexed yet, so an index with its number is also stale: it
     // comes from another folder, or from before a restore.

@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { CA_FOLDER, MEMBER_CERTIFICATE } from '../../../../config/auto-tls.ts';
 import { clusterBackend } from '../../../../config/cluster-backend.ts';
 import { checkClusterFile, type ClusterFile, nodeIdOf, readClusterFile } from '../../../../config/cluster-file.ts';
+import { SETTING_ROWS } from '../../../../config/settings.ts';
 import { SUCCESSION_FILE } from '../../../../config/succession.ts';
 import { jsonText, readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSteps } from '../../files.ts';
 import { SERVICE_ENV_FILE } from '../../local-service.ts';
@@ -98,9 +99,10 @@ export function readNode(): ClusterFile | undefined {
 }
 
 export function nodeAdvice(address: string): string[] {
+  const { fallback, fallbackInCluster } = SETTING_ROWS['audit-retention'];
   return [
     `Open TCP port ${portOf(address)} in your firewall for the other nodes. They reach this one at ${address}, so this machine must keep that address.`,
-    'A cluster keeps its history for 30 days instead of 400 (IPPOOL_AUDIT_RETENTION), and at most 1 GiB of it. Addresses are not allocated in order, and one request can allocate about 5,000 at most. See docs/operate/etcd.md.',
+    `A cluster keeps its history for ${fallbackInCluster} days instead of ${fallback} (IPPOOL_AUDIT_RETENTION), and at most 1 GiB of it. Addresses are not allocated in order, and one request can allocate about 5,000 at most. See docs/operate/etcd.md.`,
   ];
 }
 
