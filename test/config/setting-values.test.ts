@@ -356,6 +356,13 @@ const ROWS: readonly Row[] = [
 ];
 
 describe('setting sources', () => {
+  it("every setting's default is a value that its parser accepts", () => {
+    for (const { name, kind, parser, fallback, fallbackInCluster } of SERVE_SETTINGS) {
+      for (const text of [fallback, fallbackInCluster].filter((each) => each !== undefined))
+        assert.ok(kind === 'switch' ? text === 'on' : parser.parse(text) !== undefined, `--${name} ${text}`);
+    }
+  });
+
   it('the test of precedence among flags, environment, and file covers every setting', () => {
     // The binary of the node's own etcd member is read together with the cluster file: see the next test. The files of the
     // server's certificate are read together: see server-tls.test.ts; those of a provider: oidc-settings.test.ts.
