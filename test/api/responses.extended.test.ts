@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import request from 'supertest';
+import { OPERATIONS_BY_ID } from '../../src/api/endpoints.ts';
 import { BODY_LIMIT, BULK_BODY_LIMIT } from '../../src/api/values/limits.ts';
 import { type ErrorCode, PoolError } from '../../src/errors.ts';
 import { anonymous } from '../../src/http/access.ts';
@@ -186,9 +187,12 @@ describe('every response', () => {
       given.add(`${method} /api/v1/hosts/{host}/feed ${feed.status}`);
     }
 
-    // The responses that are common to many operations.
-    const operations = sampled(operationsOf(document), 7);
-    for (const { name, operation } of operations) {
+    // The responses that are common to many operations. No sample omits an operation that needs an entry in CHANGES.
+    const sample = new Set(sampled(operationsOf(document), 7).map(({ name }) => name));
+    const provoked = operationsOf(document).filter(
+      ({ name, operation }) => sample.has(name) || operation.responses[412],
+    );
+    for (const { name, operation } of provoked) {
       for (const [status, provoke] of Object.entries(ALIKE)) {
         if (!operation.responses[status]) continue;
         const answer = await provoke(running.api, name);
@@ -203,14 +207,24 @@ describe('every response', () => {
       given.add(`${name} 503`);
     }
 
-    const all = operations.flatMap(({ name, operation }) =>
+    const all = operationsOf(document).flatMap(({ name, operation }) =>
       Object.keys(operation.responses).map((status) => `${name} ${status}`),
     );
-    // 405 and 500 are common to all operations: see below.
-    const own = all.filter((one) => !one.endsWith(' 405') && !one.endsWith(' 500'));
-    const names = new Set(operations.map(({ name }) => name));
-    const occurred = [...given].filter((one) => names.has(one.replace(/ \d+$/, '')));
-    assert.deepEqual(occurred.sort(), own.sort());
+    const names = new Set(provoked.map(({ name }) => name));
+    // The sample leaves out only the responses that the loop above provokes. For 405 and 500, see the tests below.
+    const isCompared = (one: string) => {
+      const [name, status] = [one.slice(0, -4), one.slice(-3)];
+      return status !== '405' && status !== '500' && (names.has(name) || !(status in ALIKE || status === '503'));
+    };
+    const missing = all.filter((one) => isCompared(one) && !given.has(one));
+    assert.deepEqual(missing, [], `Add a call to test/api/*calls.ts for: ${missing.join(', ')}`);
+    const undocumented = [...given].filter((one) => !all.includes(one));
+    assert.deepEqual(undocumented, []);
+  });
+
+  it('only the listed operations accept a body above the usual limit', () => {
+    const large = Object.entries(OPERATIONS_BY_ID).filter(([, { bodyLimit = BODY_LIMIT }]) => bodyLimit > BODY_LIMIT);
+    assert.deepEqual(new Set(large.map(([id]) => id.replace(/^\w+/, (method) => method.toLowerCase()))), LARGE);
   });
 
   it('the OpenAPI document offers NDJSON for exactly the responses that are lists', async () => {
