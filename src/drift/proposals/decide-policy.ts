@@ -3,7 +3,7 @@ import { DESTRUCTIONS } from '../action.ts';
 import type { DriftOrigin } from '../records/events.ts';
 import { canonicalJson } from './conflict.ts';
 import type { Policy, PolicyEvent, PolicySet, PolicyTerms, ProposalsTightened } from './policy-events.ts';
-import { termsOf } from './policy.ts';
+import { policyTermsOf } from './policy.ts';
 import { hasBegun } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 
@@ -48,7 +48,7 @@ function tighten(table: ProposalTable, policies: readonly Policy[], origin: Drif
   for (const [id, proposal] of table.open) {
     if (hasBegun(proposal)) continue;
     const { made } = proposal;
-    const now = termsOf(policies, made, made.at);
+    const now = policyTermsOf(policies, made, made.at);
     if (now.required <= made.required && now.expires_at >= made.expires_at) continue;
     const { required, policy } = now.required > made.required ? now : made;
     const expires_at = Math.min(now.expires_at, made.expires_at);

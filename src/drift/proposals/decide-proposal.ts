@@ -3,7 +3,7 @@ import type { DriftOrigin } from '../records/events.ts';
 import { isContradiction, isSameAction, isSameTarget } from './conflict.ts';
 import type { ProposalMade } from './events.ts';
 import type { PolicyTerms } from './policy-events.ts';
-import { termsOf } from './policy.ts';
+import { policyTermsOf } from './policy.ts';
 import { hasBegun, isOverdue, type Proposal } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 
@@ -43,7 +43,12 @@ export function decidePropose(
       const text = `The limit of ${MAX_OPEN} open proposals is reached: approve, reject, or withdraw some first (ippool proposal list)`;
       throw new PoolError('quota_exceeded', text);
     }
-    const made = { type: 'proposal_made', ...draft, ...termsOf(table.policies, draft, origin.at), ...origin } as const;
+    const made = {
+      type: 'proposal_made',
+      ...draft,
+      ...policyTermsOf(table.policies, draft, origin.at),
+      ...origin,
+    } as const;
     const proposal = { made, events: [] };
     events.push(made);
     open.push(proposal);

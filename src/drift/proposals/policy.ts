@@ -22,7 +22,11 @@ const DEFAULT_EXPIRES_SECONDS = 7 * DAY_SECONDS;
  *
  * @param at when the proposal was made, in milliseconds since 1970
  */
-export function termsOf(policies: readonly Policy[], { action, severity }: PolicySubject, at: number): PolicyTerms {
+export function policyTermsOf(
+  policies: readonly Policy[],
+  { action, severity }: PolicySubject,
+  at: number,
+): PolicyTerms {
   const matching = policies.filter((policy) => matches(policy, action));
   if (action.provider === undefined) {
     // A destructive request to ippool itself needs approval only if a policy explicitly names its kind.

@@ -1,6 +1,6 @@
 import type { Destruction } from '../../drift/action.ts';
 import { decideProposeDestruction, decideSpend, findOpen, isApprovalOf } from '../../drift/proposals/destruction.ts';
-import { termsOf } from '../../drift/proposals/policy.ts';
+import { policyTermsOf } from '../../drift/proposals/policy.ts';
 import { approvalsOf, type Proposal } from '../../drift/proposals/proposal.ts';
 import type { ProposalTable } from '../../drift/proposals/table.ts';
 import { PoolError } from '../../errors.ts';
@@ -67,7 +67,7 @@ export class DestructionApprovals {
   needsApproval(action: Destruction): boolean {
     const { transactions } = this.#core;
     const isFree = action.size === 0 && action.kind !== 'purge_network';
-    return !isFree && termsOf(this.#table.policies, { action }, transactions.now()).required > 0;
+    return !isFree && policyTermsOf(this.#table.policies, { action }, transactions.now()).required > 0;
   }
 
   /** Returns when the open proposal for a destruction was made, in milliseconds since 1970, or undefined if there is none. */

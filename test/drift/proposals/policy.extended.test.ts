@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import type { DriftSeverity } from '../../../src/drift/kind.ts';
 import { decideRemovePolicy, decideSetPolicy } from '../../../src/drift/proposals/decide-policy.ts';
 import type { Policy } from '../../../src/drift/proposals/policy-events.ts';
-import { findPermit, termsOf } from '../../../src/drift/proposals/policy.ts';
+import { findPermit, policyTermsOf } from '../../../src/drift/proposals/policy.ts';
 import { ProposalTable } from '../../../src/drift/proposals/table.ts';
 import { begin, commit, deletionOf, originAt, propose } from './drafts.ts';
 
 type Unnamed = Omit<Policy, 'name'>;
 const named = (policies: readonly Unnamed[]) => policies.map((policy, at) => ({ name: `p${at}`, ...policy }));
 const terms = (policies: readonly Unnamed[], severity?: DriftSeverity, cidr = '10.0.0.0/24') =>
-  termsOf(named(policies), { action: deletionOf('s', { cidr }), severity }, 1000);
+  policyTermsOf(named(policies), { action: deletionOf('s', { cidr }), severity }, 1000);
 
 describe('the terms of a proposal', () => {
   it('a proposal needs one approval within a week, unless a policy sets other terms', () => {

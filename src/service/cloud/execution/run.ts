@@ -7,7 +7,7 @@ import { LAG_MS, READ_BACK_MS } from '../../../drift/execution/timing.ts';
 import type { ProviderSpec } from '../../../drift/observed/events.ts';
 import { isSameTarget } from '../../../drift/proposals/conflict.ts';
 import type { ProposalEnded } from '../../../drift/proposals/events.ts';
-import { termsOf } from '../../../drift/proposals/policy.ts';
+import { policyTermsOf } from '../../../drift/proposals/policy.ts';
 import { approvalsOf, hasBegun, proposalStatusOf, type ProviderProposal } from '../../../drift/proposals/proposal.ts';
 import { PoolError } from '../../../errors.ts';
 import { isTemporary, ProviderError } from '../../../provider-error.ts';
@@ -152,7 +152,7 @@ export class Run {
     if (proposalStatusOf(proposal) === 'pending' || mayHaveChanged(proposal)) return undefined;
     if (clock.now() >= made.expires_at) return { status: 'expired' };
     // A proposal that has begun cannot return to pending, even if its calls had no effect, so it is withdrawn instead.
-    if (hasBegun(proposal) && termsOf(table.policies, made, made.at).required > approvalsOf(proposal).length)
+    if (hasBegun(proposal) && policyTermsOf(table.policies, made, made.at).required > approvalsOf(proposal).length)
       return { status: 'withdrawn', reason: 'The policies have come to require more approvals: propose it again' };
     const reason = veto(proposal);
     return reason === undefined ? undefined : { status: 'withdrawn', reason };
