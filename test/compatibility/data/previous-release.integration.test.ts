@@ -46,6 +46,8 @@ async function fill(url: string, commit: string): Promise<void> {
   const bindings = [{ networks: ['lan'] }];
   await networks.add({ name: 'lan', cidr: '10.9.0.0/24', gateway: '10.9.0.1', strategy: 'lowest', unique_mac: true });
   await networks.reserve('lan', { range: '10.9.0.10-10.9.0.19', reason: 'mail', vm_id: 'mail', nic: 'eth0' });
+  await networks.reserve('lan', { range: '10.9.0.200-10.9.0.209', reason: 'switches' });
+  await allocations.create({ network: 'lan', ip: '10.9.0.203', hostname: 'switch', in_reservation: true });
   await agent.report('hv1', { bindings });
   await assert.rejects(clone.report('hv1', { bindings }), { code: 'host_conflict' });
   await agent.declareVm('hv1', 'mail', { reason: 'start', nics: [nicOf(1)] }, { epoch: 0 });

@@ -9,6 +9,7 @@ import { busy } from './busy.ts';
 describe('decideAllocate, a requested address', () => {
   const cooling_until = new Date(1_000_001 + 60_000).toISOString();
   const at = (ip: string) => ({ field: 'ip', ip, network: 'n' });
+  const aside = (ip: string, field: string, more = {}) => ({ ...at(ip), set_aside: { ip, fields: [field], ...more } });
   const refused: readonly [string, Partial<AllocationSpec>, string, object][] = [
     ['not an IP address', { ip: 'x' }, 'invalid_address', at('x')],
     ['in another network', { ip: '10.0.1.5' }, 'invalid_address', at('10.0.1.5')],
@@ -28,17 +29,17 @@ describe('decideAllocate, a requested address', () => {
     ],
     ['in its cool-down', { ip: '10.0.0.6' }, 'address_taken', { ...at('10.0.0.6'), cooling_until }],
     ['reserved for another owner', { ip: '10.0.0.7' }, 'address_reserved', at('10.0.0.7')],
-    ['reserved', { ip: '10.0.0.8' }, 'address_reserved', at('10.0.0.8')],
+    ['reserved', { ip: '10.0.0.8' }, 'address_reserved', aside('10.0.0.8', 'in_reservation', { reason: '' })],
     ['excluded', { ip: '10.0.0.9' }, 'address_reserved', at('10.0.0.9')],
     ['the gateway', { ip: '10.0.0.1' }, 'address_reserved', at('10.0.0.1')],
     ['the network address', { ip: '10.0.0.0' }, 'address_reserved', at('10.0.0.0')],
     ['the broadcast address', { ip: '10.0.0.255' }, 'address_reserved', at('10.0.0.255')],
-    ['outside the allocation ranges', { ip: '10.0.0.200' }, 'address_reserved', at('10.0.0.200')],
+    ['outside the allocation ranges', { ip: '10.0.0.200' }, 'address_reserved', aside('10.0.0.200', 'outside_ranges')],
     [
       'the start of a block that extends beyond the allocation ranges',
       { ip: '10.0.0.198', count: 4 },
       'address_reserved',
-      at('10.0.0.200'),
+      aside('10.0.0.200', 'outside_ranges'),
     ],
   ];
   for (const [what, wish, code, details] of refused) {
