@@ -29,7 +29,7 @@ describe('decideAllocate, a requested address', () => {
     ],
     ['in its cool-down', { ip: '10.0.0.6' }, 'address_taken', { ...at('10.0.0.6'), cooling_until }],
     ['reserved for another owner', { ip: '10.0.0.7' }, 'address_reserved', at('10.0.0.7')],
-    ['reserved', { ip: '10.0.0.8' }, 'address_reserved', aside('10.0.0.8', 'in_reservation', { reason: '' })],
+    ['reserved', { ip: '10.0.0.8' }, 'address_reserved', aside('10.0.0.8', 'in_reservation', { reason: 'for r8' })],
     ['excluded', { ip: '10.0.0.9' }, 'address_reserved', at('10.0.0.9')],
     ['the gateway', { ip: '10.0.0.1' }, 'address_reserved', at('10.0.0.1')],
     ['the network address', { ip: '10.0.0.0' }, 'address_reserved', at('10.0.0.0')],
