@@ -14,6 +14,8 @@ export interface ConsoleSession {
   readonly is_demo?: true;
   /** Set if the site has a provider, that is, a cloud or a hypervisor that ippool reads. The sightings of agents do not count. */
   readonly has_clouds?: true;
+  /** Set if the user can see an account, or a network with an account, a platform, a region, or a tier. */
+  readonly has_cloud_fields?: true;
   /** Set if a proposal is waiting for approval. */
   readonly has_proposals?: true;
   /** Set if the service's certificate is from a private CA, such as that of `--tls-auto`. */
@@ -25,6 +27,13 @@ export interface ConsoleSession {
 /** Whether two responses are about the same session, whatever has changed in the site between them. */
 export function isSameSession(a: ConsoleSession, b: ConsoleSession): boolean {
   return (['actor', 'role', 'is_approver', 'csrf_token'] as const).every((name) => a[name] === b[name]);
+}
+
+/** Whether an event of this type may change what a session says about the features that the site uses. */
+export function mayChangeFlags({ has_clouds, has_cloud_fields }: ConsoleSession, type: string): boolean {
+  if (has_clouds) return type === 'provider_removed';
+  if (!has_cloud_fields && /^(?:(?:network|container)_(?:added|updated)|account_set)$/.test(type)) return true;
+  return /^(?:provider_|proposal_(?:made|ended))/.test(type);
 }
 
 /** Returns a successful response, and otherwise throws the service's error message. */

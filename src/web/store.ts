@@ -7,7 +7,7 @@ import { LiveConnection } from './connection.ts';
 import type { Load } from './load.ts';
 import { consoleUrlOf } from './root.ts';
 import { routeOf } from './route.ts';
-import { type ConsoleSession, isSameSession, loadSession } from './session.ts';
+import { type ConsoleSession, isSameSession, loadSession, mayChangeFlags } from './session.ts';
 
 /** The delay before a retry when the session could not be loaded, in milliseconds. */
 const RETRY_MS = 2000;
@@ -122,9 +122,9 @@ export class ConsoleStore {
   }
 
   #receive(activity: Activity | undefined): void {
-    // Reload the session after these events, because it says whether the site has providers and proposals.
-    const concernsSession = this.session?.has_clouds ? /^provider_removed$/ : /^(?:provider_|proposal_(?:made|ended))/;
-    if (this.can('read') && activity?.changes.some(({ type }) => concernsSession.test(type))) this.identify();
+    const { session } = this;
+    if (session && this.can('read') && activity?.changes.some(({ type }) => mayChangeFlags(session, type)))
+      this.identify();
     for (const [load, concerns] of this.#loads) {
       if (!activity) load.run();
       else if (activity.has_more) load.changed(activity.count);

@@ -37,11 +37,13 @@ describe('the allocations in the console', () => {
     await page.setViewportSize({ width: 390, height: 800 });
     const { form, press, row, visit } = allocationsPage(page);
     await press('Allocate');
-    await form.fill({ Network: '10.74.0.0/24', Addresses: '10.74.0.60' });
+    await form.fill({ Addresses: '10.74.0.60' });
     await form.says('This address is already allocated');
     await form.fill({ Addresses: '10.74.0.50', Name: 'printer', Description: 'Second floor', VM: 'a b' });
     await form.says('Several VMs cannot share');
-    await form.submit('Allocate', { VM: '' });
+    await form.fill({ VM: '', Labels: 'floor=2' });
+    await form.says('1 new address');
+    await form.submit('Allocate');
     for (const hash of ['#/allocations?within=10.74.0.0%2F24', `#/networks/${network}`]) {
       await visit(hash);
       for (const text of ['printer', 'Second floor'])
@@ -50,8 +52,97 @@ describe('the allocations in the console', () => {
       assert.doesNotMatch(await page.locator('main').innerText(), /No VM/);
     }
     const [printer] = (await site.client.search('10.74.0.50')).allocations;
-    assert.deepEqual([printer?.vm_id, printer?.hostname, printer?.description], [null, 'printer', 'Second floor']);
+    assert.deepEqual(
+      [printer?.vm_id, printer?.hostname, printer?.description, printer?.labels],
+      [null, 'printer', 'Second floor', { floor: '2' }],
+    );
     assert.deepEqual(problems, []);
+  });
+
+  it("the console changes a device's address in one step, and keeps its name and labels", async () => {
+    const { client } = site;
+    const { id: network } = await client.networks.add({ cidr: '10.177.0.0/24', ranges: ['10.177.0.10-10.177.0.99'] });
+    await client.networks.add({ cidr: '10.177.1.0/24', name: 'annex', gateway: 'first' });
+    await client.networks.reserve(network, { range: '10.177.0.20-10.177.0.29', reason: MARKUP });
+    await client.allocations.create({ network, ip: '10.177.0.11' });
+    const device = { hostname: 'plotter', labels: { floor: '2' } };
+    const { id } = await client.allocations.create({ network, ip: '10.177.0.10', ...device });
+    const stored = async () =>
+      (await client.search('plotter')).allocations.map(({ ip, hostname, labels }) => ({ ip, hostname, labels }));
+    const { page } = await site.open(`#/allocations/${id}`);
+    const { form, enterAddress, heading, countImages } = allocationPage(page);
+    await enterAddress('10.177.0.11');
+    assert.match(await form.refusal('Change'), /10\.177\.0\.11/);
+    assert.deepEqual(await stored(), [{ ip: '10.177.0.10', ...device }]);
+    await form.submit('Change', { 'New address': '10.177.0.12' });
+    await heading('10.177.0.12 plotter').waitFor();
+
+    for (const [ip, reason] of [
+      ['10.177.0.20', `is reserved: ${MARKUP}`],
+      ['10.177.0.200', 'is outside the ranges'],
+    ] as const) {
+      await enterAddress(ip);
+      await form.says(reason);
+      assert.deepEqual([await form.button('Change').isDisabled(), await countImages()], [true, 0]);
+      await form.dialog.getByLabel('Record it anyway').check();
+      await form.submit('Change');
+      await heading(`${ip} plotter`).waitFor();
+    }
+
+    await enterAddress('annex');
+    await form.says('It gets 10.177.1.2 in 10.177.1.0/24');
+    await assertAccessible(page);
+    await form.submit('Change');
+    assert.deepEqual(await stored(), [{ ip: '10.177.1.2', ...device }]);
+  });
+
+  it('the console shows labels as a column, and sets and removes labels of the selected rows', async () => {
+    const { client } = site;
+    const { id: network } = await client.networks.add({ cidr: '10.178.0.0/24' });
+    const before = [{ floor: '1', old: 'x', 'ippool/nic': '0' }, { team: 'web' }, { old: 'y' }];
+    const ids: string[] = [];
+    for (const labels of before) ids.push((await client.allocations.create({ network, labels })).id);
+    const { page, problems } = await site.open(`#/networks/${network}`);
+    const { form, row, select, selection, visit, countImages } = allocationsPage(page);
+    await row('floor=1').waitFor();
+    assert.doesNotMatch(await row('floor=1').innerText(), /ippool\/nic/);
+    for (const ip of ['10.178.0.1', '10.178.0.2']) await select(ip);
+    await selection('Labels').click();
+    await form.fill({ Labels: `floor=2\nnote=${MARKUP}` });
+    await form.dialog.getByLabel('Remove the label old').check();
+    await form.says(`floor=2, note=${MARKUP}, team=web`);
+    await assertAccessible(page);
+    await client.allocations.update(ids[1] ?? '', { labels: { team: 'shop' } });
+    await form.submit('Save');
+    const set = { floor: '2', note: MARKUP };
+    assert.deepEqual(await Promise.all(ids.map(async (id) => (await client.allocations.get(id)).labels)), [
+      { ...set, 'ippool/nic': '0' },
+      { ...set, team: 'shop' },
+      { old: 'y' },
+    ]);
+    await visit('#/allocations?within=10.178.0.0/24');
+    await page.getByRole('columnheader', { name: 'Network' }).waitFor();
+    await row('10.178.0.2').getByText(`note=${MARKUP}`).waitFor();
+    assert.deepEqual([await countImages(), problems], [0, []]);
+  });
+
+  it('the console filters allocations by hypervisor, with and without a search', async () => {
+    const { id: network } = await site.client.networks.add({ cidr: '10.179.0.0/24' });
+    const place = (vm_id: string, host: string, migrating = false) =>
+      site.client.allocations.create({ network, vm_id, host, migrating });
+    await place('guest-here', 'hv-east');
+    for (const vm of ['guest-arriving', 'guest-away']) await place(vm, 'hv-west');
+    await place('guest-arriving', 'hv-east', true);
+    for (const query of ['within=10.179.0.0/24', 'text=guest-']) {
+      const { page } = await site.open(`#/allocations?${query}`);
+      const { row, rows, toggleFilters } = allocationsPage(page);
+      await row('guest-away').getByText('hv-west').waitFor();
+      await toggleFilters();
+      await page.getByLabel('Hypervisor').fill('hv-east');
+      await page.keyboard.press('Enter');
+      await row('guest-away').waitFor({ state: 'detached' });
+      assert.deepEqual(await rows.locator('.vm-name').allInnerTexts(), ['guest-here', 'guest-arriving']);
+    }
   });
 
   it("editing an allocation's labels in the console preserves the internal ippool/ labels, and the CSV export includes all labels", async () => {

@@ -72,7 +72,11 @@ describe('ippool demo', () => {
       attention.filter(({ kind }: Attention) => kind !== 'critical_drift').length,
     );
     await link('Allocations').click();
-    await page.locator('tbody tr', { hasText: 'web1' }).locator('td:last-child time').first().waitFor(); // when it was last seen
+    await page
+      .locator('tbody tr', { hasText: 'web1' })
+      .locator('time', { hasText: /ago|just now/ })
+      .first()
+      .waitFor(); // when it was last seen
     const { stdout } = await ippool(['status', '--server', demo.url]);
     assert.match(stdout, conflict);
     assert.match(stdout, /at least 80% full: 1/);

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { openPage } from '../support/programs/chromium.ts';
 import { startServer } from '../support/server.ts';
+import { openNewSite } from './new-site.ts';
 import { accessPage } from './pages/access.ts';
 import { loginPage } from './pages/login.ts';
 import { tablePage } from './pages/table.ts';
@@ -24,6 +25,18 @@ describe('the filters of networks', () => {
       assert.deepEqual(problems, []);
     });
   }
+
+  it('the console offers the filters for clouds only once the site has such data', async (t) => {
+    const { client, page } = await openNewSite(t, '#/allocations');
+    const { toggleFilters } = tablePage(page);
+    const clouds = page.getByLabel(/^(?:Account|Platform|Tier|Regions)/);
+    await toggleFilters();
+    await page.getByLabel('Environment').waitFor();
+    assert.equal(await clouds.count(), 0);
+    await client.networks.update('default', { region: 'eu-west-1' });
+    await page.getByLabel('Regions').waitFor();
+    assert.equal(await clouds.count(), 4);
+  });
 
   it("filtering the console's access page by network attributes lists only the tenants and tokens that can access a matching network", async (t) => {
     const server = await startServer({ args: ['--memory'] });

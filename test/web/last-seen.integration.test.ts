@@ -25,7 +25,7 @@ describe('what agents have seen', () => {
     });
 
     const { page, problems } = await open(`#/networks/${network}`);
-    const { row } = networkPage(page);
+    const { row, tab, point, says, shows } = networkPage(page);
     assert.match(await row('10.190.0.2').innerText(), /In use\s+seen (just now|\d+ minute)/);
     await row('10.190.0.3')
       .getByText(`conflict with ${macOf(8)}`)
@@ -42,6 +42,10 @@ describe('what agents have seen', () => {
     assert.equal((await client.allocations.get(id)).last_seen?.expected, true);
     await page.goBack();
     assert.match(await row('10.190.0.3').innerText(), /conflict with.*Conflict/s);
+    await tab('Map');
+    await shows('reserved or withheld');
+    await point(7);
+    await says(/10\.190\.0\.7.*withheld/);
     await page.goto(new URL(`#/vms?network=${network}`, page.url()).href);
     await page.getByRole('row', { name: /^db Conflict/ }).waitFor();
     await page.getByRole('row', { name: /^web Seen/ }).waitFor();

@@ -25,9 +25,14 @@ describe('the page of networks', () => {
     await select('10.62.2.128/25');
     await shows('2 selected');
     await assertAccessible(page);
-    await act('Edit', 'Save', { Environment: 'production' });
-    for (const cidr of ['10.62.2.0/25', '10.62.2.128/25']) {
-      assert.equal((await client.networks.get(cidr)).environment, 'production');
+    await client.networks.update('10.62.2.0/25', { labels: { rack: '7' } });
+    await act('Edit', 'Save', { Environment: 'production', Labels: 'team=web' });
+    for (const [cidr, kept] of [
+      ['10.62.2.0/25', { rack: '7' }],
+      ['10.62.2.128/25', {}],
+    ] as const) {
+      const { environment, labels } = await client.networks.get(cidr);
+      assert.deepEqual([environment, labels], ['production', { ...kept, team: 'web' }]);
     }
     await press('Drain');
     await form.send('Drain');
@@ -38,17 +43,50 @@ describe('the page of networks', () => {
     assert.deepEqual(problems, []);
   });
 
+  it('a container lists its free blocks between its networks, and each adds a network there', async () => {
+    const { client, open } = await consoleSite();
+    const add = (cidr: string, kind: 'network' | 'container' = 'network') =>
+      client.networks.add({ cidr, kind, vrf: 'gaps' });
+    await add('10.0.0.0/8', 'container');
+    const { id } = await add('10.0.0.0/20', 'container');
+    await add('10.0.4.0/22', 'container');
+    for (const cidr of ['10.0.0.128/25', '10.0.1.0/25', '10.0.4.0/24']) await add(cidr);
+    const { page, problems } = await open(`#/networks/${id}`);
+    const { form, press, row, outline } = networksPage(page);
+    await row('10.0.1.128/25, 10.0.2.0/23').waitFor();
+    const nested = ['10.0.4.0/22', '10.0.4.0/24', '10.0.5.0-10.0.7.255 free'];
+    assert.deepEqual(await outline(), [
+      ...['10.0.0.0/20', '10.0.0.0/25 free', '10.0.0.128/25', '10.0.1.0/25', '10.0.1.128-10.0.3.255 free'],
+      ...[...nested, '10.0.8.0/21 free'],
+    ]);
+    await assertAccessible(page);
+    for (const [gap, cidr] of [
+      ['10.0.0.0/25', '10.0.0.0/25'],
+      ['10.0.1.128-10.0.3.255', '10.0.2.0/24'],
+    ] as const) {
+      await press(`Add a network in ${gap}`);
+      await form.submit('Add', { VLAN: '30' });
+      await page.getByRole('link', { name: cidr }).waitFor();
+      assert.equal((await client.networks.get(cidr, { vrf: 'gaps' })).vlan, 30);
+    }
+    await press('In 10.0.4.0/22');
+    await row('10.0.4.0/24').waitFor({ state: 'detached' });
+    assert.deepEqual((await outline()).slice(-3), ['10.0.3.0/24 free', '10.0.4.0/22', '10.0.8.0/21 free']);
+    assert.deepEqual(problems, []);
+  });
+
   it("the console's network list paginates a container with 192 networks, shows the container's utilization, and can collapse it", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '172.20.0.0/16', kind: 'container', vrf: 'paged' });
     await client.networks.carve(id, { prefix_length: 24, count: 192 });
     await client.networks.add({ cidr: '172.21.0.0/24', vrf: 'paged' });
     const { page, problems } = await open('#/networks?vrf=paged');
-    const { press, rows, row, pressIn } = networksPage(page);
+    const { press, rows, row, pressIn, outline } = networksPage(page);
     await row('172.20.0.0/16').getByText('75.0 %').waitFor();
     assert.equal(await rows.count(), 100);
     await press('More');
     await row('172.20.191.0/24').waitFor();
+    assert.deepEqual((await outline()).slice(-3), ['172.20.191.0/24', '172.20.192.0/18 free', '172.21.0.0/24']);
     await press('Back');
     await pressIn('172.20.0.0/16', 'In 172.20.0.0/16');
     await row('172.21.0.0/24').waitFor();

@@ -101,6 +101,9 @@ export const DeviceAddress = Type.Object(
     outside_ranges: Type.Optional(
       nullable(Type.Boolean(), "true or false; true accepts an ip outside the network's ranges"),
     ),
+    in_reservation: Type.Optional(
+      nullable(Type.Boolean(), 'true or false; true accepts an ip in a reservation that names no VM'),
+    ),
   },
   { description: 'a JSON object such as {"ip":"10.1.0.50"} or {"network":"printers"}' },
 );

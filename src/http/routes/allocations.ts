@@ -233,6 +233,7 @@ export function allocationHandlers(
         ip: body.ip ?? undefined,
         network: body.network ?? undefined,
         outsideRanges: body.outside_ranges === true,
+        inReservation: body.in_reservation === true,
       };
       const replaced = await services.devices.replaceAddress(scopeOf(ctx), params.id, place, { dryRun: query.dry_run });
       warnOfStrangers(ctx, strangers, [replaced]);

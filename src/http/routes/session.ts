@@ -21,7 +21,7 @@ const SECRET = /^Bearer ([\w~+/=-]{32,256})$/;
 /** How long a session with a token lasts: a working day. */
 const TOKEN_SESSION_S = 12 * HOUR_SECONDS;
 
-type Site = Pick<UseCases, 'providers' | 'reviews'>;
+type Site = Pick<UseCases, 'accounts' | 'providers' | 'reviews'>;
 
 /** A proxy sets at least one of these headers. */
 const PROXY_HEADERS: readonly string[] = [
@@ -90,11 +90,14 @@ export function sessionRouter(identify: Identify, options: AppOptions): Router {
   return router;
 }
 
-/** Returns the flags that decide which pages the console lists. Only a caller that may read those pages gets them. */
-function featuresInUse({ providers, reviews }: Site, caller: Scope) {
+/** Returns the flags that decide which pages and filters the console shows. Only a caller that may read those pages gets them. */
+function featuresInUse({ accounts, providers, reviews }: Site, caller: Scope) {
   const mayRead = isPermitted({ ...caller, role: caller.role ?? 'admin' }, { permission: 'read' });
-  if (!mayRead || isLimited(caller)) return {};
+  if (!mayRead) return {};
+  const fields = { ...(accounts.hasCloudFields(caller) && { has_cloud_fields: true }) };
+  if (isLimited(caller)) return fields;
   return {
+    ...fields,
     ...(providers.list(caller).some(({ spec }) => spec.provider !== AGENTS_PROVIDER) && { has_clouds: true }),
     ...(reviews.countPending(caller) > 0 && { has_proposals: true }),
   };

@@ -1,3 +1,4 @@
+import { CLOUD_FIELDS } from '../../api/values/cloud-fields.ts';
 import {
   accountNotFound,
   type AccountSpec,
@@ -25,6 +26,15 @@ export class Accounts {
     if (!isLimited(scope)) return all;
     const used = new Set(visibility.blocks(scope).map(({ settings }) => settings.meta?.account));
     return all.filter(({ account }) => used.has(account));
+  }
+
+  /** Whether a scope can see an account, or a network or container with one of the {@link CLOUD_FIELDS}. */
+  hasCloudFields(scope: Scope): boolean {
+    const { system, visibility } = this.#core;
+    if (!isLimited(scope) && system.accounts.size > 0) return true;
+    return visibility
+      .blocks(scope)
+      .some(({ settings: { meta } }) => CLOUD_FIELDS.some((name) => meta?.[name] !== undefined));
   }
 
   /** @throws PoolError `account_not_found`, also if the account exists but the caller may not see it */

@@ -17,7 +17,7 @@ import type { VmOptions } from './options.ts';
 import { leaseChange, refuseIrreplaceable } from './replacer.ts';
 
 /** Where a device goes, within its VRF. */
-interface NewPlace extends Pick<AllocationSpec, 'ip' | 'outsideRanges'> {
+interface NewPlace extends Pick<AllocationSpec, 'ip' | 'outsideRanges' | 'inReservation'> {
   /** An ID, a name, or a CIDR. The default is the network that contains `ip`. */
   readonly network: string | undefined;
 }
@@ -36,6 +36,8 @@ export class Devices {
   /** @throws PoolError `allocation_not_found`, `address_mismatch`, `renumbering_conflict`, and as an allocation */
   async replaceAddress(scope: Scope, id: string, place: NewPlace, options: ChangeOptions): Promise<LocatedAllocation> {
     const { transactions, visibility } = this.#options;
+    // ippool never chooses an address that is set aside, so the terms for one apply only to `ip`.
+    const wanted = place.ip === undefined ? { network: place.network } : place;
     const affected = () => {
       const old = visibility.findAllocation(scope, id);
       if (!old) throw notFoundError({ id: id.slice(0, 64) });
@@ -46,7 +48,7 @@ export class Devices {
       transactions,
       scope,
       affected,
-      (origin, _earmark, { old, network }) => this.#decide(old, network, place, origin),
+      (origin, _earmark, { old, network }) => this.#decide(old, network, wanted, origin),
       options,
     );
   }

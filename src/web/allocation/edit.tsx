@@ -3,20 +3,17 @@ import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { userLabelsOf } from '../../marks.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { formatAllocation } from '../allocations/addresses.ts';
+import { type LabelChange, LABELS, labelsAfter, labelsIn } from '../settings/label-change.tsx';
 import { SettingField } from '../settings/setting-field.tsx';
-import { type FormSetting, textsOf, updateBodyOf } from '../settings/setting.ts';
+import { textsOf } from '../settings/setting.ts';
 
-const LABELS: FormSetting = { name: 'labels', label: 'Labels', kind: 'labels', example: 'team=web' };
-
-interface FormProps {
+export interface FormProps {
   readonly client: Client;
   readonly allocation: NetworkAllocation;
   readonly onClose: () => void;
 }
 
 const tagsIn = (text: string): string[] => text.split(',').flatMap((tag) => tag.trim() || []);
-const labelsIn = (labels = ''): Map<string, string> =>
-  new Map(Object.entries((updateBodyOf([LABELS], { labels }).labels ?? {}) as Record<string, string>));
 
 /** The dialog that edits an allocation. It saves only what the user has changed, so that it does not undo the changes of others. */
 export function EditAllocation({ client, allocation, onClose }: FormProps) {
@@ -38,7 +35,7 @@ export function EditAllocation({ client, allocation, onClose }: FormProps) {
     ...(mac !== before.mac && { mac: mac.trim() }),
     ...(description !== before.description && { description }),
     ...(tags !== before.tags && { tags: editedTags(current, tagsIn(before.tags), tagsIn(tags)) }),
-    ...(labels !== before.labels && { labels: editedLabels(current, labelsIn(before.labels), labelsIn(labels)) }),
+    ...(labels !== before.labels && { labels: labelsAfter(current, changeBetween(before.labels, labels)) }),
   });
   // The service replaces tags and labels as a whole, so the edits are applied to the latest ones.
   const save = async () => client.allocations.update(id, changeOf(await client.allocations.get(id)));
@@ -59,10 +56,12 @@ function editedTags({ tags }: NetworkAllocation, before: string[], after: string
   return [...new Set([...kept, ...tags.filter((tag) => !before.includes(tag))])];
 }
 
-/** Returns only the labels of users, because the service keeps its own marks. */
-function editedLabels(current: NetworkAllocation, before: Map<string, string>, after: Map<string, string>) {
-  const kept = Object.entries(userLabelsOf(current)).filter(([key]) => after.has(key) || !before.has(key));
-  return Object.fromEntries([...kept, ...[...after].filter(([key, value]) => value !== before.get(key))]);
+function changeBetween(oldText: string, newText: string): LabelChange {
+  const [before, after] = [labelsIn(oldText), labelsIn(newText)];
+  return {
+    set: Object.fromEntries(Object.entries(after).filter(([key, value]) => value !== before[key])),
+    removed: Object.keys(before).filter((key) => !Object.hasOwn(after, key)),
+  };
 }
 
 /** The dialog that assigns an allocation to a VM. Taking it from another VM requires the user's confirmation. */

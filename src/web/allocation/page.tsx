@@ -7,6 +7,7 @@ import { useLoaded } from '../live.ts';
 import { CurlCommand, ErrorMessage, formatLabels, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { HostLink, readableId, VmLink } from '../vms/vm-link.tsx';
+import { ChangeAddress } from './address.tsx';
 import { EditAllocation, GiveTo } from './edit.tsx';
 import { Release, Renew } from '../allocations/forms.tsx';
 import { formatAllocation } from '../allocations/addresses.ts';
@@ -21,11 +22,12 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
     [client, id],
     ({ type }) => type.startsWith('ip_') || type === 'networks_reshaped',
   );
-  const [form, setForm] = useState<'edit' | 'give' | 'release' | 'renew'>();
+  const [form, setForm] = useState<'edit' | 'address' | 'give' | 'release' | 'renew'>();
   if (!allocation) return <ErrorMessage error={error} />;
   const { ip, vrf, vm_id, status, expires_at } = allocation;
   const isLive = status === 'allocated';
   const canEdit = isLive && can('operate');
+  const isDevice = vm_id === null && allocation.end_ip === undefined;
   const canRelease = isLive && can('allocate');
   const props = { client, onClose: () => setForm(undefined) };
   return (
@@ -42,6 +44,7 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
           {!isLive && <small class="tag">{status}</small>}
         </h1>
         {canEdit && <button onClick={() => setForm('edit')}>Edit</button>}
+        {canEdit && isDevice && <button onClick={() => setForm('address')}>Change address</button>}
         {canEdit && <button onClick={() => setForm('give')}>Give to a VM</button>}
         {canRelease && expires_at !== null && <button onClick={() => setForm('renew')}>Renew</button>}
         {canRelease && <button onClick={() => setForm('release')}>Release</button>}
@@ -56,6 +59,7 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
         </div>
       )}
       {form === 'edit' && <EditAllocation {...props} allocation={allocation} />}
+      {form === 'address' && <ChangeAddress {...props} allocation={allocation} />}
       {form === 'give' && <GiveTo {...props} allocation={allocation} />}
       {form === 'renew' && <Renew {...props} allocations={[allocation]} />}
       {form === 'release' && <Release {...props} allocations={[allocation]} />}

@@ -14,6 +14,8 @@ import { type SetAside, setAsideOf, termsOf } from '../../base/set-aside.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import { CurlCommand, Dialog, ErrorMessage, Field, STAY_OPEN } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { LABELS, labelsIn } from '../settings/label-change.tsx';
+import { SettingField } from '../settings/setting-field.tsx';
 import { normalizeRange } from './addresses.ts';
 import { useSettled } from './dry-run.tsx';
 import { SetAsideOffer } from './set-aside.tsx';
@@ -45,17 +47,20 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
   const [description, setDescription] = useState('');
   const [vms, setVms] = useState('');
   const [mac, setMac] = useState('');
+  const [labels, setLabels] = useState('');
   const [hours, setHours] = useState('');
   const [lastOffer, setOffer] = useState<Offer>();
   const [refusedInput, setRefusedInput] = useState<string>();
   const ids = vms.split(/[\s,]+/).filter((id) => id !== '');
   const range = normalizeRange(addresses);
+  const around = useNetworkAround(client, network ? '' : range);
   const shared = {
-    network: network?.id ?? typedNetwork.trim(),
+    network: network?.id ?? (typedNetwork.trim() || (around?.id ?? '')),
     ...(range !== '' && addressesOf(range)),
     ...(name.trim() !== '' && { hostname: name.trim() }),
     ...(description.trim() !== '' && { description: description.trim() }),
     ...(mac.trim() !== '' && { mac: mac.trim() }),
+    ...(labels.trim() !== '' && { labels: labelsIn(labels) }),
     ...(hours.trim() !== '' && { ttl_hours: Number(hours) }),
   };
   const requests: BulkItem[] = ids.length === 0 ? [shared] : ids.map((vm_id) => ({ ...shared, vm_id }));
@@ -102,7 +107,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
       onClose={onClose}
       onSubmit={() => allocate().catch(refuse)}
     >
-      {!network && <NetworkField client={client} value={typedNetwork} onInput={setNetwork} />}
+      {!network && <NetworkField client={client} around={around} value={typedNetwork} onInput={setNetwork} />}
       <Field name="ip" label="Addresses" value={addresses} onInput={setAddresses} placeholder="the next free address" />
       <Field name="hostname" label="Name" value={name} onInput={setName} placeholder="printer or web-1" />
       <Field name="description" label="Description" value={description} onInput={setDescription} />
@@ -118,6 +123,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
         />
       </label>
       <Field name="mac" label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:12:34:56, or auto" />
+      <SettingField setting={LABELS} text={labels} onInput={setLabels} />
       <Field name="ttl_hours" label="Lease in hours" value={hours} onInput={setHours} placeholder="no end" />
       {isAmbiguous ? (
         <p class="problem" role="alert">
@@ -143,13 +149,25 @@ function addressesOf(text: string): { readonly ip: string; readonly end_ip?: str
   return { ip: ip ?? text, ...(end_ip !== undefined && { end_ip }) };
 }
 
+/** Returns the network that contains a range, unless there are several. */
+function useNetworkAround(client: Client, range: string): Network | undefined {
+  const load = async () => ({
+    range,
+    rows: parseRange(range) ? (await client.networks.page({ kind: 'network', containing: range, limit: 2 })).rows : [],
+  });
+  const { value } = useLoaded(undefined, load, [client, range]);
+  return value?.range === range && value.rows.length === 1 ? value.rows[0] : undefined;
+}
+
 /** A text field for a network's ID, name, or CIDR, with suggestions. */
 function NetworkField(props: {
   readonly client: Client;
+  /** The network to use if the field stays empty. */
+  readonly around: Network | undefined;
   readonly value: string;
   readonly onInput: (text: string) => void;
 }) {
-  const { client, value, onInput } = props;
+  const { client, around, value, onInput } = props;
   const load = async () =>
     value.trim().length < 2 ? [] : (await client.search(value, { limit: SUGGESTIONS })).networks;
   const { value: found = [] } = useLoaded(undefined, load, [client, value]);
@@ -159,10 +177,10 @@ function NetworkField(props: {
       <input
         type="text"
         list="networks"
-        required
+        required={!around}
         autocomplete="off"
         spellcheck={false}
-        placeholder="web or 10.1.0.0/24"
+        placeholder={around ? `${around.cidr} ${around.name}` : 'web or 10.1.0.0/24; or enter an address below'}
         value={value}
         onInput={({ currentTarget }) => onInput(currentTarget.value)}
       />

@@ -1,7 +1,10 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
-import { CurlCommand, Dialog, Field, LocalTime } from '../parts.tsx';
+import { userLabelsOf } from '../../marks.ts';
+import type { PageProps } from '../page.ts';
+import { CurlCommand, Dialog, Field, formatLabels, LocalTime } from '../parts.tsx';
+import { labelsAfter, useLabelChange } from '../settings/label-change.tsx';
 import { formatAllocation } from './addresses.ts';
 import { DryRun, isGone } from './dry-run.tsx';
 import { withSameOwner } from './same-owner.ts';
@@ -95,7 +98,7 @@ export function Renew({ client, allocations, onClose }: FormProps) {
 }
 
 /** Adds a tag to several allocations. */
-export function AddTag({ client, allocations, onClose }: FormProps) {
+function AddTag({ client, allocations, onClose }: FormProps) {
   const [text, setText] = useState('');
   const tag = text.trim();
   const tagsOf = ({ tags }: NetworkAllocation) => (tag === '' ? tags : [...new Set([...tags, tag])]);
@@ -120,4 +123,60 @@ export function AddTag({ client, allocations, onClose }: FormProps) {
       />
     </Dialog>
   );
+}
+
+/** Sets and removes labels of several allocations. */
+function ChangeLabels({ client, allocations, onClose }: FormProps) {
+  const [change, fields] = useLabelChange(allocations);
+  const bodyOf = (allocation: NetworkAllocation) => ({ ...(change && { labels: labelsAfter(allocation, change) }) });
+  const [first] = allocations;
+  return (
+    <Dialog
+      title={titleOf('Label', allocations)}
+      action="Save"
+      isReady={change !== undefined}
+      onClose={onClose}
+      onSubmit={() => each(client, allocations, (one) => client.allocations.update(one.id, bodyOf(one)))}
+    >
+      {fields}
+      <DryRun
+        of={allocations}
+        input={JSON.stringify(change ?? {})}
+        effect={async (one) =>
+          formatLabels(userLabelsOf(change ? await client.allocations.previewUpdate(one.id, bodyOf(one)) : one)) ||
+          'no labels'
+        }
+      />
+      <CurlCommand method="PATCH" path={`/api/v1/allocations/${first?.id ?? ''}`} body={first ? bodyOf(first) : {}} />
+    </Dialog>
+  );
+}
+
+const FORMS = { Release, Renew, Tag: AddTag, Labels: ChangeLabels } as const;
+
+/**
+ * Provides the actions for the selected rows of a list.
+ *
+ * @returns a function that renders the buttons, or undefined if the user may change nothing; and the open dialog
+ */
+export function useSelectionActions({ client, can }: Pick<PageProps, 'client' | 'can'>) {
+  const [form, setForm] = useState<{ readonly name: keyof typeof FORMS; readonly of: readonly NetworkAllocation[] }>();
+  const buttonsFor = (of: readonly NetworkAllocation[]) => {
+    const button = (name: keyof typeof FORMS) => (
+      <button type="button" onClick={() => setForm({ name, of })}>
+        {name}
+      </button>
+    );
+    return (
+      <>
+        {button('Release')}
+        {of.every(({ expires_at }) => expires_at !== null) && button('Renew')}
+        {can('operate') && button('Tag')}
+        {can('operate') && button('Labels')}
+      </>
+    );
+  };
+  const Form = form && FORMS[form.name];
+  const dialog = Form && <Form client={client} allocations={form.of} onClose={() => setForm(undefined)} />;
+  return [can('allocate') ? buttonsFor : undefined, dialog] as const;
 }

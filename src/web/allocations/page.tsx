@@ -1,11 +1,10 @@
 /*
  * This folder has the list of allocations. `search.ts` loads its rows, and `allocate.tsx` and `forms.tsx` have the dialogs that allocate,
- * release, renew, and tag, each with a dry run. `timeline.tsx` shows the history of an address or a VM, and other pages reuse it. The page
+ * release, renew, tag, and label, each with a dry run. `timeline.tsx` shows the history of an address or a VM, and other pages reuse it. The page
  * of a single allocation is in `../allocation/`.
  */
 
 import { useState } from 'preact/hooks';
-import { formatMetadata } from '../../api/metadata/metadata-text.ts';
 import type { NetworkAllocation } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
 import { Age } from '../age.tsx';
@@ -13,13 +12,15 @@ import type { PageProps } from '../page.ts';
 import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
-import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
+import { HYPERVISOR_FILTER, NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import type { RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
+import { HostLink } from '../vms/vm-link.tsx';
 import { Allocate } from './allocate.tsx';
 import { ConflictPill } from './conflict-pill.tsx';
-import { AddTag, Release, Renew } from './forms.tsx';
+import { useSelectionActions } from './forms.tsx';
+import { labelColumn } from './label-column.tsx';
 import { formatAllocation } from './addresses.ts';
 import { AllocationDescription, AllocationName } from './name.tsx';
 import { findAllocations, MATCHES } from './search.ts';
@@ -29,6 +30,7 @@ const FILTERS: readonly TableFilter[] = [
   { name: 'text', title: 'Search', example: 'Address, VM, MAC, name, or tag' },
   { name: 'missing', title: 'Leak suspects', on: 'true' },
   { name: 'expires_within', title: 'Expires within 24 hours', on: '86400' },
+  HYPERVISOR_FILTER,
   { name: 'tag', title: 'Tag', example: 'rack-7' },
   { name: 'vrf', title: 'VRF', example: 'default' },
   ...NETWORK_FILTERS,
@@ -84,7 +86,13 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
     look: 'medium',
   },
   { name: 'vrf', value: ({ vrf }) => vrf },
-  { name: 'tags', title: 'Tags', value: ({ tags }) => tags.join(' '), look: 'wide text' },
+  {
+    name: 'tags',
+    title: 'Tags',
+    isNeededFor: ({ tags }) => tags.length > 0,
+    value: ({ tags }) => tags.join(' '),
+    look: 'wide text',
+  },
   { name: 'description', value: ({ description }) => description },
   {
     name: 'allocated_at',
@@ -96,6 +104,7 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   {
     name: 'expires_at',
     title: 'Lease ends',
+    isNeededFor: ({ expires_at }) => expires_at !== null,
     value: ({ expires_at }) => expires_at,
     cell: ({ expires_at }) => expires_at !== null && <LocalTime at={expires_at} />,
     look: 'wide',
@@ -108,13 +117,21 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
     cell: ({ last_seen }) => last_seen?.expected && <Age since={last_seen.at} suffix=" ago" />,
     look: 'wide whole',
   },
-  { name: 'labels', value: ({ labels }) => formatMetadata('labels', labels) },
+  labelColumn((allocation) => allocation),
+  {
+    name: 'host',
+    title: 'Hypervisor',
+    isNeededFor: ({ host }) => host !== undefined,
+    value: ({ host }) => host,
+    cell: ({ host, migrating_to }) => <HostLink host={host} target={migrating_to} />,
+    look: 'wide',
+  },
 ];
 
 /** The page that lists and searches allocations, with their VMs. */
 export function AllocationsPage({ client, live, route, can }: PageProps) {
-  const [form, setForm] = useState<{ name: 'release' | 'renew' | 'tag'; of: readonly NetworkAllocation[] }>();
-  const [isAllocating, setAllocating] = useState(false);
+  const [buttonsFor, dialog] = useSelectionActions({ client, can });
+  const allocate = () => changeQuery(route.query, { add: '1' });
   const text = route.query.get('text')?.trim() ?? '';
   const vrf = route.query.get('vrf');
   const canAllocate = can('allocate');
@@ -126,8 +143,6 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
     if (page.isCut !== undefined) setCutQuery(page.isCut ? query : undefined);
     return page;
   };
-  const close = () => setForm(undefined);
-  const props = { client, allocations: form?.of ?? [], onClose: close };
   return (
     <>
       <Table
@@ -157,34 +172,16 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
           <>
             No address is allocated yet.{' '}
             {canAllocate && (
-              <button type="button" onClick={() => setAllocating(true)}>
+              <button type="button" onClick={allocate}>
                 Allocate the first one
               </button>
             )}
           </>
         }
-        actions={
-          canAllocate
-            ? (of) => (
-                <>
-                  <button type="button" onClick={() => setForm({ name: 'release', of })}>
-                    Release
-                  </button>
-                  {of.every(({ expires_at }) => expires_at !== null) && (
-                    <button type="button" onClick={() => setForm({ name: 'renew', of })}>
-                      Renew
-                    </button>
-                  )}
-                  <button type="button" onClick={() => setForm({ name: 'tag', of })}>
-                    Tag
-                  </button>
-                </>
-              )
-            : undefined
-        }
+        actions={buttonsFor}
       >
         {canAllocate && (
-          <button type="button" class="primary" onClick={() => setAllocating(true)}>
+          <button type="button" class="primary" onClick={allocate}>
             Allocate
           </button>
         )}
@@ -196,10 +193,8 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
           of={parseAddress(text) ? { ip: text, ...(vrf !== null && { vrf }) } : { vm_id: text }}
         />
       )}
-      {isAllocating && <Allocate client={client} onClose={() => setAllocating(false)} />}
-      {form?.name === 'release' && <Release {...props} />}
-      {form?.name === 'renew' && <Renew {...props} />}
-      {form?.name === 'tag' && <AddTag {...props} />}
+      {route.query.has('add') && <Allocate client={client} onClose={() => changeQuery(route.query, { add: '' })} />}
+      {dialog}
     </>
   );
 }

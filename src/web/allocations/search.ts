@@ -25,7 +25,7 @@ export async function findAllocations(client: Client, request: RowsRequest): Pro
   const text = typed.trim();
   if (text.length < 2) return client.allocations.page(filters, { cursor, limit });
   const list = () => client.allocations.page({ ...filters, ...filterFor(text) }, { cursor, limit });
-  if ((every ?? cursor ?? filters.expires_within ?? filters.missing) !== undefined) return list();
+  if ((every ?? cursor ?? filters.expires_within ?? filters.missing ?? filters.host) !== undefined) return list();
   const { allocations, has_more } = await client.search(text, { limit: MATCHES });
   const isCut = has_more && allocations.length === MATCHES;
   if (isCut && limit > MATCHES) return list();

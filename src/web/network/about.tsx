@@ -40,9 +40,9 @@ export function AboutAddresses({ client, network: { id }, map, addresses, isExac
 
 async function stateOf(client: Client, network: string, ip: string): Promise<string> {
   const { state, reason, allocation, reservation } = await client.networks.address(network, ip);
-  if (!allocation)
-    return reservation ? `reserved: ${reservation.reason}` : `${state}${reason === null ? '' : `: ${reason}`}`;
-  return `in use: ${nameOf(allocation)}`;
+  if (allocation) return `in use: ${nameOf(allocation)}`;
+  if (reservation) return `reserved: ${reservation.reason}`;
+  return reason === null ? state : `${state === 'free' ? 'withheld' : state}: ${reason}`;
 }
 
 async function ownersIn(client: Client, network: string, within: string): Promise<string> {

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, NetworkChange } from '../../client/client.ts';
 import { TIERS } from '../../api/metadata/metadata-fields.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
+import { labelsAfter, useLabelChange } from '../settings/label-change.tsx';
 
 interface BulkProps {
   readonly client: Client;
@@ -40,13 +41,21 @@ async function forEach(networks: readonly ListedNetwork[], act: (network: Listed
 export function BulkEdit({ client, networks, onClose }: BulkProps) {
   const [change, setChange] = useState<Readonly<Record<string, string>>>({});
   const set = (field: string) => (value: string) => setChange({ ...change, [field]: value });
-  const body = Object.fromEntries(Object.entries(change).filter(([, value]) => value.trim() !== '')) as NetworkChange;
+  const [labelChange, labelFields] = useLabelChange(networks);
+  const filled = Object.fromEntries(Object.entries(change).filter(([, value]) => value.trim() !== '')) as NetworkChange;
+  const bodyOf = (network: Pick<ListedNetwork, 'labels'> | undefined) => ({
+    ...filled,
+    ...(labelChange && { labels: labelsAfter(network, labelChange) }),
+  });
+  // The service replaces labels as a whole, so the change is applied to the latest ones.
+  const save = async ({ id }: ListedNetwork) =>
+    client.networks.update(id, bodyOf(labelChange && (await client.networks.get(id))));
   return (
     <Dialog
       title={`Edit ${countOf(networks)}`}
       action="Save"
       onClose={onClose}
-      onSubmit={() => forEach(networks, ({ id }) => client.networks.update(id, body))}
+      onSubmit={() => forEach(networks, save)}
     >
       <p class="hint">Fields that stay empty do not change.</p>
       <div class="pairs">
@@ -56,7 +65,8 @@ export function BulkEdit({ client, networks, onClose }: BulkProps) {
           <Field key={field} label={label} value={change[field] ?? ''} onInput={set(field)} placeholder={example} />
         ))}
       </div>
-      <CurlCommand method="PATCH" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} body={body} />
+      {labelFields}
+      <CurlCommand method="PATCH" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} body={bodyOf(networks[0])} />
     </Dialog>
   );
 }

@@ -3,9 +3,14 @@ import { CurlCommand, Dialog } from '../parts.tsx';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { linkTo } from '../route.ts';
 import { useNetworkFields } from '../settings/network-fields.tsx';
+import type { Texts } from '../settings/setting.ts';
 
-export function AddNetwork({ client, onClose }: { readonly client: Client; readonly onClose: () => void }) {
-  const [request, fields] = useNetworkFields(client);
+export function AddNetwork({
+  client,
+  suggested,
+  onClose,
+}: Omit<FormProps, 'network'> & { readonly suggested?: Texts }) {
+  const [request, fields] = useNetworkFields(client, undefined, suggested);
   const body = { cidr: '', ...request };
   return (
     <ProposingForm

@@ -5,6 +5,8 @@ import type { PageProps } from '../page.ts';
 import { CurlCommand, ErrorMessage } from '../parts.tsx';
 import { Carve } from './carve.tsx';
 import { networksPathOf, toQuery } from './filters.ts';
+import { AddNetwork } from './forms.tsx';
+import { type Gap, suggestedCidrIn } from './gaps.ts';
 import type { NetworkSelection } from './selection.ts';
 import { NetworkTree } from './tree.tsx';
 
@@ -21,13 +23,20 @@ export function PagedTree({ client, live, filters, selection }: PagedTreeProps) 
   const [closed, setClosed] = useState<readonly string[]>([]);
   const [place, setPlace] = useState<{ key: string; cursors: readonly string[] }>({ key, cursors: [] });
   const [container, setContainer] = useState<ListedNetwork>();
+  const [gap, setGap] = useState<Gap>();
   const cursors = place.key === key ? place.cursors : [];
   const cursor = cursors.at(-1);
   // `vrf` and `within` keep whole subtrees. Other filters pick rows from anywhere in the tree, so their result is shown as a flat list.
   const isFlat = Object.keys(filters).some((name) => name !== 'vrf' && name !== 'within');
-  const load = () => {
+  const load = async () => {
     const collapsed = isFlat || closed.length === 0 ? undefined : closed.join(',');
-    return client.networks.page({ ...toQuery(filters), free_ranges: true, collapsed, cursor, limit: PAGE });
+    const query = { ...toQuery(filters), free_ranges: true, limit: PAGE };
+    const page = await client.networks.page({ ...query, collapsed, cursor });
+    // A later page may begin inside containers, whose free space it needs too.
+    const first = isFlat || cursor === undefined ? undefined : page.rows[0];
+    const around =
+      first && (await client.networks.page({ ...query, kind: 'container', vrf: first.vrf, containing: first.cidr }));
+    return { ...page, around: around?.rows ?? [] };
   };
   const { value, error } = useLoaded(live, load, [client, key, cursor, closed], ({ type }) =>
     /^(?:ip|network|container|reservation)/.test(type),
@@ -50,10 +59,12 @@ export function PagedTree({ client, live, filters, selection }: PagedTreeProps) 
       {value && value.rows.length > 0 && (
         <NetworkTree
           networks={value.rows}
+          around={value.around}
           closed={isFlat ? undefined : closed}
           selection={selection}
           onToggle={toggle}
           onCarve={setContainer}
+          onAdd={setGap}
         />
       )}
       {value?.rows.length === 0 && (
@@ -66,6 +77,13 @@ export function PagedTree({ client, live, filters, selection }: PagedTreeProps) 
       )}
       <CurlCommand path={networksPathOf(filters)} />
       {container && <Carve client={client} network={container} onClose={() => setContainer(undefined)} />}
+      {gap && (
+        <AddNetwork
+          client={client}
+          suggested={{ cidr: suggestedCidrIn(gap), vrf: gap.container.vrf }}
+          onClose={() => setGap(undefined)}
+        />
+      )}
     </>
   );
 }

@@ -1,7 +1,10 @@
 import type { ListedNetwork } from '../../client/client.ts';
+import { formatCidr } from '../../net/cidr.ts';
+import { formatRange } from '../../net/range.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { freeAmount, fullness, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { type Gap, gapFinder } from './gaps.ts';
 import { PlaceBar } from './place-bar.tsx';
 import { Pick } from './selection-bar.tsx';
 import type { NetworkSelection } from './selection.ts';
@@ -10,11 +13,14 @@ import { takenIn } from './space.ts';
 interface TreeProps {
   /** The rows in tree order: each container comes before its children. */
   readonly networks: readonly ListedNetwork[];
+  /** The containers around the first row, which are on earlier pages. */
+  readonly around: readonly ListedNetwork[];
   /** The IDs of the collapsed containers, or undefined if the rows are shown as a flat list. */
   readonly closed: readonly string[] | undefined;
   readonly selection: NetworkSelection;
   readonly onToggle: (id: string) => void;
   readonly onCarve: (container: ListedNetwork) => void;
+  readonly onAdd: (gap: Gap) => void;
 }
 
 const DETAILS = [
@@ -23,10 +29,14 @@ const DETAILS = [
   ['site', 'Site'],
   ['description', 'Description'],
 ] as const;
+/** The number of blocks that the row of a gap names. */
+const NAMED_BLOCKS = 3;
 const BLANK: readonly unknown[] = [undefined, ''];
 
-/** Containers and networks as rows that open and close. */
-export function NetworkTree({ networks, ...props }: TreeProps) {
+/** Containers and networks as rows that open and close, with the free space of each container between its children. */
+export function NetworkTree({ networks, around, onAdd, ...props }: TreeProps) {
+  const { closed, selection } = props;
+  const gapsAfter = gapFinder(closed ? [...around, ...networks] : []);
   // A column in which no row has a value would only take room.
   const details = DETAILS.filter(([name]) => networks.some((network) => !BLANK.includes(network[name])));
   return (
@@ -49,15 +59,23 @@ export function NetworkTree({ networks, ...props }: TreeProps) {
         </tr>
       </thead>
       <tbody>
-        {networks.map((network) => (
-          <Row key={network.id} network={network} details={details} {...props} />
-        ))}
+        {networks.flatMap((network) => [
+          <Row key={network.id} network={network} details={details} {...props} />,
+          ...gapsAfter(network, closed?.includes(network.id) !== true).map((gap) => (
+            <GapRow
+              key={`${gap.container.id} ${gap.range.first}`}
+              gap={gap}
+              details={details}
+              onAdd={selection.canChange ? onAdd : undefined}
+            />
+          )),
+        ])}
       </tbody>
     </table>
   );
 }
 
-type RowProps = Omit<TreeProps, 'networks'> & {
+type RowProps = Omit<TreeProps, 'networks' | 'around' | 'onAdd'> & {
   readonly network: ListedNetwork;
   readonly details: readonly (typeof DETAILS)[number][];
 };
@@ -77,7 +95,7 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
       </td>
       <td>
         <span class="place">
-          <span class="indent" style={{ width: `${Math.min(depth, 8) * 1.25}rem` }} />
+          <Indent depth={depth} />
           {isContainer && closed ? (
             <button
               type="button"
@@ -117,6 +135,51 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
       <td class="number share">
         {space && percent(space.share)}
         {stats && fullness(stats)}
+      </td>
+    </tr>
+  );
+}
+
+function Indent({ depth }: { readonly depth: number }) {
+  return <span class="indent" style={{ width: `${Math.min(depth, 8) * 1.25}rem` }} />;
+}
+
+function GapRow({
+  gap,
+  details,
+  onAdd,
+}: Pick<RowProps, 'details'> & { readonly gap: Gap; readonly onAdd: TreeProps['onAdd'] | undefined }) {
+  const { container, range, blocks } = gap;
+  const cidrs = blocks.map(formatCidr);
+  const text = cidrs.length === 1 ? cidrs.join() : formatRange(range);
+  const [start, end] = text.split('-');
+  return (
+    <tr class="gap">
+      <td />
+      <td>
+        <span class="place">
+          <Indent depth={(container.depth ?? 0) + 1} />
+          <span class="leaf" />
+          <span class="address range" data-name="Free">
+            {start}
+            {end !== undefined && (
+              <>
+                -<span>{end}</span>
+              </>
+            )}
+          </span>
+        </span>
+      </td>
+      <td class="medium" colSpan={3 + details.length} title={cidrs.join('\n')}>
+        Free{cidrs.length > 1 && `: ${cidrs.slice(0, NAMED_BLOCKS).join(', ')}`}
+        {cidrs.length > NAMED_BLOCKS && `, and ${cidrs.length - NAMED_BLOCKS} more`}
+      </td>
+      <td class="number">
+        {onAdd && container.status === 'active' && (
+          <button type="button" class="small" aria-label={`Add a network in ${text}`} onClick={() => onAdd(gap)}>
+            Add
+          </button>
+        )}
       </td>
     </tr>
   );

@@ -28,11 +28,12 @@ const OF_SUBNETS: readonly string[] = ['account', 'region'];
  * those that these require, so that concurrent changes to other fields are kept.
  *
  * @param network the network to edit; absent for a new network
+ * @param suggested the texts with which the fields of a new network begin
  * @returns the request body, and the fields to render
  */
-export function useNetworkFields(client: Client, network?: Network) {
+export function useNetworkFields(client: Client, network?: Network, suggested: Texts = {}) {
   const hasClouds = useContext(StoreContext)?.session?.has_clouds === true;
-  const [typed, setTyped] = useState<Texts>({});
+  const [typed, setTyped] = useState(suggested);
   const [typedPools, setPools] = useState<readonly Texts[]>();
   const [isContainer, setContainer] = useState(network?.kind === 'container');
   const set = (more: Texts) => setTyped((before) => ({ ...before, ...more }));

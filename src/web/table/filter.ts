@@ -19,6 +19,8 @@ export interface TableFilter {
 /** The search in all columns. */
 export const TEXT_FILTER: TableFilter = { name: 'text', title: 'Search' };
 
+export const HYPERVISOR_FILTER: TableFilter = { name: 'host', title: 'Hypervisor', example: 'hv-1' };
+
 /** The filters that select networks by their metadata or addresses. */
 export const NETWORK_FILTERS: readonly TableFilter[] = [
   { name: 'account', title: 'Account', example: 'aws:123456789012' },

@@ -19,7 +19,9 @@ interface GridProps<Row> {
 /** The rows of a table below the titles of its columns. */
 export function TableGrid<Row>(props: GridProps<Row>) {
   const { columns, rows, keyOf, query, sort, lookOf, canSelect = () => true, marked, mark } = props;
-  const shown = columns.filter((column) => column.title !== undefined);
+  const shown = columns.filter(
+    ({ title, isNeededFor }) => title !== undefined && (!isNeededFor || rows.some(isNeededFor)),
+  );
   const toggle = (key: string) => {
     const next = new Set(marked);
     if (!next.delete(key)) next.add(key);

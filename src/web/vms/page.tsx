@@ -5,7 +5,7 @@ import { useHosts } from '../hypervisors/use-hosts.ts';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
-import { filtersIn, searchQuery, type TableFilter } from '../table/filter.ts';
+import { filtersIn, HYPERVISOR_FILTER, searchQuery, type TableFilter } from '../table/filter.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import { Table } from '../table/table.tsx';
 import { VmDialog } from '../vm/edit/dialog.tsx';
@@ -16,7 +16,7 @@ import { HostLink } from './vm-link.tsx';
 
 const FILTERS: readonly TableFilter[] = [
   { name: 'text', title: 'Search', example: 'Name, address, MAC, or ID' },
-  { name: 'host', title: 'Hypervisor', example: 'hv-1' },
+  HYPERVISOR_FILTER,
   { name: 'network', title: 'Network', example: 'web or 10.1.0.0/24' },
   { name: 'vrf', title: 'VRF', example: 'default' },
 ];

@@ -108,6 +108,7 @@ describe('POST /api/v1/allocations/{id}/replace-address', () => {
     await site.add('10.1.0.0/24', { name: 'office', gateway: '10.1.0.1', ranges: ['10.1.0.10-10.1.0.99'] });
     await site.add('10.2.0.0/24', { name: 'annex', gateway: '10.2.0.1' });
     await site.add('10.3.0.0/24', { name: 'elsewhere', vrf: 'blue' });
+    await site.post('/networks/annex/reservations', { range: '10.2.0.2-10.2.0.9', reason: 'switches' });
     const device = await site.give({ network: 'office', ip: '10.1.0.10', ...PRINTER, ...more });
     const replace = (body: object, query = '') => site.post(`/allocations/${device.id}/replace-address${query}`, body);
     return { ...site, device, replace };
@@ -116,7 +117,8 @@ describe('POST /api/v1/allocations/{id}/replace-address', () => {
   for (const [place, request, ip] of [
     ['an address of its network', { ip: '10.1.0.50' }, '10.1.0.50'],
     ['an address of another network', { ip: '10.2.0.50' }, '10.2.0.50'],
-    ['the next free address of a network', { network: 'annex' }, '10.2.0.2'],
+    ['the next free address of a network', { network: 'annex', in_reservation: true }, '10.2.0.10'],
+    ['a reserved address', { ip: '10.2.0.3', in_reservation: true }, '10.2.0.3'],
     ['an address outside the ranges', { ip: '10.1.0.200', outside_ranges: true }, '10.1.0.200'],
   ] as const) {
     it(`a device that moves to ${place} keeps its attributes and its lease, and its old address is released`, async () => {
@@ -139,6 +141,7 @@ describe('POST /api/v1/allocations/{id}/replace-address', () => {
     for (const [request, status, code, field] of [
       [{ ip: '10.1.0.11' }, 409, 'address_taken', 'ip'],
       [{ ip: '10.1.0.200' }, 409, 'address_reserved', 'ip'],
+      [{ ip: '10.2.0.3', outside_ranges: true }, 409, 'address_reserved', 'ip'],
       [{ ip: '10.3.0.5' }, 400, 'invalid_address', 'ip'],
       [{ ip: '10.1.0.300' }, 400, 'invalid_address', 'ip'],
       [{ network: 'elsewhere' }, 404, 'network_not_found', undefined],

@@ -12,6 +12,11 @@ export function allocationPage(page: Page) {
       await page.getByLabel(`Take it from ${from}`).check();
       await base.form.submit('Give', { VM: to });
     },
+    /** Opens the form that changes a device's address, and enters an address or a network. */
+    enterAddress: async (text: string) => {
+      await base.press('Change address');
+      await base.form.fill({ 'New address': text });
+    },
     /** An entry of its timelines. */
     period: (text: string) => page.locator('.timeline li', { hasText: text }),
   };

@@ -7,6 +7,11 @@ export function networksPage(page: Page) {
   const { dialog } = base.form;
   return {
     ...base,
+    /** The addresses in each row of the tree, followed by `free` for a gap. */
+    outline: () =>
+      page
+        .locator('.tree tbody .address')
+        .evaluateAll((cells) => cells.map((cell) => `${cell.textContent}${cell.closest('.gap') ? ' free' : ''}`)),
     /** A block in the form for carving, such as `10.0.2.0/24 free`. */
     block: (name: string) => dialog.getByRole('button', { name }),
     hideUsedBlocks: async () => {

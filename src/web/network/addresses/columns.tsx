@@ -1,9 +1,9 @@
 import type { ComponentChildren } from 'preact';
-import { formatMetadata } from '../../../api/metadata/metadata-text.ts';
 import { WITHHELD_TITLES } from '../../../api/values/withheld.ts';
 import type { Client, ListedAddress, NetworkAllocation } from '../../../client/client.ts';
 import { Age } from '../../age.tsx';
 import { ConflictPill } from '../../allocations/conflict-pill.tsx';
+import { labelColumn } from '../../allocations/label-column.tsx';
 import { AllocationDescription, AllocationName } from '../../allocations/name.tsx';
 import { withSameOwner } from '../../allocations/same-owner.ts';
 import { counted, isPlenty, LocalTime } from '../../parts.tsx';
@@ -141,7 +141,7 @@ export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress
     { name: 'last_seen', value: ({ last_seen }) => last_seen?.at },
     { name: 'seen_mac', value: ({ last_seen }) => last_seen?.mac },
     { name: 'conflict_with', value: ({ last_seen }) => last_seen?.conflict_with },
-    { name: 'labels', value: ({ allocation }) => formatMetadata('labels', allocation?.labels) },
+    labelColumn(({ allocation }) => allocation),
   ];
 }
 

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { ADDRESS_STATES } from '../../../api/values/list-orders.ts';
-import type { ListedAddress, Network, NetworkAllocation, Reservation } from '../../../client/client.ts';
-import { AddTag, Release } from '../../allocations/forms.tsx';
+import type { ListedAddress, Network, Reservation } from '../../../client/client.ts';
+import { useSelectionActions } from '../../allocations/forms.tsx';
 import type { PageProps } from '../../page.ts';
 import { CurlCommand, Dialog } from '../../parts.tsx';
 import type { TableColumn } from '../../table/column.ts';
@@ -15,7 +15,6 @@ const FILTERS: readonly TableFilter[] = [
   { name: 'text', title: 'Search', example: 'Address, name, VM, or MAC' },
   { name: 'state', title: 'State', hasOwnControl: true },
 ];
-const FORMS = { Release, Tag: AddTag } as const;
 
 interface ListProps extends PageProps {
   readonly network: Network;
@@ -24,7 +23,7 @@ interface ListProps extends PageProps {
 
 /** All addresses of a network: who has which, and the free ranges between them. The service searches, sorts, and pages them. */
 export function AddressTable({ client, live, route, can, network, onOpen }: ListProps) {
-  const [form, setForm] = useState<{ name: keyof typeof FORMS; of: readonly NetworkAllocation[] }>();
+  const [buttonsFor, dialog] = useSelectionActions({ client, can });
   const [ended, setEnded] = useState<Reservation>();
   const { id, status } = network;
   const actions: TableColumn<ListedAddress> = {
@@ -34,7 +33,7 @@ export function AddressTable({ client, live, route, can, network, onOpen }: List
     value: () => '',
     cell: (row) => (
       <>
-        {row.state === 'free' && status === 'active' && (row.withheld ?? 'device') === 'device' && can('allocate') && (
+        {status === 'active' && mayAllocate(row, can) && (
           <button type="button" aria-label={`Allocate ${row.ip}`} onClick={() => onOpen('allocate', row.ip)}>
             Allocate
           </button>
@@ -61,18 +60,7 @@ export function AddressTable({ client, live, route, can, network, onOpen }: List
       </>
     ),
   };
-  const forSelected = (rows: readonly ListedAddress[]) =>
-    (can('operate') ? (['Release', 'Tag'] as const) : (['Release'] as const)).map((name) => (
-      <button
-        type="button"
-        key={name}
-        onClick={() => setForm({ name, of: rows.flatMap((row) => row.allocation ?? []) })}
-      >
-        {name}
-      </button>
-    ));
   const search = new URLSearchParams(searchQuery(filtersIn(route.query, FILTERS))).toString();
-  const Form = form && FORMS[form.name];
   return (
     <div class="addresses">
       <Table
@@ -93,11 +81,11 @@ export function AddressTable({ client, live, route, can, network, onOpen }: List
         path={`/api/v1/networks/${id}/addresses${search === '' ? '' : `?${search}`}`}
         empty="The network has no addresses."
         noMatch="No address of this network matches."
-        actions={can('allocate') ? forSelected : undefined}
+        actions={buttonsFor && ((rows) => buttonsFor(rows.flatMap((row) => row.allocation ?? [])))}
         canSelect={({ allocation }) => allocation !== undefined}
         tools={<StateChoice query={route.query} />}
       />
-      {Form && <Form client={client} allocations={form.of} onClose={() => setForm(undefined)} />}
+      {dialog}
       {ended && (
         <EndReservation
           client={client}
@@ -108,6 +96,12 @@ export function AddressTable({ client, live, route, can, network, onOpen }: List
       )}
     </div>
   );
+}
+
+/** Whether the user can record the first address of a row. An operator can also record one that is reserved for nobody in particular. */
+function mayAllocate({ state, withheld = 'device', reservation }: ListedAddress, can: PageProps['can']): boolean {
+  if (state === 'reserved') return reservation?.kind === 'user' && reservation.vm_id === null && can('operate');
+  return state === 'free' && withheld === 'device' && can('allocate');
 }
 
 function StateChoice({ query }: { readonly query: URLSearchParams }) {

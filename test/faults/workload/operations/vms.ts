@@ -83,7 +83,7 @@ export const VMS: readonly Operation[] = [
     return {
       path: [device?.id ?? draw.allocation()],
       body: draw.chance(0.7)
-        ? { ip: draw.ip(), outside_ranges: draw.world.profile.hasRanges }
+        ? { ip: draw.ip(), outside_ranges: draw.world.profile.hasRanges, in_reservation: draw.chance(0.5) }
         : { network: draw.name() },
       granted: (body) => [body],
     };
