@@ -44,6 +44,7 @@ function serviceRowsOf({ status, reason, cluster, lost_quorum }: Summary): Probl
 
 function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefined {
   const { kind, problem, command, count = 0, subjects = [], meant } = item;
+  // The lists that these rows link to cannot filter by a network's tenant or label.
   const { vrf = '', account = '' } = selection;
   const [subject = ''] = subjects;
   const hostsThat = (state: string) =>

@@ -7,7 +7,8 @@ import { removedIn, replacedIn, type VmDraft } from './draft.ts';
 
 /**
  * Throws if the VM's addresses or hypervisor have changed since the dialog opened, or if a new VM's ID is taken. Declaring the VM (with
- * PUT) could then release addresses that the user has not seen.
+ * PUT) could then release addresses that the user has not seen. The check is a separate request, so it misses a change that arrives just
+ * after it.
  */
 export function refuseOutdated(shown: Vm | undefined, current: Vm | null): void {
   if (!shown && current)
