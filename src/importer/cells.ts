@@ -73,7 +73,7 @@ export const MAX_VLAN = 4094;
 
 /** Reads a VLAN such as `12`, `VLAN 12`, `12 - Servers`, or NetBox's `Servers (12)`; undefined for any other text. */
 export function vlanIn(cell: string): number | undefined {
-  const text = cell.replace(/(?<=^|\()(?:vlan(?: id)?|vid)[ _:#-]{0,2}(?=\d)/i, '');
+  const text = cell.replaceAll(/\s+/g, ' ').replace(/(?<=^|\()(?:vlan(?: id)?|vid)[ _:#-]{0,2}(?=\d)/i, '');
   const match = /^(\d+):?(?: +(?:[-–] +)?\(?\p{L}\D*)?$/u.exec(text) ?? /\((\d+)\)$/.exec(text);
   const vlan = parseWholeNumber(match?.[1] ?? text);
   return typeof vlan === 'number' && vlan >= 1 && vlan <= MAX_VLAN ? vlan : undefined;

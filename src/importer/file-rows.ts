@@ -89,6 +89,8 @@ export class FileRows {
   readonly vlans = new RowList();
   /** The addresses in titles, notes, skipped tables, and options; see unused-addresses.ts. */
   readonly mentions: Mention[] = [];
+  /** The CIDRs among the mentions that a title gives as networks. */
+  readonly titledNetworks = new Set<string>();
   /** The networks implied by the prefix lengths of addresses, by first address. They are only suggested, never added automatically. */
   readonly prefixes = new Map<bigint, Cidr>();
   /** The addresses that the service has found in no network, by their lines. */

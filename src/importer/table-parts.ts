@@ -7,7 +7,7 @@ import {
   type HeadingCounter,
   type InputRow,
   type InputTable,
-  isSetting,
+  isSettingRow,
 } from '../input/table.ts';
 import { SAMPLE_ROWS, type TableSample } from './inferred-columns.ts';
 import { isAddressHeader, type RowInContext } from './layout.ts';
@@ -26,7 +26,7 @@ export function* partsOf(table: InputTable, count: HeadingCounter): Generator<Ta
     ...parts,
   ];
   for (const part of withTitles(table, count)) {
-    const isHeader = 'header' in part && !isSame(part.header, header);
+    const isHeader = 'header' in part && !repeatsHeader(part.header, header);
     if (buffer && (isHeader || buffer.length === SAMPLE_ROWS)) {
       yield* begin(buffer);
       buffer = undefined;
@@ -73,18 +73,19 @@ function* withNeighbors({ header, rows }: InputTable): Generator<RowInContext> {
 function beginsTitles(row: InputRow, previous: InputRow): boolean {
   const [first = '', second] = filledCellsOf(row);
   const isHeading =
-    second === undefined ? first.includes(' ') && /\p{L}/u.test(first) : row.line > previous.line + 1 && isSetting(row);
+    second === undefined
+      ? first.includes(' ') && /\p{L}/u.test(first)
+      : row.line > previous.line + 1 && isSettingRow(row);
   return isHeading && titledNetworksOf([row]).length > 0;
 }
 
 /** Whether a row may be a further title: a setting such as `Gateway, 10.0.1.1`, or a sentence. */
 function continuesTitles(row: InputRow): boolean {
   const [first = '', second] = filledCellsOf(row);
-  return second === undefined ? /^#*\s*\p{L}\S* /u.test(first) : isSetting(row);
+  return second === undefined ? /^#*\s*\p{L}\S* /u.test(first) : isSettingRow(row);
 }
 
-/** Whether a row repeats a header. */
-export function isSame({ cells }: InputRow, header: InputRow): boolean {
+export function repeatsHeader({ cells }: InputRow, header: InputRow): boolean {
   return header.cells.every((heading, index) => {
     const cell = cells[index] ?? '';
     return cell.length === heading.length && headingKeyOf(cell) === headingKeyOf(heading);

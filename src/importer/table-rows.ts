@@ -5,6 +5,7 @@ import { fileError, quotedExcerpt } from '../input/file-error.ts';
 import { hasAddress, networkIn } from '../input/spelling.ts';
 import { type HeadingCounter, type InputRow, type InputTable, isTitleRow } from '../input/table.ts';
 import type { Warn } from '../input/decode.ts';
+import { formatCidr } from '../net/cidr.ts';
 import type { Progress } from './progress.ts';
 import { AddressRows } from './address-rows.ts';
 import { cellValuesOf, rangeTextOf, saysInUse, withWholeVmId } from './cells.ts';
@@ -29,7 +30,7 @@ import { mapFlag, type ReadChoices } from './choices.ts';
 import { conflictingLinesOf, isRvTools, rvToolsColumns } from './rvtools.ts';
 import { type KnownNetwork, Safeguards } from './safeguards.ts';
 import { splitByAddress } from './split-row.ts';
-import { isSame, partsOf } from './table-parts.ts';
+import { repeatsHeader, partsOf } from './table-parts.ts';
 import { checkChoices, headingsOf, tableNameOf, warnOfUnused } from './tables.ts';
 import { mentionsOf, type TitledNetwork, titledNetworksOf, whyTitle } from './titled-network.ts';
 
@@ -76,6 +77,7 @@ export async function rowsOfTables(
     const retitle = (text: readonly InputRow[], name?: string) => {
       mention(text);
       titled = titledNetworksOf(text, name, titled);
+      for (const { cidr } of titled) rows.titledNetworks.add(formatCidr(cidr));
     };
     // The name of a sheet may be the only place that names its network, and the sheets of a workbook are independent.
     if (sheet !== undefined) titled = titledNetworksOf([], sheet);
@@ -336,7 +338,7 @@ function readAsPlan({ columns }: TableLayout): string {
 /** Returns why a row has no data, such as a repeated header or a total, or undefined for a data row. */
 function whyNoData(row: InputRow, header: InputRow, values: Fields): string | undefined {
   if (Object.keys(values).length === 0) return 'it has no value in a known column';
-  if (isSame(row, header)) return 'it repeats the header';
+  if (repeatsHeader(row, header)) return 'it repeats the header';
   const [first = '', ...others] = row.cells;
   const isTotal = /^(?:Grand )?Total:?$/.test(first) && others.every((cell) => /^\d*$/.test(cell));
   return isTotal ? 'it is a total' : undefined;

@@ -10,7 +10,7 @@ import type { ImpliedNetwork } from './file-rows.ts';
 /** A network of a title. It is added only if it contains the address of a row. */
 export type TitledNetwork = Pick<ImpliedNetwork, 'cidr' | 'gateway' | 'isTentative'>;
 
-const CIDR = /(?<![\w.:])(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-f]{1,4}:[\da-f:]{1,38}) ?\/ ?[\d.]{0,14}\d/gi;
+const CIDR = /(?<![\w.:])(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-f]{1,4}:[\da-f:]{1,38}) ?\/ ?[\d.]{0,14}\d/i;
 /** Matches a CIDR in the name of a sheet, such as `10.0.1.0_24`. Such a name cannot contain a slash. */
 const SHEET_CIDR = /(\d+\.\d+\.\d+\.0*\d+)[ _-]+(\d\d?)$/;
 /** Matches a heading in Markdown, or a line such as `Subnet: 10.0.1.0/24`. */
@@ -101,7 +101,7 @@ function textOf(row: InputRow): string {
 }
 
 function cidrsIn(text: string): Cidr[] {
-  return (text.match(CIDR) ?? []).flatMap((each) => networkIn(each) ?? []);
+  return (text.match(new RegExp(CIDR, 'gi')) ?? []).flatMap((each) => networkIn(each) ?? []);
 }
 
 function distinct(cidrs: readonly Cidr[]): Cidr[] {

@@ -3,7 +3,7 @@ import { clipSpans, joinSpans, type Span } from '../collections/span.ts';
 import { isObject } from '../input/json.ts';
 import type { Mention } from '../input/mentions.ts';
 import { formatAddress } from '../net/address.ts';
-import { contains, formatCidr, lastAddress } from '../net/cidr.ts';
+import { formatCidr, lastAddress } from '../net/cidr.ts';
 import { formatRange, parseRange, type Range } from '../net/range.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { saysInUse } from './cells.ts';
@@ -11,8 +11,8 @@ import type { FileRows, NetworkOfImport } from './file-rows.ts';
 import { requestedRangeOf } from './overlapping-rows.ts';
 
 /**
- * Lists each address and range that a file mentions outside of its rows, if it is in a known network and so could go to a VM. This one
- * check serves all formats: their readers only collect `rows.mentions`.
+ * Lists what a file mentions outside of its rows: each address and range that is in a known network, and so could go to a VM, and each
+ * network of a title that is not added. This one check serves all formats: their readers only collect `rows.mentions`.
  *
  * @param gateways the gateways that get a warning of their own
  */
@@ -23,22 +23,28 @@ export function listUnusedAddresses(
 ): void {
   const imported = importedSpansOf(rows);
   const seen = new Set([...gateways, ...rows.implied.map(({ cidr }) => formatCidr(cidr))]);
-  for (const mention of rows.mentions.toSorted((a, b) => a.line - b.line)) {
+  const remedyOf = (mention: Mention, text: string): string | undefined => {
     const { family, first, last } = mention.range;
-    const text = mention.cidr && first !== last ? formatCidr(mention.cidr) : formatRange(mention.range);
-    if (seen.has(text)) continue;
-    seen.add(text);
-    const network = known.find(({ cidr }) => [first, last].some((value) => contains(cidr, { family, value })));
-    if (!network || describesNetwork(mention, network)) continue;
+    const network = known.find(({ cidr }) => cidr.family === family && cidr.base <= last && first <= lastAddress(cidr));
+    if (!network)
+      return rows.titledNetworks.has(text) ? `if you need this network, run ippool network add ${text}` : undefined;
     const [taken] = clipSpans(imported[family], first, last);
-    if (taken?.first === first && taken.last === last) continue;
-    const vrf = network.vrf === DEFAULT_VRF ? undefined : String(network.vrf);
-    const where = networkWordsOf(formatCidr(network.cidr), vrf);
+    if (describesNetwork(mention, network) || (taken?.first === first && taken.last === last)) return undefined;
+    const where = networkWordsOf(
+      formatCidr(network.cidr),
+      network.vrf === DEFAULT_VRF ? undefined : String(network.vrf),
+    );
     // A reservation cannot include an allocation, but an exclusion can.
-    const remedy = taken
+    return taken
       ? `if VMs must not get its other addresses, add it to the list in ippool network update ${where} --exclude LIST`
       : `if it is in use and not yet recorded, run ippool reservation add ${text} --network ${where}`;
-    rows.add('allocations', mention.line, { skipped: `${text} is only mentioned: ${remedy}` });
+  };
+  for (const mention of rows.mentions.toSorted((a, b) => a.line - b.line)) {
+    const { line, range, cidr } = mention;
+    const text = cidr && range.first !== range.last ? formatCidr(cidr) : formatRange(range);
+    const remedy = seen.has(text) ? undefined : remedyOf(mention, text);
+    seen.add(text);
+    if (remedy !== undefined) rows.add('allocations', line, { skipped: `${text} is only mentioned: ${remedy}` });
   }
 }
 

@@ -38,7 +38,7 @@ export type Fields = Readonly<Partial<Record<string, string>>>;
 /** Normalizes a heading for comparison: `IP-Address:` and `ip_address` have the same key. */
 export function headingKeyOf(heading: string): string {
   return heading
-    .normalize('NFC')
+    .normalize('NFKC')
     .toLowerCase()
     .replaceAll(/[^\p{L}\p{N}]/gu, '');
 }

@@ -1,6 +1,13 @@
 import { countLines, readCsv } from './csv.ts';
 import { addressIn, hasAddress } from './spelling.ts';
-import { HEADER_WITHIN, type HeadingCounter, type InputRow, inputRowOf, type InputTable, isSetting } from './table.ts';
+import {
+  HEADER_WITHIN,
+  type HeadingCounter,
+  type InputRow,
+  inputRowOf,
+  type InputTable,
+  isSettingRow,
+} from './table.ts';
 
 /** The rule below the header of a table, such as `|:--|--:|`. */
 const RULE = /^(?=.*\|)(?=.*-)[ \t|:+-]+$/;
@@ -30,8 +37,8 @@ export function readMarkdown(text: string, file: string, count: HeadingCounter):
   const hasSettings = ({ start, end }: Extent): boolean => {
     const rows = textRows(start, Math.min(end, start + HEADER_WITHIN));
     // The label of a setting, such as `Network`, may be a known heading by chance.
-    const isHeader = (row: InputRow, at: number) => count(row.cells) > (at > 0 && isSetting(row) ? 1 : 0);
-    return !rows.some(isHeader) && rows.some((row) => isSetting(row) && row.cells.some(hasAddress));
+    const isHeader = (row: InputRow, at: number) => count(row.cells) > (at > 0 && isSettingRow(row) ? 1 : 0);
+    return !rows.some(isHeader) && rows.some((row) => isSettingRow(row) && row.cells.some(hasAddress));
   };
   const extents = extentsOf(lines);
   const tables = extents.filter((extent) => !hasSettings(extent));

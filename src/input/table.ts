@@ -70,7 +70,7 @@ const SETTING =
   /^(?:(?:ipv[46]|default|primary|secondary) )?(?:subnet|network|cidr|prefix|(?:net)?mask|gateway|gw|router|broadcast|vlan|domain|dns|name ?servers?|ntp|dhcp|reserved|usable|static|range|pool)(?: [a-z]+)? ?\d?:?$/i;
 
 /** Whether a row gives a setting of a network, such as `Gateway, 10.0.1.1`. */
-export function isSetting(row: InputRow): boolean {
+export function isSettingRow(row: InputRow): boolean {
   const [label = '', value] = filledCellsOf(row);
   return value !== undefined && SETTING.test(label);
 }

@@ -33,6 +33,8 @@ describe('the import page', () => {
     await shows('hosts.json is not valid JSON: remove the comma before ]');
     await choose('hosts.csv', 'IP,iLO\n10.6.0.5,10.6.0.105');
     await shows('If they are in use, set "iLO" to "Second address"');
+    await choose('lab.csv', 'DNS,10.6.0.2\nIP,Name\n10.6.0.5,fir');
+    await shows('10.6.0.2 is only mentioned: if it is in use and not yet recorded, use "Reserve a range"');
     await choose('far.csv', 'IP Address\n192.0.2.9');
     await page.getByRole('alert').getByText('no row was understood').waitFor();
     assert.equal(await importButton.isDisabled(), true);

@@ -63,6 +63,7 @@ const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] =
     /add it to the list in ippool network update (\S+).*$/,
     (_, cidr) => `exclude it on the page of the network ${cidr}`,
   ],
+  [/run ippool network add \S+$/, () => 'add it on the page "Networks"'],
   [/Run the same command again/, () => 'Import the file again'],
 ];
 

@@ -106,7 +106,7 @@ describe('a sheet that lists the router', () => {
 
 describe('a column of VLANs', () => {
   const forms = [
-    'VLAN 11',
+    'VLAN\u00A011',
     'vlan12',
     '13 - Office',
     'Office (14)',

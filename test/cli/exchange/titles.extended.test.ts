@@ -75,6 +75,19 @@ describe('ippool import of the addresses around a table', () => {
     assert.match(output, /line 4 of sheet "Lab": 10.7.0.40/);
   });
 
+  it('import names a network of the text that has no rows, unless ippool has it', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import(`Subnets: 10.6.0.0/24, 10.7.0.0/24, 10.9.0.0/24, all in 10.0.0.0/8${FIR}`);
+    assert.deepEqual(namedIn(output), ['1 10.9.0.0/24']);
+    assert.match(output, /run ippool network add 10.9.0.0\/24\n/);
+  });
+
+  it('import does not take a table for a title because its header has full-width letters', async (t) => {
+    const site = await startSite(t);
+    await site.import('ＩＰ,Hostname\n10.6.0.5,fir\n\nIP,Hostname\n10.6.0.6,oak');
+    assert.deepEqual(await site.held(), ['10.6.0.5', '10.6.0.6']);
+  });
+
   it('the advised commands keep mentioned addresses from VMs, and the console names its own controls', async (t) => {
     const site = await startSite(t);
     const output = await site.import('DNS,10.6.0.2\nDHCP,10.6.0.3-99\nHostname,IP\nfir,10.6.0.20');
