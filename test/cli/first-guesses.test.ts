@@ -167,6 +167,31 @@ describe('a first guess', () => {
     });
   });
 
+  describe('with a label', () => {
+    const labelsOf = async (line: string) => (await json<{ labels?: object }>(line)).labels;
+
+    it('--label sets labels and keeps the others, whereas --labels replaces them', async () => {
+      await output('allocate tagged --label team=web');
+      await output('network add 10.14.0.0/24 --name labeled --gateway first --label team=web');
+      for (const edit of ['allocation edit tagged', 'network update labeled']) {
+        assert.deepEqual(await labelsOf(`${edit} --label a=1 --label b=2,a=3`), { team: 'web', a: '3', b: '2' });
+        assert.deepEqual(await labelsOf(`${edit} --labels team=db,a=1`), { team: 'db', a: '1' });
+        for (const flags of ['--label a', '--label a=1 --labels b=2'])
+          assert.equal((await run(`${edit} ${flags}`)).code, 2);
+      }
+    });
+
+    it('list --labels lists the allocations that have all of the labels', async () => {
+      await output('allocate both --labels rack=1,row=2');
+      await output('allocate one --labels rack=1');
+      const listed = async (flags: string) =>
+        (await json<NetworkAllocation[]>(`list ${flags}`)).map(({ vm_id }) => vm_id);
+      assert.deepEqual(await listed('--labels rack=1'), ['both', 'one']);
+      for (const flags of ['--labels rack=1,row', '--label rack --labels row=2'])
+        assert.deepEqual(await listed(flags), ['both']);
+    });
+  });
+
   describe('that ippool refuses', () => {
     const lines = {
       'vm move web1 hv2 --force --dry-run': 'vm move web1 --to hv2 --force --dry-run',

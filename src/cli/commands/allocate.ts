@@ -98,7 +98,7 @@ export const allocate: Command = {
     Owner: ['nic', 'host', 'claim', 'floating', 'idempotency-key'],
     'Larger blocks': ['separate', 'prefix-length'],
     DNS: ['aliases', 'ptr'],
-    Details: ['description', 'tags', 'role', 'purpose', 'environment', 'labels'],
+    Details: ['description', 'tags', 'role', 'purpose', 'environment', 'labels', 'label'],
     'From a file': ['from', 'format', 'map', 'rename-vrf', 'date-order', 'utc-offset', 'atomic'],
   },
   examples: [

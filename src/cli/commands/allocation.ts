@@ -9,7 +9,7 @@ import { findAllocation, findByName, isUnknownName, searchAreaOf } from '../find
 import { exists, shownVmIdOf } from '../find/find-vm.ts';
 import { vmFactsOf } from '../views/vm-facts.ts';
 import { defined, missingInputError } from '../parse/input.ts';
-import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
+import { addedLabelsIn, ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
 import { ATTRIBUTE_FLAGS } from './allocate.ts';
 
 // Commands for one allocation, named by its ID, its address, or the name of its owner.
@@ -50,7 +50,7 @@ export const allocationEdit: Command = {
   ],
   flagGroups: {
     DNS: ['aliases', 'ptr'],
-    Details: ['role', 'purpose', 'environment', 'labels'],
+    Details: ['role', 'purpose', 'environment', 'labels', 'label'],
   },
   examples: ['allocation edit 192.168.1.7 --hostname web-1 --tags web,prod', 'allocation edit web1 -d "Shop"'],
   run: async (context) => {
@@ -66,8 +66,10 @@ export const allocationEdit: Command = {
     if (Object.keys(change).length === 0) {
       throw missingInputError('what to change', `allocation edit ${shellWord(input.operand ?? '')} --hostname web-1`);
     }
-    const { id } = await resolve(context);
-    const allocation = await (await client()).allocations.update(id, change);
+    const before = await resolve(context);
+    const allocation = await (
+      await client()
+    ).allocations.update(before.id, { ...change, ...addedLabelsIn(input, before) });
     await out.value(allocation, `${formatSpan(allocation)} updated successfully`, allocationFactsOf(allocation));
     return 0;
   },

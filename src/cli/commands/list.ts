@@ -1,8 +1,9 @@
 import { WITHHELD_TITLES, type WithheldCause } from '../../api/values/withheld.ts';
 import { ALLOCATIONS, SEEN_ALLOCATIONS, withShortTable } from '../views/allocation.ts';
-import type { Network } from '../../client/client.ts';
+import type { Network, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
+import { hasMetadata } from '../../pool/network/metadata.ts';
 import { commandLine, connectionFlagsOf, didYouMeanLines } from '../advice/command-line.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { flagError } from '../parse/input.ts';
@@ -34,12 +35,13 @@ export const list: Command = {
     { name: 'mac', kind: 'text', help: 'Only with this MAC address, in any notation' },
     { name: 'tag', short: 't', kind: 'text', help: 'Only with this tag' },
     { name: 'label', kind: 'text', help: 'Only with this label: its key, or its key and value, such as team=web' },
+    { name: 'labels', kind: 'list', help: 'Only with all of these labels, separated by commas' },
     { name: 'status', kind: 'text', choices: STATUSES, help: `Only with this status: ${STATUSES.join(', ')}` },
     { name: 'missing', kind: 'switch', help: 'Only suspected leaks: VMs that reconcile has found missing' },
     { name: 'seen', kind: 'switch', help: 'Also show when and with which MAC agents last saw each address' },
     ...viewFlags(sortColumnsOf(withShortTable(SEEN_ALLOCATIONS))),
   ],
-  flagGroups: { 'More filters': ['vrf', 'vm-prefix', 'cidr', 'hostname', 'mac', 'tag', 'label', 'status'] },
+  flagGroups: { 'More filters': ['vrf', 'vm-prefix', 'cidr', 'hostname', 'mac', 'tag', 'label', 'labels', 'status'] },
   examples: [
     'list default',
     'list default --free',
@@ -53,6 +55,7 @@ export const list: Command = {
     if (input.operand !== undefined && input.flags.network !== undefined)
       throw flagError('network', `cannot be combined with the argument ${input.operand}`);
     if (input.on('free')) return listFree(context);
+    const labels = input.list('labels') ?? [];
     const filter = {
       network: input.operand === undefined ? input.text('network') : (await networkNamed(context, input.operand)).id,
       vrf: input.text('vrf'),
@@ -64,17 +67,25 @@ export const list: Command = {
       hostname: input.text('hostname'),
       mac: input.text('mac'),
       tag: input.text('tag'),
-      label: input.text('label'),
+      label: input.text('label') ?? labels[0],
       status: input.oneOf('status', STATUSES),
       missing: input.on('missing') ? true : undefined,
       vm_id: await vmFilterOf(context),
     };
     const showsSeen = input.on('seen') || ['seen', 'last_seen', 'seen_mac'].includes(input.text('sort') ?? '');
     const listed = withShortTable(showsSeen ? SEEN_ALLOCATIONS : ALLOCATIONS);
-    await out.list((await client()).allocations.list(filter), listed);
+    await out.list(withLabels((await client()).allocations.list(filter), labels), listed);
     return 0;
   },
 };
+
+/** The service filters by only one label. */
+async function* withLabels(
+  all: AsyncIterable<NetworkAllocation>,
+  labels: readonly string[],
+): AsyncGenerator<NetworkAllocation, void> {
+  for await (const each of all) if (labels.every((label) => hasMetadata(each, { label }))) yield each;
+}
 
 async function listFree(context: Context): Promise<number> {
   const { input, out, client } = context;

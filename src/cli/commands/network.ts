@@ -6,7 +6,7 @@ import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { IF_MATCH_FLAG, ifMatchHeader, shownEtag } from '../flags/etag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
-import { METADATA_FLAGS, metadataFacts, metadataIn } from '../flags/metadata.ts';
+import { addedLabelsIn, METADATA_FLAGS, metadataFacts, metadataIn } from '../flags/metadata.ts';
 import { NETWORK_FLAG_GROUPS } from '../flags/network-flag-groups.ts';
 import { NETWORK_STATUS_CHOICES, STATUS_FLAGS, statusIn } from '../flags/network-status.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../flags/new-network.ts';
@@ -208,7 +208,10 @@ export const networkUpdate: Command = {
       throw missingInputError('what to change', `network update ${shellWord(name)} --description TEXT`);
     const where = { vrf: input.text('vrf'), ifMatch: ifMatchHeader(input) };
     const terms = defined({ keep_allocations: input.switch('keep-allocations') });
-    const network = await (await client()).networks.update(name, { ...change, ...terms }, where);
+    const { networks } = await client();
+    const labels =
+      input.flags.label === undefined ? {} : addedLabelsIn(input, await networks.get(name, { vrf: where.vrf }));
+    const network = await networks.update(name, { ...change, ...labels, ...terms }, where);
     await printChanged(out, network, `Network ${network.id} updated successfully`);
     return 0;
   },

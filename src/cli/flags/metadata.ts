@@ -1,6 +1,7 @@
 import { METADATA_FIELDS, type MetadataField } from '../../api/metadata/metadata-fields.ts';
 import { formatMetadata, parseMetadata } from '../../api/metadata/metadata-text.ts';
 import type { NetworkAllocation } from '../../client/client.ts';
+import { userLabelsOf } from '../../marks.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
 
@@ -11,16 +12,21 @@ export type MetadataValues = Readonly<Record<string, unknown>>;
 
 const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);
 
-export const METADATA_FLAGS: readonly Flag[] = FIELDS.map(([name, { kind, help, choices }]) => ({
-  name: flagOf(name),
-  ...(kind === 'flag' ? { kind: 'switch' } : { kind: 'text', allowsEmpty: true }),
-  help,
-  ...(choices && { choices: [...choices, 'none'] }),
-}));
+const LABEL_FLAG: Flag = { name: 'label', kind: 'list', help: 'Set a label such as team=web, and keep the others' };
+
+export const METADATA_FLAGS: readonly Flag[] = FIELDS.flatMap(([name, { kind, help, choices }]): Flag[] => [
+  {
+    name: flagOf(name),
+    ...(kind === 'flag' ? { kind: 'switch' } : { kind: 'text', allowsEmpty: true }),
+    help,
+    ...(choices && { choices: [...choices, 'none'] }),
+  },
+  ...(kind === 'labels' ? [LABEL_FLAG] : []),
+]);
 
 /** The metadata flags that also apply to an allocation. */
 export const ALLOCATION_METADATA_FLAGS: readonly Flag[] = METADATA_FLAGS.filter(({ name }) =>
-  ['role', 'purpose', 'environment', 'labels'].includes(name),
+  ['role', 'purpose', 'environment', 'labels', 'label'].includes(name),
 );
 
 /** The flags for the additional DNS names of a VM or an allocation. */
@@ -54,7 +60,18 @@ export function metadataIn(input: Input): MetadataValues {
     if (value === undefined) throw flagError(flagOf(name), `must be ${rule}, not ${String(text)}`);
     return [[name, value] as const];
   });
-  return Object.fromEntries(set);
+  return { ...Object.fromEntries(set), ...addedLabelsIn(input) };
+}
+
+/** Reads `--label`. Returns nothing without that flag. @param before what has the labels to keep @throws PoolError `usage` */
+export function addedLabelsIn(input: Input, before?: Parameters<typeof userLabelsOf>[0]): MetadataValues {
+  if (input.flags.label === undefined) return {};
+  if (input.flags.labels !== undefined)
+    throw flagError('label', 'cannot be combined with --labels, which replaces all labels');
+  const text = [input.flags.label].flat().join(',');
+  const added = parseMetadata(METADATA_FIELDS.labels, text) as Record<string, string> | undefined;
+  if (!added) throw flagError('label', `must be a key and a value such as team=web, not ${text}`);
+  return { labels: { ...userLabelsOf(before), ...added } };
 }
 
 /** Returns a title and a formatted value for each metadata field. `Output.value` leaves out the fields that are not set. */

@@ -1,11 +1,12 @@
 /** The commands that add, carve, and update a network share these groups in their help. */
 export const NETWORK_FLAG_GROUPS = {
-  Routing: ['routes', 'mtu', 'gateway-on-link', 'point-to-point'],
+  Routing: ['vlan', 'routes', 'mtu', 'gateway-on-link', 'point-to-point'],
   'DHCP and DNS': ['domain', 'search-domains', 'ntp-servers', 'dhcp-lease-seconds', 'fixed-macs'],
   'Network boot': ['boot-server', 'boot-file', 'boot-file-uefi'],
   Details: [
     'tags',
     'labels',
+    'label',
     'role',
     'purpose',
     'environment',
@@ -15,7 +16,6 @@ export const NETWORK_FLAG_GROUPS = {
     'platform',
     'owner',
     'account',
-    'vlan',
   ],
   'Cloud subnet': ['realize', 'provider', 'provider-network', 'zone', 'range-of', 'apply', 'reason'],
 } as const;
