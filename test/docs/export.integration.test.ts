@@ -16,6 +16,7 @@ import { openTerminal } from './terminal.ts';
 
 const PAGE = scriptOf('docs/guides/export.md');
 const TEMPLATE = '{{ 6 * 7 }}{% if true %}!{% endif %}';
+const UUID = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';
 const LABELS = {
   ansible_host: '127.0.0.9',
   ansible_connection: 'ssh',
@@ -108,6 +109,31 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
       const printed = output(`ansible --inventory inventory.json vm-1 ${task}`);
       const { msg } = JSON.parse(printed.slice(printed.indexOf('=> ') + 3)) as { msg: unknown };
       assert.deepEqual(msg, { name: TEMPLATE, labels: LABELS });
+    });
+
+    it(`${release} Ansible finds a VM by its name, at its NIC's first address, and no name takes the place of an ID or of localhost`, async (t) => {
+      const { client, follow, output } = await start(t, variablesOf);
+      const { id: network } = await client.networks.add({ cidr: '10.7.0.0/24', name: 'lab' });
+      await client.allocations.create({ network, vm_id: UUID, nic: 'eth0', ip: '10.7.0.100', hostname: 'web1' });
+      await client.allocations.create({ network, vm_id: UUID, nic: 'eth0#1', ip: '10.7.0.20' });
+      await client.allocations.create({ network: 'default', vm_id: 'vm-1', hostname: 'db-1.example.test' });
+      await client.allocations.create({ network, vm_id: 'vm-1', ip: '10.7.0.30' });
+      for (const [at, hostname] of ['vm-1', 'localhost', 'all', 'ungrouped', '_meta'].entries())
+        await client.allocations.create({ network, vm_id: `impostor${at}`, hostname });
+      await follow(/vms\.json|inventory\.json/);
+      const task = `--connection local --module-name debug --args 'msg="{{ inventory_hostname }} {{ ansible_host }}"'`;
+      const reached = (pattern: string) => {
+        const printed = output(
+          `ANSIBLE_TRANSFORM_INVALID_GROUP_CHARS=ignore ansible -i inventory.json ${pattern} ${task}`,
+        );
+        assert.doesNotMatch(printed, /WARNING/);
+        return Array.from(printed.matchAll(/"msg": "(.*)"/g), ([, text]) => text).sort();
+      };
+      assert.deepEqual(reached('web1,db-1.example.test'), [`${UUID} 10.7.0.100`, 'vm-1 10.7.0.30']);
+      assert.deepEqual(
+        reached('vm-1,localhost').map((text) => text?.split(' ')[0]),
+        ['localhost', 'vm-1'],
+      );
     });
   }
 
