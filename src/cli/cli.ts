@@ -44,9 +44,8 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
       invocation && invocation.command.words !== 'login' && (error instanceof Unreachable || error instanceof ApiError)
         ? (await import('./connect/missing-home.ts')).missingHomeCause(error, invocation.input.flags, io.env)
         : undefined;
-    const isUnparsed = (invocation?.command.words ?? 'help') === 'help' && error instanceof PoolError;
-    const shown = isUnparsed
-      ? (await import('./advice/guesses.ts')).withGuess(error, argv, await allCommands())
+    const shown = mayBeGuess(error, invocation?.command, argv)
+      ? await (await import('./advice/guesses.ts')).withGuess(error, argv, await allCommands(), io)
       : error;
     printError(io.stderr, shown, { isJson: wantsJson(argv), command: invocation?.command, remedy, cause });
     return exitCodeOf(error);
@@ -94,6 +93,18 @@ async function invocationOf(argv: readonly string[]): Promise<Invocation> {
 
 async function allCommands(): Promise<readonly Command[]> {
   return (await import('./commands.ts')).COMMANDS;
+}
+
+/** Whether a line could not be parsed, or has failed in a command whose operand may be a noun or a verb, as in `get subnets`. */
+function mayBeGuess(
+  error: unknown,
+  command: Command | undefined,
+  argv: readonly string[],
+): error is PoolError | ApiError {
+  const { words = 'help' } = command ?? {};
+  if (words === 'help') return error instanceof PoolError;
+  const isRefusal = error instanceof PoolError || (error instanceof ApiError && error.status === 404);
+  return isRefusal && ['list', 'allocation show', 'address'].includes(words) && !wantsJson(argv);
 }
 
 function isVersionFlag(word: string): boolean {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import { GUESSES } from '../../src/cli/advice/guesses.ts';
+import { readWords } from '../../src/cli/advice/guess-words.ts';
 import { COMMANDS } from '../../src/cli/commands.ts';
 import { canonicalArguments, parseLine } from '../../src/cli/parse/line.ts';
 import type { NetworkAllocation } from '../../src/client/client.ts';
@@ -219,12 +220,80 @@ describe('a first guess', () => {
       'show hv1': 'vm list --host hv1',
       'show vm web1': 'vm show web1',
       'address web1': 'vm show web1',
+      'address printer': 'show 10.1.0.9',
+      'show printer.vm.test': 'show 10.1.0.9',
+      // Nouns and verbs, in any order and spelling:
+      'get subnets': 'network list',
+      'list all networks': 'network list',
+      'net-info lan': 'network show lan',
+      'subnet ips lan': 'list lan',
+      'address list': 'list',
+      'list vms host hv1': 'vm list --host=hv1',
+      'link ls': 'link list',
+      'get-next-ip --subnet 10.1.0.0/24': 'list 10.1.0.0/24 --free',
+      'get-next-ip --network lan --hostname nas2': 'allocate --network=lan --hostname=nas2',
+      'vm migrate web1 hv1': 'vm move web1 --to hv1',
+      'ip history 10.1.0.11': 'history 10.1.0.11',
+      'network set-mtu lan 1400': 'network update lan --mtu=1400',
+      'add label web1 env=prod': 'allocation edit web1 --label env=prod',
+      // Flags by another name, and flags in place of operands:
+      'network create lab4 --subnet 10.11.0.0/24 --gw first': 'network add 10.11.0.0/24 --name lab4 --gateway=first',
+      'subnet edit lab4 --vlan-id 20': 'network update lab4 --vlan=20',
+      'list ips -n lan --format csv': 'list --network=lan --output=csv',
+      'find --hostname printer': 'search printer',
+      'reserve 10.1.0.110 10.1.0.112': 'reservation add 10.1.0.110-10.1.0.112',
+      'reserve --start 10.1.0.120 --end=10.1.0.122 --name DHCP': 'reservation add 10.1.0.120-10.1.0.122 --reason=DHCP',
+      // Names and addresses that only the service can place:
+      'addr add 10.1.0.130/24 dev app6': 'allocate app6 --ip 10.1.0.130 --network=lan',
+      'device add switch 10.1.0.131': 'allocate --hostname switch --ip 10.1.0.131 --network=lan',
+      'rename switch core': 'allocation edit switch --hostname core',
+      'allocate --name app7 --pool lan': 'allocate app7 --network=lan',
+      'allocate app8 --pool lan': 'allocate app8 --network=lan',
+      'assign lan app9': 'allocate app9 --network lan',
+      'free app9': 'release --vm app9',
+      'delete app8': 'vm delete app8',
+      'rename lab4 lab5': 'network update lab4 --name lab5',
+      'delete lab5': 'network delete lab5',
+      // A pool, where a network is meant:
+      'pool show lan': 'network show lan',
+      'pool set lan --mtu 1500': 'network update lan --mtu=1500',
+      'pool add lab6 --range 10.12.0.0/24': 'network add 10.12.0.0/24 --name lab6',
+      'pool delete lab6': 'network delete lab6',
+      'pool add vip 10.1.0.240-10.1.0.249 -n lan': 'pool add vip --range 10.1.0.240-10.1.0.249 --network=lan',
+      'allocate app10 --pool vip': 'allocate app10 --pool=vip --network=lan',
     };
     for (const [guess, line] of Object.entries(lines))
       it(`the incorrect command "ippool ${guess}" fails and suggests a command that works`, async () => {
         assert.equal(await lineFor(guess), line);
         await output(line);
       });
+
+    it('a pool command offers the line for a network first, and an empty list of pools names that line on stderr only', async () => {
+      assert.equal(await lineFor('pool show'), 'network list, or: ippool pool list');
+      const lines = 'network add 10.13.0.0/24 --name lab7, or: ippool pool add lab7 --range 10.13.0.0/24';
+      assert.equal(await lineFor('pool add lab7 10.13.0.0/24'), lines);
+      const { code, stdout, stderr } = await run('pools -n default');
+      assert.deepEqual([code, stdout], [0, 'No pools found.\n']);
+      assert.match(stderr, /range within a network.*run: ippool network show default\n$/);
+      assert.equal(await output('pools -n default --json'), '[]\n');
+      assert.doesNotMatch((await run('pool add vip2 --range 10.1.0.240/29 -n lan')).stderr, /network add/);
+    });
+
+    it('the advice for renaming a VM says that its ID stays', async () => {
+      const ip = await output('allocate script1 -q');
+      assert.match((await run('rename script1 script9')).stderr, /its ID stays, so hooks and scripts must keep using/);
+      await output(await lineFor('rename script1 script9'));
+      assert.equal(await output('allocate script1 -q'), ip);
+    });
+
+    it('a short name finds the line for the VM whose host name has a domain, and the exit code stays', async () => {
+      await output(`allocate --vm ${uuid(9)} --hostname birch.example.test`);
+      for (const guess of ['show birch', 'vm show birch']) {
+        assert.equal(await lineFor(guess), `show ${uuid(9)}`);
+        assert.equal((await run(guess)).code, 1);
+      }
+      assert.doesNotMatch((await run('show birc')).stderr, /Did you mean/);
+    });
 
     it('network resize takes a prefix length alone, and refuses an invalid one', async () => {
       await output('network add 10.91.1.0/24 --name small --gateway first');
@@ -233,33 +302,60 @@ describe('a first guess', () => {
       assert.equal((await json<{ cidr: string }>('network show small')).cidr, '10.91.0.0/23');
     });
 
-    it('for each common command mistake that the CLI recognizes, it suggests a syntactically valid command', async () => {
-      const values: Record<string, string> = { IP: '10.1.0.7', RANGE: '10.1.0.7', CIDR: '10.6.0.0/24', FILE: 'a.csv' };
-      const filled = (line: string) => line.replaceAll(/[A-Z]+/g, (word) => values[word] ?? word.toLowerCase() + '1');
-      for (const [names, operands, ...meant] of GUESSES) {
-        for (const line of meant) {
-          const parsed = parseLine(wordsOf(filled(line)), COMMANDS);
-          canonicalArguments(parsed, parsed.command!);
-        }
-        for (const guess of names.split(', ').map((name) => filled(`${name} ${operands}`).trim()))
-          if (!/^(?:vm set|history) /.test(guess))
-            assert.ok((await run(guess)).stderr.includes(`mean: ippool ${filled(meant[0]!)}`), guess);
+    it('every template for a guess is a valid command, and every meaning can be typed', () => {
+      const names = GUESSES.flatMap(([meanings]) => meanings.split(', '));
+      for (const meaning of names) assert.ok(readWords(meaning.split(' '), names).meanings.includes(meaning), meaning);
+      for (const template of GUESSES.flatMap(([, ...templates]) => templates)) {
+        const parsed = parseLine(wordsOf(template.replaceAll(/[[\]]/g, '')), COMMANDS);
+        canonicalArguments(parsed, parsed.command ?? assert.fail(template));
       }
+    });
+
+    it('a guess never gets a line that deletes more than its words say', async () => {
+      const guesses = [
+        'remove label web1',
+        'remove vm from network lan',
+        'subnet del lan 10.1.0.11',
+        'delete nic web1',
+        'vm del tag web1',
+      ];
+      for (const guess of guesses) {
+        const { code, stderr } = await run(guess);
+        assert.equal(code, 2, guess);
+        assert.doesNotMatch(stderr, /mean: .*(?:lan|web1)(?! --nic NIC)/, guess);
+      }
+    });
+
+    it('a guess gets its line even if the service is unreachable', async () => {
+      const { code, stderr } = await ippool(['assign', 'a', '10.1.0.7'], {
+        env: { IPPOOL_SERVER: `unix:${join(dir, 'none')}` },
+      });
+      assert.deepEqual(
+        [code, stderr],
+        [2, 'ippool: Unknown command assign. Did you mean: ippool allocate a --ip 10.1.0.7\n'],
+      );
     });
 
     it('a "did you mean" suggestion uses placeholders if the real values would reveal a token or run the command without --dry-run', async () => {
       assert.equal(await lineFor('vm release web1 --dry-run'), 'vm delete VM');
+      assert.equal(await lineFor('subnet rm lan --dry-run'), 'network delete NETWORK');
+      assert.match(
+        (await run('subnet ls --colour')).stderr,
+        /has no flag --colour\. Did you mean: ippool network list\n/,
+      );
+      assert.doesNotMatch((await run('serve --postgres postgres://u:s3cret@db --prot 1')).stderr, /s3cret/);
       assert.equal(await lineFor('free --token s3cret'), 'list --free --token=TOKEN');
       assert.equal(await lineFor('vm rename web1 a;b'), "vm set web1 --hostname 'a;b'");
     });
 
     it('the CLI answers an unexpected argument with a usage example, and a wrong flag with the flag that was probably meant', async () => {
       assert.match((await run('vm show a b')).stderr, /Unexpected argument b: .*Example: ippool vm show web1\n$/);
-      assert.match((await run('allocate --name a')).stderr, /Did you mean --hostname\?/);
-      assert.match((await run('allocate a --interface eth1')).stderr, /Did you mean --nic\?/);
+      assert.equal(await lineFor('allocate a --interface eth1'), 'allocate a --nic=eth1');
+      assert.match((await run('allocate a --interface')).stderr, /Did you mean --nic\?/);
     });
 
     it('vm move rejects --network, and suggests a command that previews moving the VM to another network', async () => {
+      assert.match((await run('move web1 --network lab')).stderr, /changes only the hypervisor/);
       const { code, stderr } = await run('vm move web1 --network lab');
       const line = /with: ippool (.*)\n$/.exec(stderr)?.[1] ?? assert.fail(stderr);
       const before = await addressesOf(uuid(1));

@@ -127,7 +127,7 @@ describe('ippool pool', () => {
     await output('release', '10.60.0.208', '10.60.0.209');
     assert.equal(await output('pool', 'delete', 'vip'), 'Pool vip deleted successfully.\n');
     assert.equal(await output('pool', 'delete', 'vip', '--ignore-not-found'), '');
-    assert.equal(await output('pools'), 'No pools found.\n');
+    assert.equal((await run('pools')).stdout, 'No pools found.\n');
   });
 
   it('concurrent changes with ippool pool lose no pool', async () => {

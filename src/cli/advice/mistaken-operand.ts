@@ -3,6 +3,7 @@ import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
+import { parseCidr } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
 import { isInRanges, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
@@ -10,12 +11,15 @@ import { additionalNicName } from '../../pool/owner/nic-name.ts';
 import type { Context } from '../command.ts';
 import { exists, idsNamed, returnRefusal, shownVmIdOf } from '../find/find-vm.ts';
 import type { Input } from '../parse/input.ts';
-import { commandLine, didYouMeanLines } from './command-line.ts';
+import { commandLine, connectionFlagsOf, didYouMeanLines, lineInVrf } from './command-line.ts';
 
 /** The maximum number of a VM's addresses that are read to find an unused name for a new NIC. */
 const MAX_ADDRESSES = 100;
-/** The maximum number of networks that an error offers. */
+/** The maximum number of networks or names that an error offers. */
 const MAX_OFFERED = 3;
+
+/** Other products, and the name of ours, suggest that a pool is a network. */
+export const WHAT_A_POOL_IS = 'A pool is only a named range within a network';
 
 const KINDS = {
   network: 'a network',
@@ -23,19 +27,22 @@ const KINDS = {
   address: 'an address',
   mac: 'a MAC address',
   vm: 'a VM',
+  device: 'a device',
   agent: 'a hypervisor',
   host: 'a host of VMs',
 } as const;
-type OperandKind = keyof typeof KINDS;
+export type OperandKind = keyof typeof KINDS;
 
-async function kindOf(client: Client, text: string, vrf: string | undefined): Promise<OperandKind | undefined> {
+export async function kindOf(client: Client, text: string, vrf: string | undefined): Promise<OperandKind | undefined> {
   if (await isNetwork(client, text, vrf)) return 'network';
   if (parseRange(text)) return text.includes('/') ? 'cidr' : 'address';
   if (parseMac(text) !== undefined) return 'mac';
   if ((await exists(client, text)) || (await idsNamed(client, text, vrf)).length > 0) return 'vm';
   if (!((await client.hosts.get(text).catch(returnRefusal)) instanceof ApiError)) return 'agent';
   const placed = await client.vms.page({ host: text, vrf }, { limit: 1 }).catch(returnRefusal);
-  return placed instanceof ApiError || placed.rows.length === 0 ? undefined : 'host';
+  if (!(placed instanceof ApiError) && placed.rows.length > 0) return 'host';
+  const named = await client.allocations.page({ hostname: text, vrf }, { limit: 1 }).catch(returnRefusal);
+  return named instanceof ApiError || named.rows.length === 0 ? undefined : 'device';
 }
 
 async function isNetwork(client: Client, text: string, vrf: string | undefined): Promise<boolean> {
@@ -44,7 +51,8 @@ async function isNetwork(client: Client, text: string, vrf: string | undefined):
 }
 
 /**
- * Replaces the message of a refusal if the operand is one of the kinds in `lines`. The exit code stays, and so does an error in JSON.
+ * Replaces the message of a refusal if the operand is one of the kinds in `lines`, or a longer or shorter form of a host name. The exit code
+ * stays, and so does an error in JSON.
  *
  * @param lines the command line for each kind of operand
  */
@@ -56,16 +64,38 @@ export async function withLineFor(
   if (out.isJson || !isRefusal(error)) return error;
   const { operand: text = '' } = input;
   const kind = await kindOf(await client(), text, input.text('vrf'));
-  const line = kind && lines[kind];
-  if (kind === undefined || line === undefined) return error;
-  return reworded(error, `${text} is ${KINDS[kind]}. ${didYouMeanLines([line])}`);
+  if (kind === undefined || kind === 'device') return withOtherName(await client(), input, error);
+  const line = lines[kind];
+  return line === undefined ? error : reworded(error, `${text} is ${KINDS[kind]}. ${didYouMeanLines([line])}`);
+}
+
+/** Offers `printer` for `printer.lab.test`, and `birch.example.test` for `birch`. */
+async function withOtherName(client: Client, input: Input, error: PoolError | ApiError): Promise<PoolError | ApiError> {
+  const { operand: text = '' } = input;
+  const found = await client.search(text, { limit: MAX_ADDRESSES }).catch(returnRefusal);
+  const firstLabelOf = (name: string) => name.toLowerCase().replace(/\..*/, '');
+  const named = (found instanceof ApiError ? [] : found.allocations).filter(
+    ({ hostname, aliases = [], vrf }) =>
+      vrf === (input.text('vrf') ?? vrf) &&
+      [hostname, ...aliases].some((name) => firstLabelOf(name) === firstLabelOf(text)),
+  );
+  const lines = named.map(({ vm_id, floating, ip, vrf }) =>
+    commandLine('show', {
+      operands: [vm_id && !floating ? vm_id : ip],
+      flags: { ...(vrf !== DEFAULT_VRF && { vrf }), ...connectionFlagsOf(input) },
+    }),
+  );
+  if (lines.length === 0) return error;
+  const names = [...new Set(named.map(({ hostname, ip }) => hostname || ip))].slice(0, MAX_OFFERED);
+  const offer = didYouMeanLines([...new Set(lines)].slice(0, MAX_OFFERED));
+  return reworded(error, `There is a VM or device named ${names.join(', ')}. ${offer}`);
 }
 
 function isRefusal(error: unknown): error is PoolError | ApiError {
   return error instanceof PoolError || (error instanceof ApiError && [400, 404].includes(error.status));
 }
 
-function reworded({ code, details }: PoolError | ApiError, message: string): PoolError {
+export function reworded({ code, details }: PoolError | ApiError, message: string): PoolError {
   return new PoolError(code as PoolError['code'], message, details);
 }
 
@@ -117,25 +147,52 @@ async function placeForAnother(client: Client, input: Input, vm_id: string): Pro
 /** If `allocate` has failed because it fell back to the network `default`, puts the line for another network into the error. */
 export async function withNetworkChoice({ input, out, client }: Context, error: unknown): Promise<unknown> {
   if (out.isJson || namesNetwork(input) || !isRefusal(error)) return error;
-  const ip = input.text('ip');
-  const hasNoDefault = error.code === 'network_not_found';
-  if (!hasNoDefault && (ip === undefined || error.details.field !== 'ip')) return error;
-  const networks = await networksFor(await client(), ip, input.text('vrf'));
-  if (networks.length === 0 || networks.length > MAX_OFFERED || networks.includes('default')) return error;
   const { operands, flags } = input;
-  const lines = networks.map((network) => commandLine('allocate', { operands, flags: { ...flags, network } }));
-  const problem = hasNoDefault ? 'No network is named default' : `${ip} is not in the network default`;
+  const misplaced = ['ip', 'pool'].find((name) => name === error.details.field && name in flags);
+  if (error.code !== 'network_not_found' && !misplaced) return error;
+  const choices = await networkChoicesFor(await client(), flags);
+  if (choices.length === 0) return error;
+  const lines = choices.map((choice) => commandLine('allocate', { operands, flags: { ...flags, ...choice } }));
+  const problem = misplaced
+    ? `--${misplaced} ${input.text(misplaced) ?? ''} is not in the network default`
+    : 'No network is named default';
   return reworded(error, `${problem}, so choose one with --network. ${didYouMeanLines(lines)}`);
 }
 
-function namesNetwork({ flags }: Input): boolean {
+/** Returns the flags with which `allocate` finds the network of `--ip` or `--pool`, or nothing if the default network may be meant. */
+export async function networkChoicesFor(client: Client, flags: Input['flags']): Promise<Input['flags'][]> {
+  if (namesNetwork({ flags })) return [];
+  const [ip, pool, vrf] = [flags.ip, flags.pool, flags.vrf].map((value) => value?.toString());
+  const networks = await networksFor(client, ip, vrf, pool);
+  if (networks.length === 0 && pool !== undefined && (await isNetwork(client, pool, vrf)))
+    return [{ network: pool, pool: undefined }];
+  return networks.length > MAX_OFFERED || networks.includes('default') ? [] : networks.map((network) => ({ network }));
+}
+
+/** If `pool add` was given a CIDR that is in no network, puts the line that adds a network into the error. */
+export async function withNewNetwork({ input, out, client }: Context, error: unknown): Promise<unknown> {
+  const cidr = [input.operand, input.text('range'), input.text('network')].find((text) => text && parseCidr(text));
+  if (out.isJson || cidr === undefined || !isRefusal(error)) return error;
+  if ((await networksFor(await client(), cidr.replace(/\/.*/, ''), input.text('vrf'))).length > 0) return error;
+  const name = cidr === input.operand ? [] : ['--name', input.operand ?? ''];
+  const line = lineInVrf(input, 'network add', cidr, ...name);
+  return reworded(error, `${WHAT_A_POOL_IS}, and no network contains ${cidr}. ${didYouMeanLines([line])}`);
+}
+
+function namesNetwork({ flags }: Pick<Input, 'flags'>): boolean {
   return flags.network !== undefined || flags.cidr !== undefined;
 }
 
-/** Returns a name for each network of a VRF that contains `ip`, or for all of them if it is undefined. */
-async function networksFor(client: Client, ip: string | undefined, vrf = DEFAULT_VRF): Promise<string[]> {
+/** Returns a name for each network of a VRF that contains `ip` and `pool`, as far as these are given. */
+async function networksFor(
+  client: Client,
+  ip: string | undefined,
+  vrf = DEFAULT_VRF,
+  pool?: string,
+): Promise<string[]> {
   const networks = await client.networks.list({ vrf }).catch(returnRefusal);
   return (networks instanceof ApiError ? [] : networks)
     .filter(({ cidr }) => ip === undefined || isInRanges([cidr], ip))
+    .filter(({ pools = [] }) => pool === undefined || pools.some(({ name }) => name === pool))
     .map(({ id, name }) => name || id);
 }

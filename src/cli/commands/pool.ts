@@ -1,6 +1,8 @@
 import { ApiError, type Client, type Network, type NetworkChange } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
+import { lineInVrf } from '../advice/command-line.ts';
+import { WHAT_A_POOL_IS, withLineFor, withNewNetwork } from '../advice/mistaken-operand.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
@@ -72,7 +74,10 @@ export const poolAdd: Command = {
       if (!pools.some((other) => other.name === name)) return [...pools, pool];
       throw new PoolError('network_exists', `Pool ${name} already exists: change it with ippool pool update`);
     };
-    return show(context, await change(context, add), 'added');
+    const network = await change(context, add).catch(async (error: unknown) => {
+      throw await withNewNetwork(context, error);
+    });
+    return show(context, network, 'added');
   },
 };
 
@@ -113,6 +118,11 @@ export const poolDelete: Command = {
             await change(context, (pools) => {
               requirePool(pools, name);
               return pools.filter((pool) => pool.name !== name);
+            }).catch(async (error: unknown) => {
+              const { input } = context;
+              // With --network, the user knows that a pool is not a network.
+              if (input.operands.length > 1 || input.flags.network !== undefined) throw error;
+              throw await withLineFor(context, error, { network: lineInVrf(input, 'network delete', name) });
             });
           },
         })),
@@ -136,6 +146,10 @@ export const poolList: Command = {
       if (each.pools) rows.push(...(await rowsOf(networks, each)));
     }
     await out.list(rows, POOLS);
+    if (rows.length === 0 && out.isTable) {
+      const line = network === undefined ? lineInVrf(input, 'network list') : lineInVrf(input, 'network show', network);
+      out.note(`${WHAT_A_POOL_IS}. For the whole of a network, run: ${line}`);
+    }
     return 0;
   },
 };

@@ -5,7 +5,7 @@ import { PoolError } from '../../errors.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { confirmOmittedNics } from '../actions/declare-by-name.ts';
 import { confirmByName } from '../actions/release-by-name.ts';
-import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
+import { commandLine, didYouMeanLines, lineInVrf } from '../advice/command-line.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { exitCodeOf } from '../exit.ts';
 import { formerVmIdOf, ownVmIdOf, shownVmIdOf, vmIdOf } from '../find/find-vm.ts';
@@ -230,9 +230,13 @@ const vmShow: Command = {
   flags: [VRF_FLAG],
   examples: ['vm show web1'],
   usesAgentSettings: 'unless-local',
-  run: async ({ input, out, client }) => {
-    const [service, vrf] = [await client(), input.text('vrf')];
-    const vm = await service.vms.get(await shownVmIdOf(service, input.operand ?? '', vrf), { vrf });
+  run: async (context) => {
+    const { input, out, client } = context;
+    const [service, vrf, { operand: text = '' }] = [await client(), input.text('vrf'), input];
+    const vm = await service.vms.get(await shownVmIdOf(service, text, vrf), { vrf }).catch(async (error: unknown) => {
+      const { withLineFor } = await import('../advice/mistaken-operand.ts');
+      throw await withLineFor(context, error, { address: lineInVrf(input, 'address', text) });
+    });
     await out.value(vm, `VM ${vm.vm_id}`, [['VMID', out.stdout.isTTY ? vm.proxmox_vmid : undefined], ...vmFactsOf(vm)]);
     return 0;
   },

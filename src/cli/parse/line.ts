@@ -2,13 +2,25 @@ import { PoolError } from '../../errors.ts';
 import { type Command, flagsOf } from '../command.ts';
 import type { Flag } from './flag.ts';
 import { flagError } from './input.ts';
-import { didYouMean } from './suggest.ts';
+import { nearest } from './suggest.ts';
 
 /** Flags that people try, and the flags that they may mean. */
 const FLAG_SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['--name', ['--hostname', '--reason']],
+  ['--dns-name', ['--hostname']],
   ['--address', ['--ip']],
-  ['--subnet', ['--network']],
+  ['--subnet', ['--network', '--cidr']],
+  ['--pool', ['--network']],
+  ['--gw', ['--gateway']],
+  ['--format', ['--output']],
+  ['--output', ['--out']],
+  ['--number', ['--count']],
+  ['--expires', ['--ttl']],
+  ['--lease', ['--ttl']],
+  ['--duration', ['--ttl']],
+  ['--nameserver', ['--dns-servers']],
+  ['--file', ['--out', '--from']],
+  ['--desc', ['--description', '--reason']],
   ['--comment', ['--description', '--reason']],
   ['--note', ['--description', '--reason']],
   ['--hypervisor', ['--host', '--to']],
@@ -18,7 +30,7 @@ const FLAG_SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['--iface', ['--nic']],
 ]);
 
-type Token =
+export type Token =
   | {
       readonly kind: 'operand';
       readonly text: string;
@@ -29,7 +41,7 @@ type Token =
       readonly after: 'dashes' | 'switch' | undefined;
     }
   | { readonly kind: 'flag'; readonly flag: Flag; readonly value: string | undefined }
-  | { readonly kind: 'unknown'; readonly name: string }
+  | { readonly kind: 'unknown'; readonly name: string; readonly value: string | undefined }
   | { readonly kind: 'help' };
 
 /** A parsed command line. It may have errors: {@link canonicalArguments} reports them. */
@@ -85,7 +97,7 @@ function withoutName(tokens: readonly Token[], name: readonly string[]): Token[]
   return expected.length === 0 ? rest : undefined;
 }
 
-function tokenize(argv: readonly string[], flags: readonly Flag[], commands: readonly Command[]): Token[] {
+export function tokenize(argv: readonly string[], flags: readonly Flag[], commands: readonly Command[]): Token[] {
   const tokens: Token[] = [];
   const words = [...argv];
   // A word such as `-1` counts as a value, so that the error for `-k -1` names the flag instead of an unknown flag `-1`.
@@ -102,11 +114,9 @@ function tokenize(argv: readonly string[], flags: readonly Flag[], commands: rea
     else if (flag) tokens.push({ kind: 'flag', flag, value: value ?? (flag.kind === 'switch' ? 'true' : takeValue()) });
     else if (negated)
       tokens.push({ kind: 'flag', flag: negated, value: negated.kind === 'switch' ? 'false' : undefined });
-    else {
-      tokens.push({ kind: 'unknown', name });
-      // Skip the value of an unknown flag. In `--sever URL list`, this finds the command, so the error can suggest one of its flags.
-      if (value === undefined && mayTakeValue(name, commands)) takeValue();
-    }
+    // Take the value of an unknown flag too. In `--sever URL list`, this finds the command, so the error can suggest one of its flags.
+    else
+      tokens.push({ kind: 'unknown', name, value: value ?? (mayTakeValue(name, commands) ? takeValue() : undefined) });
     if (rest !== undefined) words.unshift(rest);
     after = flag?.kind === 'switch' && !name.startsWith('--') ? 'switch' : undefined;
   }
@@ -182,9 +192,16 @@ function helpFor({ words, examples: [example] = [] }: Command): string {
 }
 
 function unknownFlagError(name: string, command: Command): PoolError {
-  const known = flagsOf(command).map((flag) => `--${flag.name}`);
-  const synonym = known.find((flag) => FLAG_SYNONYMS.get(name)?.includes(flag));
-  const own = command.unknownFlagHints?.[name];
-  const hint = own === undefined ? didYouMean(synonym ?? name, known) || `: ${helpFor(command)}` : `: ${own}`;
+  const [own, meant] = [command.unknownFlagHints?.[name], flagMeantBy(name, command)];
+  const hint = own === undefined && meant !== undefined ? `. Did you mean ${meant}?` : `: ${own ?? helpFor(command)}`;
   return new PoolError('usage', `Unknown flag ${name}${hint}`, { field: name });
+}
+
+/** Returns the command's flag of which `name` is a synonym, a misspelling, the start, or a longer form, as `--vlan-id` is. */
+export function flagMeantBy(name: string, command: Command): string | undefined {
+  const known = flagsOf(command).map((flag) => `--${flag.name}`);
+  // A name of two letters is too short to tell a misspelling from another word.
+  const similar = name.length > '--ip'.length ? nearest(name, known) : undefined;
+  const synonymOf = (word: string) => [word, ...(FLAG_SYNONYMS.get(word) ?? [])].find((flag) => known.includes(flag));
+  return synonymOf(name) ?? similar ?? synonymOf(name.replace(/\b-.*/, ''));
 }

@@ -10,7 +10,7 @@ export function didYouMean(word: string, candidates: readonly string[]): string 
  * Returns the candidate with the smallest edit distance, allowing one edit per three letters. Falls back to a candidate that begins with
  * the word.
  */
-function nearest(word: string, candidates: readonly string[]): string | undefined {
+export function nearest(word: string, candidates: readonly string[]): string | undefined {
   const letters = word.replace(/^-+/, '');
   const limit = Math.max(1, Math.floor(letters.length / 3));
   const close = candidates
