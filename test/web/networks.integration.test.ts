@@ -53,7 +53,7 @@ describe('the page of networks', () => {
     for (const cidr of ['10.0.0.128/25', '10.0.1.0/25', '10.0.4.0/24']) await add(cidr);
     const { page, problems } = await open(`#/networks/${id}`);
     const { form, press, row, outline } = networksPage(page);
-    await row('10.0.1.128/25, 10.0.2.0/23').waitFor();
+    await row('10.0.2.0/23, 10.0.1.128/25').waitFor();
     const nested = ['10.0.4.0/22', '10.0.4.0/24', '10.0.5.0-10.0.7.255 free'];
     assert.deepEqual(await outline(), [
       ...['10.0.0.0/20', '10.0.0.0/25 free', '10.0.0.128/25', '10.0.1.0/25', '10.0.1.128-10.0.3.255 free'],

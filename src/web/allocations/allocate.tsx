@@ -109,8 +109,12 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
     >
       {!network && <NetworkField client={client} around={around} value={typedNetwork} onInput={setNetwork} />}
       <Field name="ip" label="Addresses" value={addresses} onInput={setAddresses} placeholder="the next free address" />
-      <Field name="hostname" label="Name" value={name} onInput={setName} placeholder="printer or web-1" />
-      <Field name="description" label="Description" value={description} onInput={setDescription} />
+      <div class="pairs">
+        <Field name="hostname" label="Name" value={name} onInput={setName} placeholder="printer or web-1" />
+        <Field name="description" label="Description" value={description} onInput={setDescription} />
+        <Field name="mac" label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:… or auto" />
+        <Field name="ttl_hours" label="Lease in hours" value={hours} onInput={setHours} placeholder="no end" />
+      </div>
       <label class="field">
         <span>VM (optional)</span>
         <textarea
@@ -122,9 +126,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
           onInput={({ currentTarget }) => setVms(currentTarget.value)}
         />
       </label>
-      <Field name="mac" label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:12:34:56, or auto" />
       <SettingField setting={LABELS} text={labels} onInput={setLabels} />
-      <Field name="ttl_hours" label="Lease in hours" value={hours} onInput={setHours} placeholder="no end" />
       {isAmbiguous ? (
         <p class="problem" role="alert">
           Several VMs cannot share an address, a name, or a MAC. Clear those fields, or enter one VM.

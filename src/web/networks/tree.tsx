@@ -29,7 +29,7 @@ const DETAILS = [
   ['site', 'Site'],
   ['description', 'Description'],
 ] as const;
-/** The number of blocks that the row of a gap names. */
+/** The row of a gap names this many of its largest blocks. */
 const NAMED_BLOCKS = 3;
 const BLANK: readonly unknown[] = [undefined, ''];
 
@@ -150,7 +150,7 @@ function GapRow({
   onAdd,
 }: Pick<RowProps, 'details'> & { readonly gap: Gap; readonly onAdd: TreeProps['onAdd'] | undefined }) {
   const { container, range, blocks } = gap;
-  const cidrs = blocks.map(formatCidr);
+  const cidrs = blocks.toSorted((a, b) => a.prefixLength - b.prefixLength).map(formatCidr);
   const text = cidrs.length === 1 ? cidrs.join() : formatRange(range);
   const [start, end] = text.split('-');
   return (
@@ -160,13 +160,15 @@ function GapRow({
         <span class="place">
           <Indent depth={(container.depth ?? 0) + 1} />
           <span class="leaf" />
-          <span class="address range" data-name="Free">
-            {start}
-            {end !== undefined && (
-              <>
-                -<span>{end}</span>
-              </>
-            )}
+          <span data-name="Free">
+            <span class="address range">
+              {start}
+              {end !== undefined && (
+                <>
+                  -<span>{end}</span>
+                </>
+              )}
+            </span>
           </span>
         </span>
       </td>
