@@ -99,6 +99,12 @@ const THEMES: readonly Theme[] = [
     odds: { host: 0.7, lease: 0, ownerless: 0, token: 0 },
     favorites: /reconcile|ip\/allocate|v1\/allocations$|PUT .*hosts.*vms|ADD/,
   },
+  // Addresses are recorded in reservations and released, while those reservations come and go.
+  {
+    turnMs: 5,
+    odds: { ip: 0.3, floating: 0, ownerless: 0.4, token: 0 },
+    favorites: /reservations$|POST .*v1\/allocations$|release|vms.*restore/,
+  },
   // Imports meet changes of their networks, and reserved networks expire.
   { favorites: /import|split|merge|move|restore|(?:DELETE|PATCH) .*\{network\}$|v1\/networks$/ },
 ];

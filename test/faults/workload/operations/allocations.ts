@@ -86,7 +86,7 @@ export const ALLOCATIONS: readonly Operation[] = [
     granted: allocationsIn,
   })),
   // A device or a VM asks for an address in a reservation, which may end meanwhile.
-  api('POST /allocations', 2, async (draw) => {
+  api('POST /allocations', 8, async (draw) => {
     const network = draw.network();
     const ip = (await draw.listed(`/api/v1/networks/${network.id}/reservations`))?.range.split(/[-/]/)[0];
     const body = { ...allocation(draw, network), count: undefined, prefix_length: undefined, ip };
