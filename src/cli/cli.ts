@@ -33,7 +33,7 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
   let invocation: Invocation | undefined;
   try {
     invocation = (await plainInvocationOf(argv)) ?? (await invocationOf(argv));
-    return await runCommand(invocation.command, invocation.input, allCommands, io);
+    return await runCommand(invocation.command, invocation.input, knownCommands, io);
   } catch (error) {
     const deadHost = invocation?.command.words === 'host declare-dead' ? invocation.input.operand : undefined;
     const remedy =
@@ -45,7 +45,7 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
         ? (await import('./connect/missing-home.ts')).missingHomeCause(error, invocation.input.flags, io.env)
         : undefined;
     const shown = mayBeGuess(error, invocation?.command, argv)
-      ? await (await import('./advice/guesses.ts')).withGuess(error, argv, await allCommands(), io)
+      ? await (await import('./advice/guesses.ts')).withGuess(error, argv, await knownCommands(), io)
       : error;
     printError(io.stderr, shown, { isJson: wantsJson(argv), command: invocation?.command, remedy, cause });
     return exitCodeOf(error);
@@ -60,39 +60,46 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
  */
 async function plainInvocationOf(argv: readonly string[]): Promise<Invocation | undefined> {
   if (argv.length === 1 && argv.some(isVersionFlag)) return plainInvocationOf(['version']);
-  if (argv.length === 1 && (argv[0] === '-h' || argv[0] === '--help')) return plainInvocationOf(['help']);
+  if (argv.length === 1 && (argv[0] === '-h' || argv[0] === '--help')) return helpInvocation([], argv);
   const isDefault = argv[0]?.startsWith('-') ?? true;
   const words = isDefault ? ['serve', ...argv] : argv;
   const line = parseLine(words, await commandsFor(words[0] ?? ''));
   const { command, tokens } = line;
-  const isPlain = tokens.every(({ kind }) => kind === 'flag' || (kind === 'operand' && !isDefault));
+  const isPlain = tokens.every(
+    ({ kind }) => kind === 'flag' || (!isDefault && (kind === 'operand' || kind === 'help')),
+  );
   // Leave a line with a command's name to the full parser: in `-a list`, `list` is the command, and not the value of `serve`'s address
   // flag.
   if (!command || !isPlain || (isDefault && argv.some(isNoun))) return undefined;
-  return { command, input: inputOf(command, canonicalArguments(line, command)) };
+  const args = canonicalArguments(line, command);
+  if (line.wantsHelp) return helpInvocation(command.words.split(' '), argv);
+  return { command, input: inputOf(command, args) };
 }
 
 /** Loads all commands, and parses any line. A line without a command runs `help`, `version`, or `serve`. @throws PoolError `usage` */
 async function invocationOf(argv: readonly string[]): Promise<Invocation> {
-  const commands = await allCommands();
-  const { help } = await import('./commands/help.ts');
+  const commands = await knownCommands();
   const { version } = await import('./commands/version.ts');
   const { serve } = await import('./commands/operate/serve.ts');
   const line = parseLine(argv, commands, serve);
   const { command = serve, operands, wantsHelp } = line;
-  const helpFlags = { all: argv.includes('--all') };
   if (!line.command) {
-    if (wantsHelp) return { command: help, input: new Input(helpFlags, operands) };
+    if (wantsHelp) return helpInvocation(operands, argv);
     if (operands.length > 0) throw unknownCommandError(operands, commands);
     if (argv.some(isVersionFlag)) return { command: version, input: new Input({}, []) };
   }
   const args = canonicalArguments(line, command);
-  if (wantsHelp) return { command: help, input: new Input(helpFlags, command.words.split(' ')) };
+  if (wantsHelp) return helpInvocation(command.words.split(' '), argv);
   return { command, input: inputOf(command, args) };
 }
 
-async function allCommands(): Promise<readonly Command[]> {
-  return (await import('./commands.ts')).COMMANDS;
+async function helpInvocation(words: readonly string[], argv: readonly string[]): Promise<Invocation> {
+  const { help } = await import('./commands/help.ts');
+  return { command: help, input: new Input({ all: argv.includes('--all') }, words) };
+}
+
+async function knownCommands(noun?: string): Promise<readonly Command[]> {
+  return noun === undefined ? (await import('./commands.ts')).COMMANDS : commandsFor(noun);
 }
 
 /** Whether a line could not be parsed, or has failed in a command whose operand may be a noun or a verb, as in `get subnets`. */

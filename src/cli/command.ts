@@ -61,8 +61,8 @@ export interface Context {
   readonly printError: (error: unknown) => void;
   /** Connects when first called. */
   readonly client: () => Promise<Client>;
-  /** Loads all commands, for those that describe others. */
-  readonly commands: () => Promise<readonly Command[]>;
+  /** Loads all commands, or only those that may begin with `noun`, for a command that describes others. */
+  readonly commands: (noun?: string) => Promise<readonly Command[]>;
 }
 
 /** The flags of every command that is not marked `isLocal`. */

@@ -1,7 +1,7 @@
 import type { Command } from '../command.ts';
 import { commandPage } from '../help/command-page.ts';
 import { allCommandsPage, firstPage, nounSection } from '../help/overview.ts';
-import { commandNamed, unknownCommandError } from '../parse/command-names.ts';
+import { commandNamed, nounOf, unknownCommandError } from '../parse/command-names.ts';
 
 export const help: Command = {
   words: 'help',
@@ -19,7 +19,7 @@ export const help: Command = {
       await out.write(firstPage(out.columns));
       return 0;
     }
-    const commands = await context.commands();
+    const commands = await context.commands(noun && nounOf(noun));
     const visible = commands.filter(({ isHidden }) => isHidden !== true);
     if (noun === undefined) {
       await out.write(allCommandsPage(visible, out.columns));
@@ -29,7 +29,7 @@ export const help: Command = {
     const verbs = verb === undefined ? nounSection(noun, visible, out.columns) : undefined;
     // A word such as `plan` is both a command and the first word of other commands.
     if (command) await out.write(commandPage(command, out.columns, input.on('all')) + (verbs ?? ''));
-    else if (verbs === undefined) throw unknownCommandError(input.operands, commands);
+    else if (verbs === undefined) throw unknownCommandError(input.operands, await context.commands());
     else await out.write(`  Usage: ippool ${noun} <verb> [options]\n${verbs}`);
     return 0;
   },
