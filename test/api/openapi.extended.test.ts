@@ -34,6 +34,7 @@ describe('GET /api/v1/openapi.json', () => {
     assert.deepEqual(
       unnamed.map(({ name }) => name),
       [],
+      'export each schema of an object from a file that src/api/openapi/schema-names.ts lists',
     );
   });
 

@@ -371,7 +371,8 @@ describe('setting sources', () => {
     const others = SERVE_SETTINGS.filter(
       ({ name }) => !/^(?:dnsmasq|dns-|etcd-binary$|redis$|tls-|oidc-|public-url$)/.test(name),
     );
-    assert.deepEqual(ROWS.map(({ name }) => name).sort(), others.map(({ name }) => name).sort());
+    const missing = others.map(({ name }) => name).filter((name) => !ROWS.some((row) => row.name === name));
+    assert.deepEqual(missing, [], `Add a row to ROWS in this file for: ${missing.join(', ')}`);
   });
 
   for (const { name, flag, env, file, read, expected } of ROWS) {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { exitCodeOf } from '../../src/cli/exit.ts';
 import { Unreachable } from '../../src/client/errors.ts';
+import { SERVE_SETTINGS } from '../../src/config/settings.ts';
 import { PoolError } from '../../src/errors.ts';
 import { STATUS } from '../../src/http/errors.ts';
 import { RULE_SEVERITIES } from '../../src/health-checks/finding.ts';
@@ -40,5 +41,14 @@ describe('the table of rules in docs/reference/health-checks.md', () => {
     const documented = tableRows('docs/reference/health-checks.md', 'conflict', 'severity');
     const kinds = documented.map(([kind = '', severity]) => [kind.replaceAll('`', ''), severity]);
     assert.deepEqual(Object.fromEntries(kinds), CONFLICT_SEVERITIES);
+  });
+});
+
+describe('the table of options in docs/guides/library.md', () => {
+  it('library.md lists every option of open', () => {
+    const cells = tableRows('docs/guides/library.md', 'for', 'options').map(([, options]) => options);
+    const documented = cells.join().match(/(?<=`)\w+(?=`)/g);
+    const options = SERVE_SETTINGS.flatMap(({ option }) => option ?? []);
+    assert.deepEqual(new Set(documented), new Set([...options, 'actor', 'onWarning']));
   });
 });

@@ -103,14 +103,20 @@ describe('the role of a token', () => {
       const name = `${role} of a tenant`;
       callers.push({ name, role, secret: await create(`acme-${role}`, role, { tenant: 'acme' }) });
     }
-    for (const id of sampled(Object.keys(OPERATIONS_BY_ID) as OperationId[], 11)) {
+    const ids = Object.keys(OPERATIONS_BY_ID) as OperationId[];
+    const sample = sampled(ids, 11);
+    // At every size, this caller finds an operation that OF_THE_WHOLE_SITE lacks.
+    const always = callers.filter(({ name }) => name === 'operator of a tenant');
+    for (const id of ids) {
       const { permission } = OPERATIONS_BY_ID[id];
       const rule: readonly string[] = ROLES_BY_PERMISSION[permission];
       const [method = ''] = id.split(' ');
       const isOpen = permission === 'public';
-      const nobody = await send(method, pathOf(id));
-      assert.equal(nobody.status === 401, !isOpen, `${id} without a token: ${nobody.status}`);
-      for (const { name, role, secret } of callers) {
+      if (sample.includes(id)) {
+        const nobody = await send(method, pathOf(id));
+        assert.equal(nobody.status === 401, !isOpen, `${id} without a token: ${nobody.status}`);
+      }
+      for (const { name, role, secret } of sample.includes(id) ? callers : always) {
         const { status, text } = await send(method, pathOf(id), secret);
         const isForeign = name !== role && OF_THE_WHOLE_SITE.includes(id);
         assert.equal(
