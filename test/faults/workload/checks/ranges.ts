@@ -23,7 +23,7 @@ export function checkRanges(exchanges: readonly Exchange[], { commits }: Stored)
     const network = event.type === 'ip_allocated' ? pool.find(event.network) : undefined;
     const request = requests.get(event.request_id);
     if (network && request && !/restore/.test(request.url) && isReservedAgainst(network, event.ip, request)) {
-      const problem = `${event.ip} is reserved for nobody, and goes to ${event.vm_id} without in_reservation`;
+      const problem = `${event.ip} is reserved for nobody, and was allocated without in_reservation`;
       return [{ kind: 'out of range', problem, ip: event.ip, requests: [event.request_id], at: event.at }];
     }
     if (
