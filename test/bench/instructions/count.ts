@@ -4,16 +4,14 @@ import { promisify } from 'node:util';
 import { RUN_SETUP } from '../../support/programs/cache.ts';
 import { NETWORK } from '../sample.ts';
 import type { Servers } from '../servers.ts';
+import type { Progress } from '../suite.ts';
 import { Load, PATHS } from './paths.ts';
 
 /** The instructions of one request, by the name of its path. */
 export type Counts = Record<string, number>;
 
-/** For each path: the share of its warm-up in each turn, and the number of samples. */
-export const SIZES = {
-  full: { turns: [0.1, 0.4, 0.5], samples: 24 },
-  quick: { turns: [], samples: 1 },
-};
+/** The shares of each path's warm-up. The paths take turns, so that the optimized code has seen all of them. */
+const TURNS = [0.1, 0.4, 0.5];
 
 const NODE_ARGS = [
   '--single-threaded',
@@ -33,12 +31,13 @@ const NODE_ARGS = [
  * Starts a server under callgrind, and counts the instructions that all its threads execute in user space for a request of each path.
  * Timers, the compiler, and the garbage collector only add to a sample, so the result is that of the cheapest sample.
  *
+ * @param quick one sample of each path, without a warm-up
  * @param build another built checkout
  */
 export async function countInstructions(
   servers: Servers,
-  { turns, samples }: typeof SIZES.full,
-  build?: string,
+  { quick, build }: { readonly quick: boolean; readonly build?: string },
+  progress: Progress,
 ): Promise<Counts> {
   if (spawnSync('valgrind', ['--version']).status !== 0) throw new Error(`valgrind is missing. ${RUN_SETUP}`);
   const pipes = `--vgdb-prefix=${join(servers.folder, 'vgdb')}`;
@@ -56,8 +55,8 @@ export async function countInstructions(
   const executed = async () => totalOf(await control('status', 'internal'));
   const load = new Load(server);
   try {
-    // In turns, so that the optimized code has seen every path.
-    for (const share of turns) {
+    for (const share of quick ? [] : TURNS) {
+      progress('warming up');
       for (const path of PATHS) {
         await load.connect(path);
         await load.send(path, path.warmUp * share);
@@ -66,9 +65,10 @@ export async function countInstructions(
     await control('instrumentation', 'on');
     const counts: Counts = {};
     for (const path of PATHS) {
+      progress(`counting ${path.name}`);
       await load.connect(path);
       const costs: number[] = [];
-      for (let before = await executed(); costs.length < samples;) {
+      for (let before = await executed(); costs.length < (quick ? 1 : path.samples);) {
         await load.send(path, path.sample);
         const after = await executed();
         costs.push((after - before) / path.sample);

@@ -4,7 +4,7 @@ import type { Options } from '../options.ts';
 import { Servers } from '../servers.ts';
 import { formatSpread, spreadOf } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
-import { countInstructions, type Counts, SIZES } from './count.ts';
+import { countInstructions, type Counts } from './count.ts';
 import { PATHS } from './paths.ts';
 
 /** The release that is the reference. scripts/test-setup.sh builds it. */
@@ -56,18 +56,19 @@ export function referenceOf({ against }: Options): string {
   return against ?? `release ${RELEASE.version}`;
 }
 
-/** Counts the instructions of a new server of each build, one after the other, on the Node.js that ippool ships with. */
+/** Counts the instructions of a new server of each build, on the Node.js that ippool ships with. */
 export async function countRound(options: Options, progress: Progress): Promise<Round> {
   const { against, folder, quick } = options;
   const servers = new Servers(folder, [shippedNode()]);
   try {
-    progress('counting the instructions of this build');
     // Under callgrind, even a start takes many seconds, so a quick round omits the other build.
-    if (quick) return { own: await countInstructions(servers, SIZES.quick), other: {} };
-    const build = against ?? cached(RELEASE.build);
-    const own = await countInstructions(servers, SIZES.full);
-    progress(`counting the instructions of ${referenceOf(options)}`);
-    return { own, other: await countInstructions(servers, SIZES.full, build) };
+    const build = quick ? undefined : (against ?? cached(RELEASE.build));
+    // The counts do not depend on the load, so both builds run at the same time.
+    const [own, other] = await Promise.all([
+      countInstructions(servers, { quick }, progress),
+      build === undefined ? {} : countInstructions(servers, { quick, build }, () => undefined),
+    ]);
+    return { own, other };
   } finally {
     servers.close();
   }
