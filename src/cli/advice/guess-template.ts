@@ -6,7 +6,7 @@ import { parseMac } from '../../net/mac.ts';
 import { parseRange } from '../../net/range.ts';
 import { type Command, flagsOf } from '../command.ts';
 import type { Input } from '../parse/input.ts';
-import { canonicalArguments, flagMeantBy, parseLine, type Token, tokenize } from '../parse/line.ts';
+import { canonicalArguments, flagMeantBy, parseLine, type LineToken, tokenize } from '../parse/line.ts';
 import { inputOf } from '../parse/program.ts';
 import type { OperandKind } from './mistaken-operand.ts';
 
@@ -111,7 +111,7 @@ export function fill(
 }
 
 /** @param others the user's flags that have filled no placeholder */
-function lineOf(command: Command, parts: readonly Part[], others: readonly Token[]): FilledLine | undefined {
+function lineOf(command: Command, parts: readonly Part[], others: readonly LineToken[]): FilledLine | undefined {
   const dropped = others.flatMap((token) => (token.kind === 'unknown' ? token.name : []));
   const flags = flagsIn(others, command);
   if (!flags) return undefined;
@@ -147,7 +147,7 @@ function isNamed(placeholder: string, flag: string): boolean {
 }
 
 /** Returns a flag as the command spells it, or nothing if its value has filled a placeholder. */
-function flagFor(token: Token, place: Place, command: Command): string[] {
+function flagFor(token: LineToken, place: Place, command: Command): string[] {
   if (token.kind !== 'flag' && token.kind !== 'unknown') return [];
   const { value } = token;
   const isKnown = token.kind === 'flag';
@@ -179,7 +179,7 @@ function withRange(args: readonly string[]): readonly string[] {
 }
 
 /** Returns the values of the known flags, or undefined if the command refuses them. */
-function flagsIn(all: readonly Token[], command: Command): Input['flags'] | undefined {
+function flagsIn(all: readonly LineToken[], command: Command): Input['flags'] | undefined {
   const tokens = all.filter(({ kind }) => kind === 'flag');
   const bare = { ...command, operand: '[none]' }; // the placeholders have checked the operands
   try {

@@ -12,7 +12,7 @@ import { type ParsedLine, parseLine } from '../parse/line.ts';
 import { commandLine, didYouMeanLines } from './command-line.ts';
 import { type Arguments, fill, type FilledLine, templateOf } from './guess-template.ts';
 import { meaningOf, readWords } from './guess-words.ts';
-import { kindOf, networkChoicesFor, type OperandKind, reworded, WHAT_A_POOL_IS } from './mistaken-operand.ts';
+import { kindOf, networkChoicesFor, type OperandKind, rewordedError, WHAT_A_POOL_IS } from './mistaken-operand.ts';
 
 /** The maximum number of words that are looked up in the service. */
 const MAX_LOOKUPS = 3;
@@ -105,8 +105,8 @@ export async function withGuess(
   const texts = lines.map(({ words: [word = '', ...operands], flags }) => commandLine(word, { operands, flags }));
   const lead = problem ?? `Unknown command ${readings[0]?.words.join(' ') ?? ''}`;
   const hint = first.command.unknownFlagHints?.[first.dropped[0] ?? ''];
-  if (hint !== undefined) return reworded(error, `${lead}: ${hint}`);
-  return reworded(error, [lead, ...cautionFor(first, readings[0]?.meanings), didYouMeanLines(texts)].join('. '));
+  if (hint !== undefined) return rewordedError(error, `${lead}: ${hint}`);
+  return rewordedError(error, [lead, ...cautionFor(first, readings[0]?.meanings), didYouMeanLines(texts)].join('. '));
 }
 
 /** 0 for a whole line, 1 if it has no place for a flag, and 2 if the user has left out a value. */

@@ -66,7 +66,7 @@ export async function withLineFor(
   const kind = await kindOf(await client(), text, input.text('vrf'));
   if (kind === undefined || kind === 'device') return withOtherName(await client(), input, error);
   const line = lines[kind];
-  return line === undefined ? error : reworded(error, `${text} is ${KINDS[kind]}. ${didYouMeanLines([line])}`);
+  return line === undefined ? error : rewordedError(error, `${text} is ${KINDS[kind]}. ${didYouMeanLines([line])}`);
 }
 
 /** Offers `printer` for `printer.lab.test`, and `birch.example.test` for `birch`. */
@@ -88,14 +88,14 @@ async function withOtherName(client: Client, input: Input, error: PoolError | Ap
   if (lines.length === 0) return error;
   const names = [...new Set(named.map(({ hostname, ip }) => hostname || ip))].slice(0, MAX_OFFERED);
   const offer = didYouMeanLines([...new Set(lines)].slice(0, MAX_OFFERED));
-  return reworded(error, `There is a VM or device named ${names.join(', ')}. ${offer}`);
+  return rewordedError(error, `There is a VM or device named ${names.join(', ')}. ${offer}`);
 }
 
 function isRefusal(error: unknown): error is PoolError | ApiError {
   return error instanceof PoolError || (error instanceof ApiError && [400, 404].includes(error.status));
 }
 
-export function reworded({ code, details }: PoolError | ApiError, message: string): PoolError {
+export function rewordedError({ code, details }: PoolError | ApiError, message: string): PoolError {
   return new PoolError(code as PoolError['code'], message, details);
 }
 
@@ -156,7 +156,7 @@ export async function withNetworkChoice({ input, out, client }: Context, error: 
   const problem = misplaced
     ? `--${misplaced} ${input.text(misplaced) ?? ''} is not in the network default`
     : 'No network is named default';
-  return reworded(error, `${problem}, so choose one with --network. ${didYouMeanLines(lines)}`);
+  return rewordedError(error, `${problem}, so choose one with --network. ${didYouMeanLines(lines)}`);
 }
 
 /** Returns the flags with which `allocate` finds the network of `--ip` or `--pool`, or nothing if the default network may be meant. */
@@ -176,7 +176,7 @@ export async function withNewNetwork({ input, out, client }: Context, error: unk
   if ((await networksFor(await client(), cidr.replace(/\/.*/, ''), input.text('vrf'))).length > 0) return error;
   const name = cidr === input.operand ? [] : ['--name', input.operand ?? ''];
   const line = lineInVrf(input, 'network add', cidr, ...name);
-  return reworded(error, `${WHAT_A_POOL_IS}, and no network contains ${cidr}. ${didYouMeanLines([line])}`);
+  return rewordedError(error, `${WHAT_A_POOL_IS}, and no network contains ${cidr}. ${didYouMeanLines([line])}`);
 }
 
 function namesNetwork({ flags }: Pick<Input, 'flags'>): boolean {

@@ -30,7 +30,7 @@ const FLAG_SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['--iface', ['--nic']],
 ]);
 
-export type Token =
+export type LineToken =
   | {
       readonly kind: 'operand';
       readonly text: string;
@@ -51,7 +51,7 @@ export interface ParsedLine {
   /** The words that are neither flags, nor values of flags, nor the name of the command. */
   readonly operands: readonly string[];
   readonly wantsHelp: boolean;
-  readonly tokens: readonly Token[];
+  readonly tokens: readonly LineToken[];
 }
 
 /**
@@ -76,7 +76,7 @@ export function parseLine(argv: readonly string[], commands: readonly Command[],
   return lineOf(undefined, tokenize(argv, fallback ? flagsOf(fallback) : [], commands));
 }
 
-function lineOf(command: Command | undefined, tokens: readonly Token[]): ParsedLine {
+function lineOf(command: Command | undefined, tokens: readonly LineToken[]): ParsedLine {
   const operands = tokens.flatMap((token) => (token.kind === 'operand' ? [token.text] : []));
   return { command, operands, wantsHelp: tokens.some(({ kind }) => kind === 'help'), tokens };
 }
@@ -85,9 +85,9 @@ function lineOf(command: Command | undefined, tokens: readonly Token[]): ParsedL
  * Removes the name of a command from the first operands, or returns undefined if they are not that name. An operand that follows a short
  * switch may come before the name, as in `-q root token create`.
  */
-function withoutName(tokens: readonly Token[], name: readonly string[]): Token[] | undefined {
+function withoutName(tokens: readonly LineToken[], name: readonly string[]): LineToken[] | undefined {
   const expected = [...name];
-  const rest: Token[] = [];
+  const rest: LineToken[] = [];
   for (const token of tokens) {
     if (token.kind !== 'operand' || expected.length === 0) rest.push(token);
     else if (token.text === expected[0] && token.after !== 'dashes') expected.shift();
@@ -97,8 +97,8 @@ function withoutName(tokens: readonly Token[], name: readonly string[]): Token[]
   return expected.length === 0 ? rest : undefined;
 }
 
-export function tokenize(argv: readonly string[], flags: readonly Flag[], commands: readonly Command[]): Token[] {
-  const tokens: Token[] = [];
+export function tokenize(argv: readonly string[], flags: readonly Flag[], commands: readonly Command[]): LineToken[] {
+  const tokens: LineToken[] = [];
   const words = [...argv];
   // A word such as `-1` counts as a value, so that the error for `-k -1` names the flag instead of an unknown flag `-1`.
   const takeValue = () => (/^-\D/.test(words[0] ?? '') ? undefined : words.shift());
