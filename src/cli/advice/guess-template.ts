@@ -159,14 +159,19 @@ function flagFor(token: LineToken, place: Place, command: Command): string[] {
   return [value === undefined ? meant : `${meant}=${value}`];
 }
 
-/** Turns words such as `dev web1` and `gateway 10.0.0.1` into flags. */
+/** Turns words such as `dev web1`, `gateway 10.0.0.1`, `csv`, and `--expired` into the flags that they stand for. */
 function withKeywords(args: readonly string[], parts: readonly Part[], command: Command): string[] {
   const isValue = (word = '-') => !word.startsWith('-');
   const isKeyword = (word: string) =>
     command.flags.some(({ name }) => name === word) || parts.some((part) => isNamed(part.word, `--${word}`));
-  return args.map((word, at) =>
-    isKeyword(word) && isValue(args[at + 1]) && isValue(args[at - 1] ?? '') ? `--${word}` : word,
-  );
+  const choosing = command.flags.filter(({ name }) => ['format', 'output', 'status'].includes(name));
+  return args.map((word, at) => {
+    if (isValue(word) && !isValue(args[at - 1] ?? '')) return word; // probably the value of a flag
+    if (isValue(args[at + 1])) return isKeyword(word) ? `--${word}` : word;
+    const choice = word.replace(/^--/, '');
+    const flag = isKeyword(choice) ? undefined : choosing.find(({ choices }) => choices?.includes(choice));
+    return flag ? `--${flag.name}=${choice}` : word;
+  });
 }
 
 /** Joins the two ends of a range, as in `A B`, `A to B`, and `--start A --end B`. */
