@@ -3,7 +3,6 @@ import { ALLOCATIONS, SEEN_ALLOCATIONS, withShortTable } from '../views/allocati
 import type { Network, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../errors.ts';
-import { hasMetadata } from '../../pool/network/metadata.ts';
 import { commandLine, connectionFlagsOf, didYouMeanLines } from '../advice/command-line.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { flagError } from '../parse/input.ts';
@@ -84,7 +83,10 @@ async function* withLabels(
   all: AsyncIterable<NetworkAllocation>,
   labels: readonly string[],
 ): AsyncGenerator<NetworkAllocation, void> {
-  for await (const each of all) if (labels.every((label) => hasMetadata(each, { label }))) yield each;
+  for await (const each of all) {
+    const own = Object.entries(each.labels ?? {}).flatMap(([key, value]) => [key, `${key}=${value}`]);
+    if (labels.every((label) => own.includes(label))) yield each;
+  }
 }
 
 async function listFree(context: Context): Promise<number> {
