@@ -6,7 +6,7 @@ import { SetAsideOffer } from '../allocations/set-aside.tsx';
 import { useLoaded } from '../live.ts';
 import { CurlCommand, Dialog, ErrorMessage, Field, LocalTime, STAY_OPEN } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import type { FormProps } from './edit.tsx';
+import type { AllocationFormProps } from './edit.tsx';
 
 /** Matches a text that is meant as an address, even with a typo, so that the service's error is about an address. */
 const ADDRESS = /^\d+\.[\d.]*$|^[^/]*:[^/]*$/;
@@ -21,7 +21,7 @@ interface Answer {
 const placeOf = (text: string) => (ADDRESS.test(text) ? { ip: text } : { network: text });
 
 /** The dialog that gives a device another address. It sends a dry run when the user pauses typing. */
-export function ChangeAddress({ client, allocation: { id, ip }, onClose }: FormProps) {
+export function ChangeAddress({ client, allocation: { id, ip }, onClose }: AllocationFormProps) {
   const [typed, setTyped] = useState('');
   const [accepted, setAccepted] = useState<string>();
   const [refused, setRefused] = useState<Answer>();

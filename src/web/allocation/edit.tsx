@@ -3,11 +3,11 @@ import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { userLabelsOf } from '../../marks.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { formatAllocation } from '../allocations/addresses.ts';
-import { type LabelChange, LABELS, labelsAfter, labelsIn } from '../settings/label-change.tsx';
+import { type LabelChange, LABELS_SETTING, labelsAfter, labelsIn } from '../settings/label-change.tsx';
 import { SettingField } from '../settings/setting-field.tsx';
 import { textsOf } from '../settings/setting.ts';
 
-export interface FormProps {
+export interface AllocationFormProps {
   readonly client: Client;
   readonly allocation: NetworkAllocation;
   readonly onClose: () => void;
@@ -16,14 +16,14 @@ export interface FormProps {
 const tagsIn = (text: string): string[] => text.split(',').flatMap((tag) => tag.trim() || []);
 
 /** The dialog that edits an allocation. It saves only what the user has changed, so that it does not undo the changes of others. */
-export function EditAllocation({ client, allocation, onClose }: FormProps) {
+export function EditAllocation({ client, allocation, onClose }: AllocationFormProps) {
   const { id } = allocation;
   const [before] = useState({
     hostname: allocation.hostname,
     mac: allocation.mac ?? '',
     description: allocation.description,
     tags: allocation.tags.join(', '),
-    labels: textsOf([LABELS], { labels: userLabelsOf(allocation) }).labels ?? '',
+    labels: textsOf([LABELS_SETTING], { labels: userLabelsOf(allocation) }).labels ?? '',
   });
   const [hostname, setHostname] = useState(before.hostname);
   const [mac, setMac] = useState(before.mac);
@@ -45,7 +45,7 @@ export function EditAllocation({ client, allocation, onClose }: FormProps) {
       <Field label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:12:34:56" />
       <Field label="Description" value={description} onInput={setDescription} />
       <Field label="Tags" value={tags} onInput={setTags} placeholder="web, rack-7" />
-      <SettingField setting={LABELS} text={labels} onInput={setLabels} />
+      <SettingField setting={LABELS_SETTING} text={labels} onInput={setLabels} />
       <CurlCommand method="PATCH" path={`/api/v1/allocations/${id}`} body={changeOf(allocation)} />
     </Dialog>
   );
@@ -65,7 +65,7 @@ function changeBetween(oldText: string, newText: string): LabelChange {
 }
 
 /** The dialog that assigns an allocation to a VM. Taking it from another VM requires the user's confirmation. */
-export function GiveTo({ client, allocation, onClose }: FormProps) {
+export function GiveTo({ client, allocation, onClose }: AllocationFormProps) {
   const { id, vm_id: owner } = allocation;
   const [vm, setVm] = useState('');
   const [isForced, setForced] = useState(false);

@@ -14,7 +14,7 @@ import { type SetAside, setAsideOf, termsOf } from '../../base/set-aside.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import { CurlCommand, Dialog, ErrorMessage, Field, STAY_OPEN } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { LABELS, labelsIn } from '../settings/label-change.tsx';
+import { LABELS_SETTING, labelsIn } from '../settings/label-change.tsx';
 import { SettingField } from '../settings/setting-field.tsx';
 import { normalizeRange } from './addresses.ts';
 import { useSettled } from './dry-run.tsx';
@@ -126,7 +126,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
           onInput={({ currentTarget }) => setVms(currentTarget.value)}
         />
       </label>
-      <SettingField setting={LABELS} text={labels} onInput={setLabels} />
+      <SettingField setting={LABELS_SETTING} text={labels} onInput={setLabels} />
       {isAmbiguous ? (
         <p class="problem" role="alert">
           Several VMs cannot share an address, a name, or a MAC. Clear those fields, or enter one VM.

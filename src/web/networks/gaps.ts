@@ -7,7 +7,7 @@ import { parseRange, type Range } from '../../net/range.ts';
 const USUAL_LENGTH = { 4: 24, 6: 64 } as const;
 
 /** The free space between two children of a container. */
-export interface Gap {
+export interface ContainerGap {
   readonly container: ListedNetwork;
   readonly range: Range;
   /** The range as the fewest possible CIDRs, in address order. */
@@ -20,13 +20,15 @@ export interface Gap {
  *
  * @param containers the containers that are shown, and those around them; other entries are ignored
  */
-export function gapFinder(containers: readonly ListedNetwork[]): (row: ListedNetwork, isOpen: boolean) => Gap[] {
+export function gapFinder(
+  containers: readonly ListedNetwork[],
+): (row: ListedNetwork, isOpen: boolean) => ContainerGap[] {
   const byId = new Map(containers.map((container) => [container.id, { container, free: freeRangesOf(container) }]));
   return (row, isOpen) => {
     const range = parseRange(row.cidr);
     if (!range) return [];
     const isInside = row.kind === 'container' && isOpen;
-    const gaps: Gap[] = [];
+    const gaps: ContainerGap[] = [];
     let at = isInside ? range.first : range.last + 1n;
     for (let around = byId.get(isInside ? row.id : (row.parent ?? '')); around;) {
       const { container, free } = around;
@@ -56,7 +58,7 @@ function blocksOf({ family, first, last }: Range): Cidr[] {
 }
 
 /** Suggests a network for a gap: the first of the usual size, or else the largest that fits. */
-export function suggestedCidrIn({ range, blocks }: Gap): string {
+export function suggestedCidrIn({ range, blocks }: ContainerGap): string {
   const prefixLength = Math.max(USUAL_LENGTH[range.family], Math.min(...blocks.map((block) => block.prefixLength)));
   const base = blocks.find((block) => block.prefixLength <= prefixLength)?.base ?? range.first;
   return formatCidr({ family: range.family, base, prefixLength });

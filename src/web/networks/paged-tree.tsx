@@ -6,7 +6,7 @@ import { CurlCommand, ErrorMessage } from '../parts.tsx';
 import { Carve } from './carve.tsx';
 import { networksPathOf, toQuery } from './filters.ts';
 import { AddNetwork } from './forms.tsx';
-import { type Gap, suggestedCidrIn } from './gaps.ts';
+import { type ContainerGap, suggestedCidrIn } from './gaps.ts';
 import type { NetworkSelection } from './selection.ts';
 import { NetworkTree } from './tree.tsx';
 
@@ -23,7 +23,7 @@ export function PagedTree({ client, live, filters, selection }: PagedTreeProps) 
   const [closed, setClosed] = useState<readonly string[]>([]);
   const [place, setPlace] = useState<{ key: string; cursors: readonly string[] }>({ key, cursors: [] });
   const [container, setContainer] = useState<ListedNetwork>();
-  const [gap, setGap] = useState<Gap>();
+  const [gap, setGap] = useState<ContainerGap>();
   const cursors = place.key === key ? place.cursors : [];
   const cursor = cursors.at(-1);
   // `vrf` and `within` keep whole subtrees. Other filters pick rows from anywhere in the tree, so their result is shown as a flat list.

@@ -4,7 +4,7 @@ import { formatRange } from '../../net/range.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { freeAmount, fullness, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { type Gap, gapFinder } from './gaps.ts';
+import { type ContainerGap, gapFinder } from './gaps.ts';
 import { PlaceBar } from './place-bar.tsx';
 import { Pick } from './selection-bar.tsx';
 import type { NetworkSelection } from './selection.ts';
@@ -20,7 +20,7 @@ interface TreeProps {
   readonly selection: NetworkSelection;
   readonly onToggle: (id: string) => void;
   readonly onCarve: (container: ListedNetwork) => void;
-  readonly onAdd: (gap: Gap) => void;
+  readonly onAdd: (gap: ContainerGap) => void;
 }
 
 const DETAILS = [
@@ -148,7 +148,7 @@ function GapRow({
   gap,
   details,
   onAdd,
-}: Pick<RowProps, 'details'> & { readonly gap: Gap; readonly onAdd: TreeProps['onAdd'] | undefined }) {
+}: Pick<RowProps, 'details'> & { readonly gap: ContainerGap; readonly onAdd: TreeProps['onAdd'] | undefined }) {
   const { container, range, blocks } = gap;
   const cidrs = blocks.toSorted((a, b) => a.prefixLength - b.prefixLength).map(formatCidr);
   const text = cidrs.length === 1 ? cidrs.join() : formatRange(range);

@@ -7,11 +7,11 @@ import { SettingField } from './setting-field.tsx';
 type Labels = Readonly<Record<string, string>>;
 type Labeled = Parameters<typeof userLabelsOf>[0];
 
-export const LABELS: FormSetting = { name: 'labels', label: 'Labels', kind: 'labels', example: 'team=web' };
+export const LABELS_SETTING: FormSetting = { name: 'labels', label: 'Labels', kind: 'labels', example: 'team=web' };
 
-/** Parses the text of the field {@link LABELS}. */
+/** Parses the text of the field {@link LABELS_SETTING}. */
 export function labelsIn(text = ''): Labels {
-  return (updateBodyOf([LABELS], { labels: text }).labels ?? {}) as Labels;
+  return (updateBodyOf([LABELS_SETTING], { labels: text }).labels ?? {}) as Labels;
 }
 
 /** The labels to add or overwrite, and the keys to remove. All other labels stay. */
@@ -37,7 +37,7 @@ export function useLabelChange(rows: readonly Labeled[]) {
   const keys = [...new Set(rows.flatMap((row) => Object.keys(userLabelsOf(row))))].sort();
   const fields = (
     <>
-      <SettingField setting={{ ...LABELS, label: 'Labels to set' }} text={text} onInput={setText} />
+      <SettingField setting={{ ...LABELS_SETTING, label: 'Labels to set' }} text={text} onInput={setText} />
       {keys.map((key) => (
         <Check
           key={key}
