@@ -78,6 +78,17 @@ describe('allocations.allocate', () => {
     assert.equal(new Set((await Promise.all(all)).map(ipOf)).size, 5);
   });
 
+  it('of four concurrent wishes for one MAC, only the first is granted, and the others get a warning', async () => {
+    const { ask, durable } = await startService();
+    const mac = '52:54:00:00:00:01';
+    const results = await durable(Promise.all(['a', 'b', 'c', 'd'].map((vm) => ask(vm, { wishes: { mac } }))));
+    const ignored = [undefined, [`mac was ignored: ${mac} is already used by a`]];
+    assert.deepEqual(
+      results.map(({ allocation, warnings }) => [allocation.attributes.mac, warnings]),
+      [[mac, undefined], ignored, ignored, ignored],
+    );
+  });
+
   it('if an allocation cannot be stored, its address becomes free again, and concurrent allocations keep their addresses', async () => {
     const { allocate, commit, counts, visible, hold, network } = await startService();
     await hold('a');

@@ -220,6 +220,16 @@ describe('deleting a linked domain', () => {
     assert.equal((await list()).length, 1);
   });
 
+  it("a release request that names a libvirt domain's UUID releases the address that an agent has added to the linked VM", async (t) => {
+    const { admin, hv1, list } = await start(t);
+    await hv1.start({ nics: [nicOf(1), nicOf(2)] });
+    await admin.ip.release(UUID, { network: '*' });
+    assert.deepEqual(
+      (await list()).map(({ ip }) => ip),
+      [IP],
+    );
+  });
+
   it('after a libvirt domain is deleted, a new domain can take over its user-entered VM once the old host confirms the deletion', async (t) => {
     const { admin, hv1, hv2, list } = await start(t);
     await admin.networks.add({ name: 'unserved', cidr: '10.7.0.0/24' });

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { appendFileSync, cpSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import { appendFileSync, cpSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
 import { Place, type Session } from './place.ts';
 
 const ORIGIN = { at: 1, actor: 'a', request_id: 'r' };
@@ -58,6 +59,22 @@ describe('an open journal', () => {
     await add(session, 1);
     await session.close();
     assert.deepEqual((await place.open()).state(), session.state());
+  });
+
+  it('the periodic check does not mistake an unfinished write for a change by another process', async (t) => {
+    t.mock.timers.enable({ apis: ['setInterval'] });
+    const place = await Place.make(t);
+    const size = () => statSync(place.path(JOURNAL)).size;
+    // The wait blocks, so that the file has grown before the journal learns that its write has ended.
+    const probeDuringWrite = () => {
+      const deadline = Date.now() + LIMIT_MS;
+      while (size() === before) assert.ok(Date.now() < deadline, 'nothing was written');
+      t.mock.timers.tick(1000);
+    };
+    const session = await place.open({ onBatch: () => queueMicrotask(probeDuringWrite) });
+    const [before, logs] = [size(), [...session.logs]];
+    await add(session, 1);
+    assert.deepEqual([session.journal.health().writable, session.logs], [true, logs]);
   });
 
   it('if the data folder is deleted just before a compaction, the journal refuses further commits, but the process keeps running', async (t) => {
