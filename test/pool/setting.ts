@@ -10,6 +10,7 @@ import { PoolError } from '../../src/errors.ts';
 import type { Origin, Owner, PoolEvent } from '../../src/pool/events/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network/network.ts';
+import type { Strangers } from '../../src/pool/network/strangers.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import { lowest } from '../../src/pool/space/strategy.ts';
 
@@ -26,6 +27,7 @@ export function ownerOf(text: string): Owner {
 export class Setting {
   readonly pool = new AddressSpace();
   now = 1_000_000;
+  strangers: Strangers | undefined;
 
   get origin(): Origin {
     return { at: this.now, actor: 'test', request_id: 'r' };
@@ -51,7 +53,8 @@ export class Setting {
   }
 
   decide(network: Network, owner: string, wish: Partial<AllocationSpec> = {}): PoolEvent[] {
-    return decideAllocate(this.pool, network, { owner: ownerOf(owner), attributes: {}, ...wish }, lowest, this.origin);
+    const spec = { owner: ownerOf(owner), attributes: {}, ...wish };
+    return decideAllocate(this.pool, network, spec, lowest, this.origin, this.strangers);
   }
 
   /** Allocates, and returns the addresses as a range. */

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
+import type { Network } from '../../../src/pool/network/network.ts';
+import { strangersIn } from '../manual/strangers.ts';
 import { refusalOf, rangesOf, Setting } from '../setting.ts';
 import { busy } from './busy.ts';
 
@@ -16,6 +18,18 @@ describe('decideAllocate, the choice of a place', () => {
     setting.allocate(network, 'c');
     setting.release(network, 'c');
     assert.equal(setting.allocate(network, 'c'), '10.0.0.7');
+  });
+
+  it('a granted wish moves the position of round-robin only if the strategy would have chosen that address too', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/28');
+    const positionAfter = (vm: string, wish: string) => (
+      setting.allocate(network, vm, { wish }),
+      network.cursor.position
+    );
+    const first = positionAfter('a', '10.0.0.1');
+    assert.equal(positionAfter('b', '10.0.0.9'), first);
+    assert.notEqual(positionAfter('c', '10.0.0.2'), first);
   });
 
   it('a VM with a reserved range gets the address that it had before in that range', () => {
@@ -120,6 +134,102 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(network.available, 0n);
     setting.apply(decideUpdateNetwork(setting.pool, network, { meta: { routes: null } }, setting.origin));
     assert.equal(setting.allocate(network, 'd'), '10.0.0.2');
+  });
+});
+
+describe('a range or a prefix beside other addresses', () => {
+  const poolOf = (range: string) => ({ name: 'p', range: rangesOf([range])[0] });
+
+  it('the first prefix of a network is not delegated if it leaves the pool, or if one of its addresses is taken or reserved', () => {
+    const firstPrefix = (spec: object, prepare?: (setting: Setting, network: Network) => unknown) => {
+      const setting = new Setting();
+      const network = setting.add('n', 'fd00::/120', spec);
+      prepare?.(setting, network);
+      return setting.allocate(network, 'a', { prefixLength: 126 });
+    };
+    assert.deepEqual(
+      [
+        firstPrefix({ pools: [poolOf('fd00::2-fd00::3')] }),
+        firstPrefix({}, (setting, network) => setting.allocate(network, 'b', { ip: 'fd00::3' })),
+        firstPrefix({}, (setting, network) => setting.reserve(network, 'r', 'fd00::')),
+      ],
+      Array(3).fill('fd00::4-fd00::7'),
+    );
+  });
+
+  it('a range begins at the oldest sticky address where it fits, and a prefix contains that address', () => {
+    for (const [spec, expected] of [
+      [{ count: 2 }, 'fd00::b-fd00::c'],
+      [{ count: 3 }, 'fd00::b-fd00::d'],
+      [{ prefixLength: 127 }, 'fd00::c-fd00::d'],
+    ] as const) {
+      const setting = new Setting();
+      const network = setting.add('n', 'fd00::/124', { sticky_seconds: 60 });
+      for (let last = 1; last < 16; last++) setting.allocate(network, last.toString(16));
+      for (const vm of ['9', 'b', 'd', 'c', '1', '2', '3']) setting.release(network, vm);
+      assert.equal(setting.allocate(network, 'new', spec), expected);
+    }
+  });
+
+  it('a range is refused if it ends in a pool, and the refusal of a taken range names its first taken address', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/28', { pools: [poolOf('10.0.0.8-10.0.0.9')] });
+    setting.allocate(network, 'a', { ip: '10.0.0.3', count: 3 });
+    const refusalAt = (ip: string) => refusalOf(() => setting.decide(network, 'b', { ip, count: 2 }));
+    assert.equal(refusalAt('10.0.0.7').code, 'invalid_address');
+    assert.deepEqual([refusalAt('10.0.0.2').details.ip, refusalAt('10.0.0.4').details.ip], ['10.0.0.3', '10.0.0.4']);
+  });
+
+  it('a range or a prefix does not begin at the address that is pinned to its MAC', () => {
+    const setting = new Setting();
+    const network = setting.add('n', 'fd00::/120');
+    const attributes = { mac: '52:54:00:00:00:01' };
+    setting.strangers = strangersIn(network, [{ kind: 'pin', ip: 'fd00::8', ...attributes }]);
+    assert.equal(setting.allocate(network, 'a', { count: 2, attributes }), 'fd00::1-fd00::2');
+    assert.equal(setting.allocate(network, 'b', { prefixLength: 128, attributes }), 'fd00::3');
+    assert.equal(setting.allocate(network, 'c', { attributes: { ...attributes, floating: true } }), 'fd00::4');
+    assert.equal(setting.allocate(network, 'd', { attributes }), 'fd00::8');
+  });
+
+  it('a VM gets its previous address back only for a request of the same size', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/28', { sticky_seconds: 60, ranges: rangesOf(['10.0.0.1-10.0.0.9']) });
+    for (const [vm, ip, count] of [
+      ['a', '10.0.0.6', 2],
+      ['b', '10.0.0.12', 2],
+    ] as const) {
+      setting.allocate(network, vm, { ip, count, outsideRanges: true });
+      setting.release(network, vm);
+    }
+    assert.equal(setting.allocate(network, 'a'), '10.0.0.1');
+    assert.equal(setting.allocate(network, 'b', { count: 2 }), '10.0.0.2-10.0.0.3', 'it lies outside the ranges');
+  });
+
+  it("a /128 prefix is not its owner's previous address if that lies outside the ranges", () => {
+    const setting = new Setting();
+    const network = setting.add('n', 'fd00::/120', { sticky_seconds: 60, ranges: rangesOf(['fd00::1-fd00::9']) });
+    setting.allocate(network, 'a', { ip: 'fd00::20', outsideRanges: true });
+    setting.release(network, 'a');
+    assert.equal(setting.allocate(network, 'a', { prefixLength: 128 }), 'fd00::1');
+  });
+
+  it('with cooldown_policy "oldest", an address in cool-down goes neither to a range, nor to a second request while the first is being stored', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/30', { cooldown_seconds: 60, cooldown_policy: 'oldest' });
+    for (const vm of ['a', 'b']) setting.allocate(network, vm);
+    for (const vm of ['a', 'b']) setting.release(network, vm);
+    assert.equal(refusalOf(() => setting.decide(network, 'c', { count: 2 })).code, 'pool_exhausted');
+    network.freeSpace.earmark(1n, 1n);
+    assert.equal(setting.allocate(network, 'd'), '10.0.0.2');
+  });
+
+  it('a request for a derived MAC gets its previous address back, although a device was seen there', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/28', { sticky_seconds: 60 });
+    setting.allocate(network, 'a', { ip: '10.0.0.6' });
+    setting.release(network, 'a');
+    setting.strangers = strangersIn(network, [{ kind: 'device', ip: '10.0.0.6', mac: '52:54:00:00:00:01' }]);
+    assert.equal(setting.allocate(network, 'a', { attributes: { mac: 'auto' } }), '10.0.0.6');
   });
 });
 

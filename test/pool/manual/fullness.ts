@@ -15,7 +15,7 @@ export function misjudgedFullness(model: Model, summary: Summary): string | unde
   return `full in the model: ${expected.map(({ name }) => name).join()}\nin status: ${JSON.stringify(found)}`;
 }
 
-function isExhausted(model: Model, network: Network): boolean {
+export function isExhausted(model: Model, network: Network): boolean {
   try {
     const trial = { ...model, anyOf: ([first]: readonly string[]) => first };
     addressFor(trial, copyOf([network])[0]!, { network: network.name, vm_id: 'new', nic: '' });

@@ -1,6 +1,7 @@
 /*
  * This folder tests the service against a model of the manual. The model consists of this file, tables.ts, and calls.ts. It imports
  * nothing from src/, and changes only when the manual does. steps.ts makes random requests, and run.ts compares the results.
+ * choice.test.ts compares tables.ts with the allocator alone, which is fast enough for rare combinations.
  *
  * The model has single addresses in networks whose settings stay the same. ../model.ts covers ranges of addresses, prefixes, and changes
  * of networks, below the API. It predicts addresses, errors, and the marks of leaks. Other facts are inputs of the tables, and are read
@@ -50,6 +51,13 @@ export interface Pool {
   cursor?: string;
 }
 
+/** Something that may use an address without an allocation. The sighting of a `doubtful` device is not credible. */
+export interface Stranger {
+  readonly kind: 'pin' | 'device' | 'doubtful' | 'static';
+  readonly ip: string;
+  readonly mac: string;
+}
+
 export interface Network {
   readonly name: string;
   /** Every address that a request can name, in ascending order. */
@@ -65,6 +73,7 @@ export interface Network {
   readonly stickySeconds: number;
   /** Whether each VM gets its own subnet. */
   readonly hasSubnets: boolean;
+  strangers?: readonly Stranger[];
   allocations: Allocation[];
   reservations: Reservation[];
   cooling: Period[];

@@ -10,6 +10,7 @@ import {
   type Pool,
   Refusal,
   type Reservation,
+  type Stranger,
 } from './state.ts';
 
 export interface Want extends Owner {
@@ -54,16 +55,31 @@ export function addressFor(model: Model, network: Network, want: Want): { ip: st
 
   const isOpen = (ip: string) => pool.ips.includes(ip) && !network.servers.includes(ip) && !reservationAt(network, ip);
   const open = allowed.filter(isOpen);
-  const idle = open.filter((ip) => endOf(network.cooling, ip) === 0);
+  const hasRival = (ip: string, ...kinds: Stranger['kind'][]) =>
+    strangersAt(network, ip, ...kinds).some(({ mac }) => mac !== want.mac);
+  const isWithheld = (ip: string) => hasRival(ip, 'pin', 'device') || strangersAt(network, ip, 'static').length > 0;
+  const isUnseen = (ip: string) => !network.strangers?.some((each) => each.ip === ip);
+  const reusable = network.policy === 'oldest' ? allowedIn({ ...network, cooling: [] }).filter(isOpen) : [];
+  const notCooling = open.filter((ip) => endOf(network.cooling, ip) === 0);
+  // Rows 7 to 9 turn to the addresses at which something was seen only if they have no other.
+  const isUnused = [...notCooling, ...reusable].some(isUnseen) ? isUnseen : (ip: string) => !isWithheld(ip);
+  const idle = notCooling.filter(isUnused);
   const free = idle.filter((ip) => endOf(network.sticky, ip) === 0);
   const previous = previousOf(network, want);
   const unannounced = allowed.filter((ip) => !network.servers.includes(ip) || reservationAt(network, ip));
   const fixed = unannounced.find((ip) => want.mac && network.fixedMacs[ip] === want.mac);
   const held = network.ips.find((ip) => isHeldFor(network, ip, want) && reservationAt(network, ip)!.nic === want.nic);
+  const pinned = offered.find(
+    (ip) =>
+      strangersAt(network, ip, 'pin').some(({ mac }) => mac === want.mac) &&
+      !(want.floating || isWithheld(ip) || isHeldFor(network, ip, want)) &&
+      !refusalOf(model, network, { ...want, ip, outside_ranges: true }, ip),
+  );
+  const isLost = (ip: string) => hasRival(ip, 'pin', 'static') || (want.mac !== undefined && hasRival(ip, 'device'));
   const reserved = (matches: (reservation: Reservation) => boolean) => {
     const ips = allowed.filter((ip) => [reservationAt(network, ip)].some((each) => each && matches(each)));
     const usual = ips.find((ip) => ip === previous) ?? ips[0];
-    return ips.find((ip) => ip === want.wish && usual !== fixed) ?? usual;
+    return ips.find((ip) => ip === want.wish && usual !== fixed && !isWithheld(ip)) ?? usual;
   };
   const ofNic = (matches: (reservation: Reservation) => boolean) => {
     const isOwn = (each?: Reservation) => each !== undefined && isSameOwner(each, want) && matches(each);
@@ -75,14 +91,18 @@ export function addressFor(model: Model, network: Network, want: Want): { ip: st
   const hasFormer = network.reservations.some((each) => each.kind === 'former_address' && isSameOwner(each, want));
   const rows: Partial<Record<Row, () => string | undefined>> = {
     reserved: () => ofNic(({ kind }) => kind !== 'former_address') ?? reserved(({ kind }) => kind === 'user'),
-    wished: () => open.find((ip) => ip === want.wish && !fixed && (endOf(network.sticky, ip) === 0 || ip === previous)),
-    fixed: () => fixed,
+    wished: () =>
+      open
+        .filter((ip) => ip === want.wish && !fixed && !pinned && !isWithheld(ip) && !hasRival(ip, 'doubtful'))
+        .find((ip) => endOf(network.sticky, ip) === 0 || ip === previous),
+    fixed: () => fixed ?? pinned,
     previous: () =>
-      unannounced.find((ip) => ip === previous && (hasFormer || pool.ips.includes(ip))) ??
+      unannounced.find((ip) => ip === previous && (hasFormer || pool.ips.includes(ip)) && !isLost(ip)) ??
       offered.find(
         (ip) =>
           ip === (previous ?? held) &&
           network.outsideRanges.includes(ip) &&
+          !hasRival(ip, 'pin', 'static', 'device', 'doubtful') &&
           !refusalOf(model, network, { ...want, outside_ranges: true }, ip),
       ),
     free: () =>
@@ -90,10 +110,7 @@ export function addressFor(model: Model, network: Network, want: Want): { ip: st
         ? model.anyOf(free)
         : nextOf(pool, free),
     sticky: () => firstToEnd(network.sticky, idle)[0],
-    cooling: () => {
-      const cooling = network.policy === 'oldest' ? allowedIn({ ...network, cooling: [] }).filter(isOpen) : [];
-      return model.anyOf(firstToEnd(network.cooling, cooling));
-    },
+    cooling: () => model.anyOf(firstToEnd(network.cooling, reusable.filter(isUnused))),
     former: () => ofNic(({ kind }) => kind === 'former_address'),
   };
   for (const row of ROWS) {
@@ -117,8 +134,9 @@ function refusalOf(model: Model, network: Network, want: Want, ip: string): stri
   if (network.allocations.some((each) => each.ip === ip)) return 'address_taken';
   if (cooling && !mayEndCooldown(cooling)) return 'address_taken';
   if (network.excluded.includes(ip)) return 'address_reserved';
-  if (network.outsideRanges.includes(ip) && (!(want.outside_ranges || demandsHeld) || network.hasSubnets))
-    return 'address_reserved';
+  const demandsStatic = want.ip === ip && strangersAt(network, ip, 'static').some(({ mac }) => mac === want.mac);
+  const isRecorded = want.outside_ranges || demandsHeld || demandsStatic;
+  if (network.outsideRanges.includes(ip) && (!isRecorded || network.hasSubnets)) return 'address_reserved';
   const isOwn = network.outsideRanges.includes(ip) ? isSameVm : isSameOwner;
   const isOpened = want.in_reservation && want.ip === ip && reservation?.kind === 'user' && !reservation.vm_id;
   if (reservation && !isOwn(reservation, want) && !isForAnyNic && !isOpened) return 'address_reserved';
@@ -130,6 +148,10 @@ function poolOf({ pools, excluded, outsideRanges, servers }: Network, wanted: st
   const pool = pools.find(({ name }) => name === wanted)!;
   const isUsable = pool.ips.some((ip) => ![...excluded, ...outsideRanges, ...servers].includes(ip));
   return wanted || isUsable ? pool : (pools.find(({ name }) => name) ?? pool);
+}
+
+function strangersAt({ strangers = [] }: Network, ip: string, ...kinds: Stranger['kind'][]): Stranger[] {
+  return strangers.filter((each) => each.ip === ip && kinds.includes(each.kind));
 }
 
 function isHeldFor(network: Network, ip: string, vm: Owner): boolean {
