@@ -135,7 +135,7 @@ export class AgentGuard {
         this.#refuseExposure(network, reservation, events);
       }
       if (event.type === 'network_updated') updates.set(network, event);
-      if (event.type === 'network_removed' || event.type === 'networks_reshaped') updates.delete(network);
+      if (event.type === 'network_removed') updates.delete(network);
       if (event.type === 'reservation_added' && withdrawnOn === undefined) this.#refuseImportedHold(network, event);
       this.#checkNetwork(network, event);
       // The releases of a network that is being removed need no holds, because the holds would be removed with the network.
