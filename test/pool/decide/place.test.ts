@@ -20,6 +20,26 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'c'), '10.0.0.7');
   });
 
+  it("a VM's claim to its previous address ends on time, even before the server has cleaned up", () => {
+    const ipAfter = (seconds: number, spec: object, meanwhile?: (setting: Setting, network: Network) => void) => {
+      const setting = new Setting();
+      const network = setting.add('n', '10.0.0.0/28', spec);
+      setting.allocate(network, 'a', { ip: '10.0.0.9' });
+      setting.release(network, 'a');
+      meanwhile?.(setting, network);
+      setting.now += seconds * 1000;
+      return setting.allocate(network, 'a');
+    };
+    for (const spec of [{ sticky_seconds: 60 }, { cooldown_seconds: 60 }])
+      assert.deepEqual([ipAfter(59, spec), ipAfter(60, spec)], ['10.0.0.9', '10.0.0.1']);
+    const endCooldownEarly = (setting: Setting, network: Network) => {
+      setting.apply(decideUpdateNetwork(setting.pool, network, { cooldown_seconds: 0 }, setting.origin));
+      setting.allocate(network, 'b', { ip: '10.0.0.9', attributes: { floating: true } });
+      setting.release(network, 'b');
+    };
+    assert.equal(ipAfter(20, { cooldown_seconds: 60, sticky_seconds: 10 }, endCooldownEarly), '10.0.0.1');
+  });
+
   it('a granted wish moves the position of round-robin only if the strategy would have chosen that address too', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/28');
@@ -169,6 +189,15 @@ describe('a range or a prefix beside other addresses', () => {
       for (const vm of ['9', 'b', 'd', 'c', '1', '2', '3']) setting.release(network, vm);
       assert.equal(setting.allocate(network, 'new', spec), expected);
     }
+  });
+
+  it('a range begins at the first place where it fits among sticky addresses that were released together', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/28', { sticky_seconds: 60 });
+    setting.allocate(network, 'a', { count: 14 });
+    setting.release(network, 'a');
+    setting.allocate(network, 'b', { ip: '10.0.0.2' });
+    assert.equal(setting.allocate(network, 'c', { count: 4 }), '10.0.0.3-10.0.0.6');
   });
 
   it('a range is refused if it ends in a pool, and the refusal of a taken range names its first taken address', () => {

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideMerge } from '../../../src/pool/decide/merge.ts';
-import { decideRemoveNetwork } from '../../../src/pool/decide/network.ts';
+import { decideAddNetwork, decideRemoveNetwork } from '../../../src/pool/decide/network.ts';
 import { REASONS } from '../../../src/pool/reservation/reservation-kind.ts';
 import { growthProblems } from '../../../src/service/holds/dhcp-servers.ts';
 import { isLeftToRouter, keepsDhcp } from '../../../src/service/holds/idle-addresses.ts';
 import { rangesOf } from '../../pool/setting.ts';
-import { at, Guarded } from './guarded.ts';
+import { at, Guarded, macOf } from './guarded.ts';
 
 const IN_USE = { code: 'network_in_use' };
 const sized = (length: number) => ({ cidr: parseCidr(`10.0.0.0/${length}`) });
@@ -39,6 +39,13 @@ describe('a network whose VMs an agent serves', () => {
     site.give('web', 6, { host: 'hv1' });
     site.commit(site.update({ description: 'lab' }));
     assert.equal(site.lan.settings.description, 'lab');
+  });
+
+  it('an import can add a network together with its allocations while agents serve other networks', () => {
+    const site = new Guarded();
+    const added = decideAddNetwork(site.pool, 'new', { cidr: parseCidr('10.1.0.0/24')! }, site.origin);
+    site.commit([...added, ...site.allocation('web', 2, { network: 'new', ip: '10.1.0.2', mac: macOf(2) })]);
+    assert.equal(site.pool.ofVm('web').length, 1);
   });
 
   it('a host that names a network by its CIDR blocks its resize only while the host lives and the cluster has a node of an earlier release', () => {
