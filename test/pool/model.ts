@@ -1,5 +1,6 @@
+import { subtractSpans } from '../../src/collections/span.ts';
 import { type Cidr, lastAddress, sizeOf } from '../../src/net/cidr.ts';
-import type { Range } from '../../src/net/range.ts';
+import { normalizeRanges, type Range } from '../../src/net/range.ts';
 import type { CooldownPolicy } from '../../src/pool/network/network-settings.ts';
 import type { StrategyName } from '../../src/pool/space/strategy.ts';
 import { addressesOf } from './places.ts';
@@ -58,6 +59,10 @@ interface Span {
 
 export const includes = ({ first, last }: Span, address: bigint) => first <= address && address <= last;
 export const meet = (a: Span, b: Span) => a.first <= b.last && b.first <= a.last;
+
+function isInRanges({ ranges }: Settings, { first, last }: Span): boolean {
+  return ranges.length === 0 || subtractSpans([{ first, last }], normalizeRanges(ranges)).length === 0;
+}
 
 /**
  * The reference model of a network: plain lists that are scanned for each address, without offsets, intervals, or derived state.
@@ -199,6 +204,9 @@ export class ModelNetwork {
   }
 
   change(settings: Settings): void {
+    // An address that is taken out of the ranges no longer returns to its previous owner.
+    for (const one of this.former) if (isInRanges(this.settings, one) && !isInRanges(settings, one)) one.isKept = false;
+    this.#tidy();
     this.settings = settings;
     const space = { first: settings.cidr.base, last: lastAddress(settings.cidr) };
     this.former = this.former.filter((one) => includes(space, one.first) && includes(space, one.last));
