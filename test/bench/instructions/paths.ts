@@ -1,8 +1,8 @@
 import type { BenchServer } from '../servers.ts';
 import { type Answer, Wire } from '../wire.ts';
 
-/** The server is about a hundred times slower than usual, and compiles on its main thread. */
-const TIMEOUT_MS = 120_000;
+/** The server is about a hundred times slower than usual, and compiles on its main thread. The machine may be busy too. */
+const TIMEOUT_MS = 600_000;
 /** Large enough to be parsed and answered in slices, and small enough for some requests to meet no garbage collection. */
 const BULK = 1_000;
 
@@ -51,7 +51,7 @@ export const PATHS: readonly Path[] = [
   {
     name: `a bulk request for ${BULK} addresses`,
     connections: 1,
-    warmUp: 10,
+    warmUp: 20,
     sample: 1,
     samples: 12,
     send: (wire, vms) =>
