@@ -28,7 +28,7 @@ export interface AddressRowsOptions {
   readonly titled: () => readonly TitledNetwork[];
   /** Called with a row that is the heading of a network. */
   readonly onHeading: (row: InputRow) => void;
-  /** Called with the gateway of a title, if a row gives that address to a VM. */
+  /** Called with the gateway of a title, if a row gives that address to a VM and would therefore stop the import. */
   readonly onVmGateway: (ip: string) => void;
   readonly imply: (network: ImpliedNetwork) => void;
   /** Called with the network of an address that has a prefix length, such as `10.0.1.5/23`. */
@@ -216,7 +216,8 @@ export class AddressRows {
     if (ip === undefined) return { network, cidr };
     const mask = netmask ?? [subnet, values.cidr, prefix].find(isLength);
     const titled = this.#options.titled().find((each) => isAround(each.cidr, ip));
-    if (titled?.gateway === ip && values.vm_id !== undefined) this.#options.onVmGateway(ip);
+    if (titled?.gateway === ip && values.vm_id !== undefined && !this.#options.layout.isForeign)
+      this.#options.onVmGateway(ip);
     const masked = mask === undefined ? undefined : networkIn(isLength(mask) ? `${ip}/${mask}` : mask);
     if (mask !== undefined && !masked)
       changes.push(`without the netmask ${quotedExcerpt(mask)}: expected one such as 255.255.255.0 or /24`);

@@ -45,7 +45,7 @@ const REQUIRED: readonly string[] = ['ip', 'prefix', 'network', 'network_id', 'c
 const OF_ALLOCATIONS: readonly string[] = ['ip', 'vm_id', 'hostname', 'mac', 'count', 'ttl', 'expires_at'];
 /** The fields that only describe a row. */
 const REMARKS: readonly string[] = ['description', 'role', 'purpose', 'environment', 'tags'];
-const IP_HEADINGS: ReadonlySet<string> = new Set(['ip', ...(ADDRESS_FIELDS.ip ?? [])].map(headingKeyOf));
+export const IP_HEADINGS: ReadonlySet<string> = new Set(['ip', ...(ADDRESS_FIELDS.ip ?? [])].map(headingKeyOf));
 /** Matches a heading such as `Mgmt IP`, but not a remark in place of an address, such as `no IP`. */
 const QUALIFIED_IP = /^(?!(?:no|needs?|dynamic|dhcp|unknown|same|shared) )\w+ ip(?:v[46])?(?: address)?$/;
 

@@ -1,6 +1,7 @@
 // Divides the rows of a sheet into its tables, each with its titles and its header.
 
 import { headingKeyOf } from '../input/columns.ts';
+import { addressesWithin } from '../input/spelling.ts';
 import {
   filledCellsOf,
   HEADER_WITHIN,
@@ -9,8 +10,10 @@ import {
   type InputTable,
   isSettingRow,
 } from '../input/table.ts';
+import { parseAddress } from '../net/address.ts';
+import { contains } from '../net/cidr.ts';
 import { SAMPLE_ROWS, type TableSample } from './inferred-columns.ts';
-import { isAddressHeader, type RowInContext } from './layout.ts';
+import { IP_HEADINGS, isAddressHeader, type RowInContext } from './layout.ts';
 import { titledNetworksOf } from './titled-network.ts';
 
 /** The rows between two tables that describe the network of the second. */
@@ -46,7 +49,7 @@ function* withTitles(table: InputTable, count: HeadingCounter): Generator<{ head
   for (const context of withNeighbors(table)) {
     const { previous, row } = context;
     if (isAddressHeader(context, count)) {
-      if (titles.length > 0) yield { titles: titles.splice(0) };
+      if (titles.length > 0) yield* withHostsApart(titles.splice(0), header);
       header = row;
       yield { header };
     } else if (titles.length > 0 && titles.length < HEADER_WITHIN && continuesTitles(row)) titles.push(row);
@@ -57,6 +60,19 @@ function* withTitles(table: InputTable, count: HeadingCounter): Generator<{ head
     }
   }
   yield* titles;
+}
+
+/** A row such as `dns1, 10.0.1.2` below `Name, IP` may be a setting or a host. It counts as a host, so that no VM gets its address. */
+function withHostsApart(rows: readonly InputRow[], header: InputRow): (Titles | InputRow)[] {
+  const networks = titledNetworksOf(rows);
+  const column = header.cells.findIndex((heading) => IP_HEADINGS.has(headingKeyOf(heading)));
+  const isHost = (row: InputRow) => {
+    if (!isSettingRow(row)) return false;
+    const address = parseAddress(addressesWithin(row.cells[column] ?? '')[0] ?? '');
+    return address !== undefined && networks.some(({ cidr }) => address.value !== cidr.base && contains(cidr, address));
+  };
+  const titles = rows.filter((row) => !isHost(row));
+  return [...(titles.length > 0 ? [{ titles }] : []), ...rows.filter(isHost)];
 }
 
 function* withNeighbors({ header, rows }: InputTable): Generator<RowInContext> {

@@ -38,7 +38,11 @@ export function readMarkdown(text: string, file: string, count: HeadingCounter):
     const rows = textRows(start, Math.min(end, start + HEADER_WITHIN));
     // The label of a setting, such as `Network`, may be a known heading by chance.
     const isHeader = (row: InputRow, at: number) => count(row.cells) > (at > 0 && isSettingRow(row) ? 1 : 0);
-    return !rows.some(isHeader) && rows.some((row) => isSettingRow(row) && row.cells.some(hasAddress));
+    const addressed = rows.filter(({ cells }) => cells.some(hasAddress));
+    const settings = addressed.filter(isSettingRow);
+    if (rows.some(isHeader) || settings.length === 0) return false;
+    // A list of devices may have a row `Router` too, but no row with a subnet.
+    return settings.length === addressed.length || settings.some(({ cells }) => !cells.some(hasHostAddress));
   };
   const extents = extentsOf(lines);
   const tables = extents.filter((extent) => !hasSettings(extent));

@@ -109,7 +109,13 @@ describe('ippool import of the addresses around a table', () => {
 
 describe('ippool import of the networks above tables', () => {
   const BOTH = ['10.7.0.0/24', '10.8.0.0/24'];
-  const settings = table('Setting|Value', 'Network|lab', 'Subnet|`10.7.0.0/24`', '**Gateway**|10.7.0.1');
+  const settings = table(
+    'Setting|Value',
+    'Network|lab',
+    'Subnet|`10.7.0.0/24`',
+    '**Gateway**|10.7.0.1',
+    'Proxy|10.7.0.8',
+  );
   for (const [what, file, added] of [
     [
       'the nearest heading, below an overview',
@@ -163,6 +169,26 @@ describe('ippool import of the networks above tables', () => {
     );
     await site.import(table('Device|IP', 'gateway|10.6.0.254') + FIR);
     assert.deepEqual(await site.held(), ['10.6.0.254', '10.7.0.2', '10.7.0.20', '10.8.0.2']);
+  });
+
+  it('import reads such hosts as data even directly above a header, among real settings', async (t) => {
+    const site = await startSite(t);
+    const block = 'B 10.8.0.0/24\ndns1,10.8.0.2/24\nNetmask,255.255.255.0\nDHCP,10.8.0.3-19\nVLAN,8';
+    await site.import(`Name,IP\nfir,10.6.0.20\n${block}\nName,IP\noak,10.8.0.20`);
+    assert.deepEqual(await site.held('hostname'), ['10.6.0.20 fir', '10.8.0.2 dns1', '10.8.0.20 oak', '10.8.0.3 DHCP']);
+  });
+
+  it('import warns of a table of devices under unknown headings, even if one is named like a setting', async (t) => {
+    const site = await startSite(t);
+    const devices = table('Gerät|Wo', 'Router|10.9.0.1', 'nas|10.9.0.9');
+    assert.match(await site.import(`# 10.7.0.0/24${FIR}${devices}`), /table at line 7: it contains addresses/);
+  });
+
+  it("import sets the title's gateway of another program's file, and reports the VM that has it", async (t) => {
+    const site = await startSite(t);
+    const output = await site.import('A 10.7.0.0/24\nGateway,10.7.0.1\nIP Address,VM\n10.7.0.1,edge\n10.7.0.20,fir');
+    assert.match(output, /Left out line 4: .*gateway/);
+    assert.deepEqual([await site.added('gateway'), await site.held()], [['10.7.0.0/24 10.7.0.1'], ['10.7.0.20']]);
   });
 
   it('import keeps the row of a VM that has the gateway of the title, and says how to set the gateway', async (t) => {
