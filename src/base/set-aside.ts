@@ -22,6 +22,11 @@ export function describeSetAside({ ip, reason }: SetAside): string {
   return `${ip} is ${reason === undefined ? 'outside the ranges of its network' : `reserved: ${reason}`}`;
 }
 
+/** Writes the fields as in a request's JSON. */
+export function describeFields({ fields }: SetAside): string {
+  return fields.map((field) => `"${field}": true`).join(' and ');
+}
+
 /** Returns the fields to add to the refused request. */
 export function termsOf({ fields }: Pick<SetAside, 'fields'>): Partial<Record<SetAsideField, true>> {
   return Object.fromEntries(fields.map((field) => [field, true]));

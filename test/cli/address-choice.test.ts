@@ -262,8 +262,10 @@ describe('--set-aside', () => {
     }
     assert.match(
       (await attempt('vm set nas --network default --ip 10.0.1.4')).stderr,
-      /use ippool allocate with --ip and --set-aside/,
+      /use ippool allocate with --ip and --set-aside, and with --vm/,
     );
+    await run('allocate --ip 10.0.1.4 --set-aside --vm nas');
+    await run('vm set nas --network default --ip 10.0.1.4');
     assert.match((await attempt('allocate nas --set-aside')).stderr, /--set-aside needs --ip/);
     const gateway = await attempt('allocate --ip 10.0.1.0 --set-aside');
     assert.match(gateway.stderr, /not assignable: network address/);

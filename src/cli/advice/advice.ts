@@ -73,7 +73,9 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
       : undefined,
   address_reserved: (details, _, hasFlag) => {
     const setAside = setAsideOf(details);
-    const remedy = hasFlag('set-aside') ? 'add --set-aside' : 'use ippool allocate with --ip and --set-aside';
+    const remedy = hasFlag('set-aside')
+      ? 'add --set-aside'
+      : 'use ippool allocate with --ip and --set-aside, and with --vm if it is for a VM';
     return setAside && `${describeSetAside(setAside)}. To record it anyway, ${remedy}`;
   },
   precondition_failed: ({ field }) =>

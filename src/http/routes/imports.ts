@@ -1,6 +1,6 @@
 import type { SERVICE_OPERATIONS } from '../../api/operations/service.ts';
 import { plural } from '../../base/plural.ts';
-import { describeSetAside, setAsideOf } from '../../base/set-aside.ts';
+import { describeFields, describeSetAside, setAsideOf } from '../../base/set-aside.ts';
 import type { Handlers } from '../endpoints.ts';
 import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from '../../api/schemas/imports.ts';
 import { NetworkAllocation } from '../../api/schemas/allocations.ts';
@@ -146,8 +146,7 @@ function viewSummary({ refused, ...rest }: ImportSummary) {
       const row = { list, index, field: typeof field === 'string' ? field : '', code: error.code };
       const aside = setAsideOf(error.details);
       if (!aside) return { ...row, error: error.message };
-      const terms = aside.fields.map((name) => `"${name}": true`).join(' and ');
-      const text = `ip ${describeSetAside(aside)}. To record it anyway, import it with ${terms}`;
+      const text = `ip ${describeSetAside(aside)}. To record it anyway, import it with ${describeFields(aside)}`;
       return { ...row, error: text, set_aside: { ...aside, fields: [...aside.fields] } };
     }),
   };

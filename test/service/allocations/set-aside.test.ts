@@ -105,6 +105,17 @@ describe('an address that is set aside', () => {
     assert.deepEqual(await listed(), [ip(21), ip(22)]);
   });
 
+  it('is given to a device that moves with the advised field, unless it is reserved for a VM', async (t) => {
+    const { admin, allocate, reserve, listed } = await start(t);
+    await reserve(ip(30), { vm_id: 'db' });
+    const { id } = await allocate({ ip: ip(50), hostname: 'sw' });
+    const move = (request: object) => admin.allocations.replaceAddress(id, request);
+    await assert.rejects(move({ ip: ip(3) }), { message: /"in_reservation": true .* replace-address/ });
+    await assert.rejects(move({ ip: ip(30), ...OPEN }), RESERVED);
+    await move({ ip: ip(3), ...OPEN });
+    assert.deepEqual(await listed(), [ip(3)]);
+  });
+
   it('is imported with in_reservation, and the refused row says so', async (t) => {
     const { admin, listed } = await start(t);
     const allocations = [{ ip: ip(3) }, { ip: ip(200) }];

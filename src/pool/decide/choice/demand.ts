@@ -1,4 +1,4 @@
-import { describeSetAside, type SetAside, type SetAsideField } from '../../../base/set-aside.ts';
+import { describeFields, describeSetAside, type SetAside, type SetAsideField } from '../../../base/set-aside.ts';
 import { type Span } from '../../../collections/span.ts';
 import { PoolError } from '../../../errors.ts';
 import { lengthAdvice } from '../../../net/cidr.ts';
@@ -105,7 +105,7 @@ function refuseUnassignable(network: Network, span: Span, need: Need): void {
   if (!fields) throw new PoolError('address_reserved', `ip ${ip} is ${obstacle.what}`, details);
   const reservation = network.reservationIndex.at(obstacle.offset).find(isForNobody);
   const set_aside: SetAside = { ip, fields, ...(reservation && { reason: reservation.reason }) };
-  const remedy = `use POST /api/v1/allocations with ${fields.map((field) => `"${field}": true`).join(' and ')}`;
+  const remedy = `send ${describeFields(set_aside)} to POST /api/v1/allocations, or to replace-address to move a device`;
   const text = `ip ${describeSetAside(set_aside)}. To record it anyway, ${remedy}`;
   throw new PoolError('address_reserved', text, { ...details, set_aside });
 }
