@@ -258,6 +258,11 @@ describe('a first guess', () => {
       'delete app8': 'vm delete app8',
       'rename lab4 lab5': 'network update lab4 --name lab5',
       'delete lab5': 'network delete lab5',
+      'add guest 10.15.0.0/24': 'network add 10.15.0.0/24 --name guest',
+      'next-free guest': 'list guest --free',
+      'rename guest dev': 'network update guest --name dev',
+      'resize dev 10.15.0.0/25': 'network resize dev --cidr 10.15.0.0/25',
+      'evacuate hv1 hv3 --force --dry-run': 'vm move --from hv1 --to hv3 --force --dry-run',
       // A pool, where a network is meant:
       'pool show lan': 'network show lan',
       'pool set lan --mtu 1500': 'network update lan --mtu=1500',
@@ -322,12 +327,41 @@ describe('a first guess', () => {
         'subnet del lan 10.1.0.11',
         'delete nic web1',
         'vm del tag web1',
+        'delete all ips lan',
+        'remove vms from lan',
       ];
       for (const guess of guesses) {
         const { code, stderr } = await run(guess);
         assert.equal(code, 2, guess);
         assert.doesNotMatch(stderr, /mean: .*(?:lan|web1)(?! --nic NIC)/, guess);
       }
+    });
+
+    it('a guess gets no line if the service knows a name as another kind of thing than the line needs', async () => {
+      for (const guess of ['move web1 lan', 'vm move web1 lan', 'move printer 10.1.0.77', 'add dns web1'])
+        assert.doesNotMatch((await run(guess)).stderr, /mean: ippool/, guess);
+    });
+
+    it('a guess that deletes a pool is not told to delete the network of the same name', async () => {
+      await output('network add 10.16.0.0/24 --name twin --gateway first');
+      await output('pool add twin --range 10.16.0.10-10.16.0.19 -n twin');
+      await output('pool add twin --range 10.1.0.230-10.1.0.239 -n lan');
+      for (const guess of ['pool rm twin --yes', 'delete pool twin'])
+        assert.equal(await lineFor(guess), 'pool delete twin');
+      assert.equal(
+        await lineFor('pool delete twin'),
+        'pool delete twin --network lan, or: ippool pool delete twin --network twin',
+      );
+    });
+
+    it('a guess that does not say whether it records a VM or a device is told how to record a device', async () => {
+      assert.match((await run('add printer2 10.1.0.78')).stderr, /For a device, put --hostname before its name\. Did/);
+      for (const guess of ['add vm app11 10.1.0.78', 'add device printer2 10.1.0.78', 'add 10.1.0.78'])
+        assert.doesNotMatch((await run(guess)).stderr, /For a device/, guess);
+    });
+
+    it('"export to FILE" suggests writing that file', async () => {
+      assert.equal(await lineFor('export to site.csv'), 'export --out site.csv');
     });
 
     it('a guess gets its line even if the service is unreachable', async () => {

@@ -39,7 +39,7 @@ const PLACEHOLDERS: Readonly<Record<string, readonly [names: string, fits: Fits]
   HOST: ['host hypervisor name from to on', (text, kind) => isName(text) && kind !== 'network' && kind !== 'vm'],
   NIC: ['nic interface', (text) => /^(?:eth|en[ops]|net|nic)\d/.test(text)],
   LABEL: ['label labels', (text) => text.includes('=')],
-  FILE: ['file out output', (text) => text.includes('.')],
+  FILE: ['file out output to', (text) => text.includes('.')],
   TEXT: ['text name reason description hostname ip address mac label tag id', () => true],
 };
 /** Flags that confirm a change in other programs. A line does no more without them. */

@@ -1,13 +1,12 @@
 // Reads the first words of a guess as a noun and a verb, in any order: `get subnets`, `subnet ls`, and `net-list` all mean `network list`.
 
-/** Other words for the nouns of ippool. A noun may also have a plural. */
+/** Other words for the nouns of ippool. A noun may also have a plural. Leave out common names of networks, such as `guest` and `dev`. */
 const NOUNS = synonyms({
   network: 'net subnet prefix cidr vlan',
   pool: 'range scope',
   ip: 'address addr allocation lease assignment record',
   nic: 'interface',
-  device: 'dev',
-  vm: 'machine guest instance domain',
+  vm: 'machine instance domain',
   host: 'hypervisor',
   reservation: 'reserved',
 });
@@ -28,7 +27,7 @@ const VERBS = synonyms({
   stats: 'usage utilization capacity',
   search: 'find query',
   history: 'log logs',
-  move: 'migrate evacuate',
+  move: 'migrate',
   resize: 'grow expand extend',
   label: 'labels',
   comment: 'annotate note',
@@ -90,7 +89,9 @@ export function readWords(typed: readonly string[], names: readonly string[]): R
   while (FILLERS.includes(words.at(-1) ?? '')) words.pop();
   const verbs = verb === '' || READING.includes(verb) ? [isPlural ? 'list' : verb || 'show', ...READING] : [verb];
   if (verb === '') verbs.push('add');
-  const meanings = nounsFor(noun).flatMap((each) => verbs.map((own) => `${each} ${own}`.trim()));
+  // A verb alone may be about a network, but `delete ips lan` must never become `network delete lan`.
+  const nouns = noun === '' ? ['', 'network'] : nounsFor(noun);
+  const meanings = nouns.flatMap((each) => verbs.map((own) => `${each} ${own}`.trim()));
   return { words, meanings: words.length === 0 ? [] : [...new Set(meanings)] };
 }
 

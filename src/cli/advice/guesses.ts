@@ -37,8 +37,8 @@ export const GUESSES: readonly (readonly [meanings: string, ...templates: string
   ['nic delete, nic release', 'release --vm VM --nic NIC'],
   ['nic show', 'vm show VM'],
   ['vm release', 'vm delete VM'],
-  ['delete', 'vm delete VM', 'network delete NETWORK'],
-  ['pool delete', 'pool delete NAME', 'network delete NETWORK'],
+  ['delete', 'vm delete VM'],
+  ['pool delete', 'pool delete TEXT'],
   ['restore', 'vm restore VM'],
   ['show, check, status, ip show', 'address IP'],
   ['show, ip show, mac show', 'show OWNER'],
@@ -57,7 +57,7 @@ export const GUESSES: readonly (readonly [meanings: string, ...templates: string
   ['sweep, network sweep', 'sweep [CIDR]'],
   ['network stats', 'stats [NETWORK]'],
   ['move, vm move', 'vm move VM --to HOST'],
-  ['host move, host drain', 'vm move --from HOST --to HOST'],
+  ['evacuate, host evacuate, host move, host drain', 'vm move --from HOST --to HOST'],
   ['update, move, vm update', 'vm set VM --ip IP --replace'],
   ['rename, update, vm update', 'vm set VM --hostname NAME'],
   ['rename', 'allocation edit DEVICE --hostname NAME'],
@@ -65,10 +65,9 @@ export const GUESSES: readonly (readonly [meanings: string, ...templates: string
   ['comment', 'allocation edit OWNER --description TEXT'],
   ['tag', 'allocation edit OWNER --tags TEXT'],
   ['update, vm update', 'allocation edit OWNER [--mac MAC] [--label LABEL]'],
-  ['update', 'network update NETWORK'],
-  ['rename, network rename', 'network update NETWORK --name NAME'],
-  ['label, network label', 'network update NETWORK --label LABEL'],
-  ['resize, network resize', 'network resize NETWORK --cidr CIDR'],
+  ['network rename', 'network update NETWORK --name NAME'],
+  ['network label', 'network update NETWORK --label LABEL'],
+  ['network resize', 'network resize NETWORK --cidr CIDR'],
   ['reserve, reservation add, network reserve', 'reservation add RANGE [--reason TEXT]'],
   ['reserve, reservation add', 'allocate --ip IP --mac MAC [--hostname NAME]'],
   ['unreserve', 'reservation delete RANGE'],
@@ -163,6 +162,9 @@ function cautionFor({ command, words, flags, dropped }: FilledLine, [meaning = '
   if (command.words === 'vm set' && has('hostname'))
     return ["Only a VM's host name can change: its ID stays, so hooks and scripts must keep using that ID"];
   if (command.words === 'allocation edit' && has('tags')) return ['The new tags replace the old ones'];
+  const namesVm = command.words === 'allocate' && words[1]?.startsWith('--') === false;
+  if (namesVm && has('ip') && /^(?:ip )?add$/.test(meaning))
+    return ['A name alone means a VM. For a device, put --hostname before its name'];
   return nounOf(meaning) === 'pool' && nounOf(command.words) === 'network' ? [WHAT_A_POOL_IS] : [];
 }
 
@@ -179,8 +181,7 @@ async function checkedLines(linesFor: (kinds: Arguments['kinds']) => FilledLine[
       const kinds = new Map<string, OperandKind | undefined>();
       for (const text of names.slice(0, MAX_LOOKUPS))
         kinds.set(text, await kindOf(connection.client, text, flags.vrf?.toString()));
-      const checked = linesFor(kinds);
-      return await withNetwork(connection.client, checked.length > 0 ? checked : lines);
+      return await withNetwork(connection.client, linesFor(kinds));
     } finally {
       await connection.close();
     }

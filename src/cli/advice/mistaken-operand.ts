@@ -179,6 +179,18 @@ export async function withNewNetwork({ input, out, client }: Context, error: unk
   return rewordedError(error, `${WHAT_A_POOL_IS}, and no network contains ${cidr}. ${didYouMeanLines([line])}`);
 }
 
+/** If `pool delete` has not found a pool in the default network, offers the networks with that pool, or else the network of that name. */
+export async function withPlaceOfPool(context: Context, error: unknown): Promise<unknown> {
+  const { input, out, client } = context;
+  const { operand: name = '' } = input;
+  if (out.isJson || input.operands.length > 1 || namesNetwork(input)) return error;
+  if (!isRefusal(error) || error.code !== 'network_not_found') return error;
+  const networks = await networksFor(await client(), undefined, input.text('vrf'), name);
+  if (networks.length === 0) return withLineFor(context, error, { network: lineInVrf(input, 'network delete', name) });
+  const lines = networks.slice(0, MAX_OFFERED).map((each) => lineInVrf(input, 'pool delete', name, '--network', each));
+  return rewordedError(error, `Pool ${name} is not in the network default. ${didYouMeanLines(lines)}`);
+}
+
 function namesNetwork({ flags }: Pick<Input, 'flags'>): boolean {
   return flags.network !== undefined || flags.cidr !== undefined;
 }

@@ -2,7 +2,7 @@ import { ApiError, type Client, type Network, type NetworkChange } from '../../c
 import { PoolError } from '../../errors.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { lineInVrf } from '../advice/command-line.ts';
-import { WHAT_A_POOL_IS, withLineFor, withNewNetwork } from '../advice/mistaken-operand.ts';
+import { WHAT_A_POOL_IS, withNewNetwork, withPlaceOfPool } from '../advice/mistaken-operand.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
@@ -119,10 +119,7 @@ export const poolDelete: Command = {
               requirePool(pools, name);
               return pools.filter((pool) => pool.name !== name);
             }).catch(async (error: unknown) => {
-              const { input } = context;
-              // With --network, the user knows that a pool is not a network.
-              if (input.operands.length > 1 || input.flags.network !== undefined) throw error;
-              throw await withLineFor(context, error, { network: lineInVrf(input, 'network delete', name) });
+              throw await withPlaceOfPool(context, error);
             });
           },
         })),
@@ -148,7 +145,7 @@ export const poolList: Command = {
     await out.list(rows, POOLS);
     if (rows.length === 0 && out.isTable) {
       const line = network === undefined ? lineInVrf(input, 'network list') : lineInVrf(input, 'network show', network);
-      out.note(`${WHAT_A_POOL_IS}. For the whole of a network, run: ${line}`);
+      out.note(`${WHAT_A_POOL_IS}. To see whole networks, run: ${line}`);
     }
     return 0;
   },
