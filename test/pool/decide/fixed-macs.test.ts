@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
 import { decideUpdate } from '../../../src/pool/decide/update.ts';
+import { REASONS } from '../../../src/pool/reservation/reservation-kind.ts';
 import { ownerOf, rangesOf, Setting } from '../setting.ts';
 
 const [FIXED, OTHER] = ['52:54:00:00:00:05', '52:54:00:00:00:01'];
@@ -59,6 +60,13 @@ describe('an address with a fixed MAC', () => {
     const attributes = { mac: OTHER };
     assert.equal(setting.decide(network, 'a', { attributes, wish: '10.0.0.7' })[0]!.ip, '10.0.0.7');
     assert.equal(setting.allocate(network, 'a', { attributes }), '10.0.0.6');
+  });
+
+  it('in a full network, a NIC with two former addresses gets the one that has no other fixed MAC', () => {
+    const { setting, network } = start({ ranges: rangesOf([`${IP}-10.0.0.6`]) });
+    const former = { type: 'reservation_added', network: 'n', reason: REASONS.former_address, ...ownerOf('a/eth0') };
+    setting.apply([IP, '10.0.0.6'].map((range) => ({ ...former, reservation: range, range, ...setting.origin })));
+    assert.equal(setting.allocate(network, 'a/eth0', { attributes: { mac: OTHER } }), '10.0.0.6');
   });
 
   it('a range cannot include an address with a fixed MAC, even for the NIC that has the MAC', () => {

@@ -28,7 +28,8 @@ export function reservedAddress(network: Network, need: Need, now: number): bigi
 
 /** Returns the address that the owner had before a user replaced it, if that is still reserved for it. */
 export function formerAddress(network: Network, need: Need, now: number): bigint | undefined {
-  return availableIn(network, reservationsOf(network, need).filter(isReplaced), need, now);
+  const all = reservationsOf(network, need).filter(isReplaced);
+  return availableIn(network, all, need, now, need.macChoice?.findObstacle) ?? availableIn(network, all, need, now);
 }
 
 const isReplaced = ({ reservation }: ReservedSpan): boolean => reservation.kind === 'former_address';
