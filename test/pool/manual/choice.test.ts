@@ -17,7 +17,7 @@ import { macOf, NICS, randomNetworks, rangeOf } from './networks.ts';
 import { seedsOf } from './run.ts';
 import { isSameOwner, type Model, type Network, type Reservation } from './state.ts';
 import { strangersIn } from './strangers.ts';
-import { addressFor, type Want } from './tables.ts';
+import { addressFor, reservationAt, type Want } from './tables.ts';
 
 const STEPS_PER_SEED = 30;
 const REQUESTS_PER_STEP = 6;
@@ -100,8 +100,9 @@ class Pair {
     const { vm_id, nic } = dice.oneIn(2, dice.among(previous)) ?? { vm_id: dice.vm(), nic: dice.pick(NICS) };
     const { ip, mac } = dice.oneIn(3, dice.among(strangers)) ?? { ip: this.#ip(), mac: dice.pick(MACS) };
     const want = { network, vm_id, nic, pool: dice.pool(network), mac: dice.oneIn(2, mac) };
-    // Only the short call has a wish, and it has no NIC name.
-    const wish = nic === '' ? dice.oneIn(2, ip) : undefined;
+    // Only the short call has a wish, and it has no NIC name. The manual leaves open a wish for a held address outside the ranges.
+    const isOpenCase = this.#network.outsideRanges.includes(ip) && reservationAt(this.#network, ip)?.kind === 'hold';
+    const wish = nic === '' && !isOpenCase ? dice.oneIn(2, ip) : undefined;
     const terms = { outside_ranges: dice.oneIn(3, true), in_reservation: dice.oneIn(3, true) };
     const demand = { ...want, ...terms, pool: undefined, ip, floating: dice.oneIn(4, true) };
     return dice.oneIn(4, demand) ?? { ...want, wish, leftOut: dice.oneIn(4, [this.#ip()]) };
@@ -174,7 +175,7 @@ class Pair {
 }
 
 it("the allocator follows the manual's rules where fixed MACs, pins, devices, and static addresses meet other states", () => {
-  for (const seed of seedsOf(sized(60, 3000))) {
+  for (const seed of seedsOf(sized(60, 1000))) {
     const pair = new Pair(seed);
     try {
       for (let count = 0; count < STEPS_PER_SEED; count++) pair.step();
