@@ -3,7 +3,7 @@ import { lastAddress, sizeOf } from '../../src/net/cidr.ts';
 import type { ErrorCode } from '../../src/errors.ts';
 import { strategyNamed } from '../../src/pool/space/strategy.ts';
 import type { Former, ModelNetwork } from './model.ts';
-import { includes } from './model.ts';
+import { includes, isFor } from './model.ts';
 
 /** A request; see AllocationSpec. */
 export interface Asked {
@@ -42,18 +42,17 @@ export function choose(model: ModelNetwork, asked: Asked, now: number): Outcome 
     return refused.length > 0 ? { refused } : { firsts: [ip], byStrategy: false };
   }
 
-  const own = model.reserved.filter((one) => one.owner !== undefined && one.owner === owner);
-  own.sort((a, b) => (a.first < b.first ? -1 : 1));
-  const former = formerOf(model, owner, size, now);
-  if (former !== undefined && fitsOwner(former.first)) {
-    const { first } = former;
-    if (own.length === 0 || own.some((one) => includes(one, first))) return { firsts: [first], byStrategy: false };
+  const own = model.reserved.filter((one) => isFor(one, owner)).sort((a, b) => (a.first < b.first ? -1 : 1));
+  const previous = [formerOf(model, owner, size, now)?.first].find((at) => at !== undefined && fitsOwner(at));
+  for (const group of [own.filter((one) => one.owner === owner), own.filter((one) => one.owner !== owner)]) {
+    if (previous !== undefined && group.some((one) => includes(one, previous)))
+      return { firsts: [previous], byStrategy: false };
+    for (const one of group) {
+      const first = model.addresses.find((at) => span(at).every((each) => includes(one, each)) && fitsOwner(at));
+      if (first !== undefined) return { firsts: [first], byStrategy: false };
+    }
   }
-  for (const one of own) {
-    const first = model.addresses.find((at) => span(at).every((each) => includes(one, each)) && fitsOwner(at));
-    if (first !== undefined) return { firsts: [first], byStrategy: false };
-  }
-  if (former !== undefined && fitsOwner(former.first)) return { firsts: [former.first], byStrategy: false };
+  if (previous !== undefined) return { firsts: [previous], byStrategy: false };
 
   const isFree = (at: bigint) => model.isFree(at) || (isPrefix && size > 1n && at === cidr.base && isSpare(model));
   const fits = (first: bigint) => isAligned(first) && span(first).every(isFree);

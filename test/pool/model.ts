@@ -60,6 +60,10 @@ interface Span {
 export const includes = ({ first, last }: Span, address: bigint) => first <= address && address <= last;
 export const meet = (a: Span, b: Span) => a.first <= b.last && b.first <= a.last;
 
+/** A reservation that names no NIC is for every NIC of its VM. */
+export const isFor = (reserved: Pick<Reserved, 'owner'>, owner: string | undefined) =>
+  owner !== undefined && [owner, owner.split('\0')[0]].includes(reserved.owner);
+
 function isInRanges({ ranges }: Settings, { first, last }: Span): boolean {
   return ranges.length === 0 || subtractSpans([{ first, last }], normalizeRanges(ranges)).length === 0;
 }
@@ -108,7 +112,7 @@ export class ModelNetwork {
     const { ranges, excluded } = this.settings;
     if (ranges.length > 0 && !ranges.some((range) => includes(range, address))) return false;
     if (excluded.some((range) => includes(range, address))) return false;
-    return !this.reserved.some((one) => includes(one, address) && (owner === undefined || one.owner !== owner));
+    return !this.reserved.some((one) => includes(one, address) && !isFor(one, owner));
   }
 
   isGiven(address: bigint): boolean {
@@ -116,9 +120,10 @@ export class ModelNetwork {
   }
 
   isCooling(address: bigint, butFor?: string): boolean {
-    return this.former.some(
-      (one) => one.isCooling && includes(one, address) && (butFor === undefined || one.owner !== butFor),
-    );
+    const passesOn = ({ owner }: Former) =>
+      (butFor !== undefined && owner === butFor) ||
+      this.reserved.some((one) => includes(one, address) && isFor(one, owner) && isFor(one, butFor));
+    return this.former.some((one) => one.isCooling && includes(one, address) && !passesOn(one));
   }
 
   /** Whether a previous owner may return to it. */

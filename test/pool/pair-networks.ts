@@ -5,7 +5,7 @@ import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../.
 import { decideReserve, decideUnreserve } from '../../src/pool/decide/reservation.ts';
 import { ownerKey } from '../../src/pool/allocation/allocation.ts';
 import type { Command, SettingsWish } from './commands.ts';
-import { includes, meet, ModelNetwork, type Settings } from './model.ts';
+import { includes, isFor, meet, ModelNetwork, type Settings } from './model.ts';
 import { ownerNamed, type Pair, releasedAt } from './pair.ts';
 import { addressAt, CIDRS, isLarge, rangeAt, segmentsOf } from './places.ts';
 
@@ -79,8 +79,7 @@ export function reserve(pair: Pair, id: string, command: Of<'reserve'>): void {
   const refused: string[] = [];
   if (!isInside(cidr, range)) refused.push('invalid_address');
   if (model.reserved.some((one) => meet(one, range))) refused.push('reservation_overlap');
-  const isOther = (holder: string | undefined) => key === undefined || holder !== key;
-  if (model.given.some((one) => meet(one, range) && isOther(one.owner))) refused.push('address_taken');
+  if (model.given.some((one) => meet(one, range) && !isFor({ owner: key }, one.owner))) refused.push('address_taken');
   const name = `res-${pair.now}`;
   const expires_at = command.owner === undefined ? pair.now + 9000 : undefined;
   const wish = { range, reason: 'printer', owner: written, expires_at };
