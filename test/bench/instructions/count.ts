@@ -12,6 +12,8 @@ export type Counts = Record<string, number>;
 
 /** The shares of each path's warm-up. The paths take turns, so that the optimized code has seen all of them. */
 const TURNS = [0.1, 0.4, 0.5];
+/** Of each path. Only about one bulk request in six comes within 1% of the lowest count. */
+const SAMPLES = 24;
 
 const NODE_ARGS = [
   '--single-threaded',
@@ -68,7 +70,7 @@ export async function countInstructions(
       progress(`counting ${path.name}`);
       await load.connect(path);
       const costs: number[] = [];
-      for (let before = await executed(); costs.length < (quick ? 1 : path.samples);) {
+      for (let before = await executed(); costs.length < (quick ? 1 : SAMPLES);) {
         await load.send(path, path.sample);
         const after = await executed();
         costs.push((after - before) / path.sample);

@@ -14,14 +14,12 @@ export interface Path {
   readonly warmUp: number;
   /** The requests of a sample. Most samples should contain no timer and no garbage collection. */
   readonly sample: number;
-  readonly samples: number;
   readonly send: (wire: Wire, vms: Vms) => Promise<Answer>;
   readonly isExpected: (answer: Answer) => boolean;
 }
 
 const HOOK_ALLOCATION = {
   warmUp: 1_280,
-  samples: 24,
   send: (wire, vms) => wire.ask('POST', '/ip/allocate', vms.add()),
   isExpected: ({ status }) => status === 201,
 } satisfies Partial<Path>;
@@ -35,7 +33,6 @@ export const PATHS: readonly Path[] = [
     connections: 1,
     warmUp: 1_280,
     sample: 8,
-    samples: 24,
     send: (wire, vms) => wire.ask('DELETE', `/ip/release/${vms.removeOldest()}`),
     isExpected: ({ status }) => status === 200,
   },
@@ -44,7 +41,6 @@ export const PATHS: readonly Path[] = [
     connections: 1,
     warmUp: 1_280,
     sample: 8,
-    samples: 24,
     send: (wire, vms) => wire.ask('POST', '/allocations', { network: 'default', ...vms.add() }),
     isExpected: ({ status }) => status === 201,
   },
@@ -53,7 +49,6 @@ export const PATHS: readonly Path[] = [
     connections: 1,
     warmUp: 20,
     sample: 1,
-    samples: 12,
     send: (wire, vms) =>
       wire.ask('POST', '/allocations/bulk', {
         requests: Array.from({ length: BULK }, () => ({ network: 'default', ...vms.add() })),
