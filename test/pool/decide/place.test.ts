@@ -40,6 +40,17 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(ipAfter(20, { cooldown_seconds: 60, sticky_seconds: 10 }, endCooldownEarly), '10.0.0.1');
   });
 
+  it('a VM does not get its previous address outside the ranges back while another request is getting it', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/28', { sticky_seconds: 60, ranges: rangesOf(['10.0.0.1-10.0.0.7']) });
+    setting.allocate(network, 'a', { ip: '10.0.0.9', outsideRanges: true });
+    setting.release(network, 'a');
+    network.freeSpace.earmark(9n, 9n);
+    assert.equal(setting.decide(network, 'a')[0]!.ip, '10.0.0.1');
+    network.freeSpace.clearEarmark(9n);
+    assert.equal(setting.allocate(network, 'a'), '10.0.0.9');
+  });
+
   it('a granted wish moves the position of round-robin only if the strategy would have chosen that address too', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/28');
