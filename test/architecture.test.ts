@@ -36,6 +36,13 @@ describe('the import tables', () => {
     }
   });
 
+  it('the list of exceptions to the limits of the parts does not grow', () =>
+    assert.equal(
+      Object.values(PART_EXCEPTIONS).flat().length,
+      13,
+      'Move the code instead of adding an exception. If you have removed one, lower this number.',
+    ));
+
   it('each entry of src/ and each room of src/service has one part, and each path of a part exists', () => {
     const paths = Object.values(PARTS).flat();
     const entriesOf = (folder: string) =>
