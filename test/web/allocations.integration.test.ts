@@ -3,9 +3,14 @@ import { before, describe, it } from 'node:test';
 import { parse } from 'csv-parse/sync';
 import { METADATA_FIELDS } from '../../src/api/metadata/metadata-fields.ts';
 import { parseMetadata } from '../../src/api/metadata/metadata-text.ts';
+import { Client } from '../../src/client/client.ts';
+import { MAX_LABELS } from '../../src/marks.ts';
 import { assertAccessible } from '../support/programs/chromium.ts';
+import { openNewSite } from './new-site.ts';
 import { allocationPage } from './pages/allocation.ts';
 import { allocationsPage } from './pages/allocations.ts';
+import { loginPage } from './pages/login.ts';
+import { palette } from './pages/palette.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
 describe('the allocations in the console', () => {
@@ -74,6 +79,14 @@ describe('the allocations in the console', () => {
     await enterAddress('10.177.0.11');
     assert.match(await form.refusal('Change'), /10\.177\.0\.11/);
     assert.deepEqual(await stored(), [{ ip: '10.177.0.10', ...device }]);
+    for (const [text, answer] of [
+      ['10.177.0.10', 'The device already has this address'],
+      ['10.177.0.12/24', 'omit it, and write 10.177.0.12'],
+      ['10.177.1.0/24', 'It gets 10.177.1.2'],
+    ] as const) {
+      await form.fill({ 'New address': text });
+      await form.says(answer);
+    }
     await form.submit('Change', { 'New address': '10.177.0.12' });
     await heading('10.177.0.12 plotter').waitFor();
 
@@ -124,6 +137,61 @@ describe('the allocations in the console', () => {
     await page.getByRole('columnheader', { name: 'Network' }).waitFor();
     await row('10.178.0.2').getByText(`note=${MARKUP}`).waitFor();
     assert.deepEqual([await countImages(), problems], [0, []]);
+  });
+
+  it('the console labels none of the selected rows if the service would refuse one of them', async () => {
+    const { client } = site;
+    const { id: network } = await client.networks.add({ cidr: '10.178.1.0/24' });
+    const { id } = await client.allocations.create({ network, labels: { floor: '1' } });
+    const labels = Object.fromEntries(Array.from({ length: MAX_LABELS }, (_, index) => [`key${index}`, 'x']));
+    await client.allocations.create({ network, labels });
+    const { form, select, selection } = allocationsPage((await site.open(`#/networks/${network}`)).page);
+    for (const ip of ['10.178.1.1', '10.178.1.2']) await select(ip);
+    await selection('Labels').click();
+    assert.match(await form.refusal('Save', { Labels: 'floor=2' }), /labels/);
+    assert.deepEqual((await client.allocations.get(id)).labels, { floor: '1' });
+  });
+
+  it("a network's list shows each device that the user has just added", async () => {
+    const { id } = await site.client.networks.add({ cidr: '10.178.2.0/24' });
+    const { form, act, row } = allocationsPage((await site.open(`#/networks/${id}`)).page);
+    await act('Allocate an address', 'Allocate', { Name: 'scanner' });
+    await row('free addresses').waitFor({ state: 'detached' });
+    await form.dialog.waitFor({ state: 'detached' });
+    await act('Allocate an address', 'Allocate', { Addresses: '10.178.2.50', Name: 'switch' });
+    await row('switch').waitFor();
+  });
+
+  it('a search for "printer" offers the printer first', async (t) => {
+    const { client, page } = await openNewSite(t, '#/allocations');
+    await client.allocations.create({ network: 'default', hostname: 'printer1' });
+    await palette(page).search('printer');
+    await palette(page).selected('printer1').waitFor();
+  });
+
+  it('Escape closes the export menu', async () => {
+    const { page } = await site.open('#/allocations');
+    await page.getByText('Export', { exact: true }).click();
+    await page.keyboard.press('Escape');
+    assert.equal(await page.getByRole('button', { name: 'CSV' }).isVisible(), false);
+  });
+
+  it('a viewer gets no control that changes allocations, even from a link to the allocate dialog', async (t) => {
+    const { client, page } = await openNewSite(t, '#/allocations');
+    const { ip } = await client.allocations.create({ network: 'default', hostname: 'scanner' });
+    const { secret } = await client.tokens.create({ name: 'root', role: 'admin' });
+    const admin = new Client({ server: new URL(page.url()).origin, token: secret });
+    await page.reload();
+    await loginPage(page).signIn((await admin.tokens.create({ name: 'guest', role: 'viewer' })).secret);
+    const { form, row, visit, openAllocation } = allocationsPage(page);
+    await row('scanner').waitFor();
+    await visit('#/allocations?add=1&tag=none');
+    await row('scanner').waitFor({ state: 'detached' });
+    assert.equal(await form.dialog.count(), 0);
+    await visit('#/allocations');
+    await openAllocation(ip);
+    await page.getByRole('heading', { name: `${ip} scanner` }).waitFor();
+    assert.equal(await page.getByRole('button', { name: /^(?:Edit|Change address|Release)$/ }).count(), 0);
   });
 
   it('the console filters allocations by hypervisor, with and without a search', async () => {

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { setAsideOf, termsOf } from '../../base/set-aside.ts';
 import { ApiError, type NetworkAllocation } from '../../client/client.ts';
+import { lengthAdvice, parseCidr } from '../../net/cidr.ts';
 import { useSettled } from '../allocations/dry-run.tsx';
 import { SetAsideOffer } from '../allocations/set-aside.tsx';
 import { useLoaded } from '../live.ts';
@@ -18,7 +19,10 @@ interface Answer {
   readonly error?: unknown;
 }
 
-const placeOf = (text: string) => (ADDRESS.test(text) ? { ip: text } : { network: text });
+function placeOf(text: string) {
+  const isAddressWithLength = lengthAdvice(text) !== undefined && !parseCidr(text);
+  return ADDRESS.test(text) || isAddressWithLength ? { ip: text } : { network: text };
+}
 
 /** The dialog that gives a device another address. It sends a dry run when the user pauses typing. */
 export function ChangeAddress({ client, allocation: { id, ip }, onClose }: AllocationFormProps) {
@@ -70,9 +74,16 @@ export function ChangeAddress({ client, allocation: { id, ip }, onClose }: Alloc
       />
       <p>
         The device keeps its name, MAC, description, tags, and labels. <span class="address">{ip}</span> is released, so
-        change it on the device too.
+        set the new address on the device too.
       </p>
-      {result && <Outcome result={result} />}
+      {result &&
+        (result.id === id ? (
+          <p class="caution" role="status">
+            The device already has this address.
+          </p>
+        ) : (
+          <Outcome result={result} />
+        ))}
       {setAside && (
         <SetAsideOffer
           setAside={setAside}

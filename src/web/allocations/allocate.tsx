@@ -13,7 +13,7 @@ import { plural } from '../../base/plural.ts';
 import { type SetAside, setAsideOf, termsOf } from '../../base/set-aside.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import { CurlCommand, Dialog, ErrorMessage, Field, STAY_OPEN } from '../parts.tsx';
-import { linkTo } from '../route.ts';
+import { linkTo, routeOf } from '../route.ts';
 import { LABELS_SETTING, labelsIn } from '../settings/label-change.tsx';
 import { SettingField } from '../settings/setting-field.tsx';
 import { normalizeRange } from './addresses.ts';
@@ -75,8 +75,9 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
   const allocate = async () => {
     if (!only) return client.allocations.bulk({ requests, atomic: true });
     const { ip } = await client.allocations.create({ ...only, ...terms });
-    // Filter the network's list by the address that ippool has chosen, because it may be far down the list.
-    if (network && range === '') location.hash = linkTo('networks', network.id, { text: ip });
+    // Filter the network's list by the new address if ippool has chosen it, perhaps far down the list, or if a search may hide it.
+    if (network && (range === '' || routeOf(location.hash).query.has('text')))
+      location.hash = linkTo('networks', network.id, { text: ip });
     return undefined;
   };
   const refuse = (error: unknown) => {

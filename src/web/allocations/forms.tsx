@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Client, NetworkAllocation } from '../../client/client.ts';
+import type { AllocationChange, Client, NetworkAllocation } from '../../client/client.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { userLabelsOf } from '../../marks.ts';
 import type { PageProps } from '../page.ts';
@@ -28,6 +28,16 @@ async function each(
       if (!isGone(error)) throw error;
     }
   }
+}
+
+/** Updates the allocations after a dry run for all of them, so that a change which is invalid for one is applied to none. */
+async function updateAll(
+  client: Client,
+  allocations: readonly NetworkAllocation[],
+  changeOf: (allocation: NetworkAllocation) => AllocationChange,
+): Promise<void> {
+  await each(client, allocations, (one) => client.allocations.previewUpdate(one.id, changeOf(one)));
+  await each(client, allocations, (one) => client.allocations.update(one.id, changeOf(one)));
 }
 
 const titleOf = (verb: string, [first, ...others]: readonly NetworkAllocation[]) =>
@@ -108,7 +118,7 @@ function AddTag({ client, allocations, onClose }: FormProps) {
       title={titleOf('Tag', allocations)}
       action="Add"
       onClose={onClose}
-      onSubmit={() => each(client, allocations, (one) => client.allocations.update(one.id, { tags: tagsOf(one) }))}
+      onSubmit={() => updateAll(client, allocations, (one) => ({ tags: tagsOf(one) }))}
     >
       <Field label="Tag" value={text} onInput={setText} placeholder="rack-7" isRequired />
       <DryRun
@@ -136,7 +146,7 @@ function ChangeLabels({ client, allocations, onClose }: FormProps) {
       action="Save"
       isReady={change !== undefined}
       onClose={onClose}
-      onSubmit={() => each(client, allocations, (one) => client.allocations.update(one.id, bodyOf(one)))}
+      onSubmit={() => updateAll(client, allocations, bodyOf)}
     >
       {fields}
       <DryRun

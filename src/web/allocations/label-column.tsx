@@ -14,7 +14,7 @@ export function labelColumn<Row>(allocationOf: (row: Row) => NetworkAllocation |
     value: (row) => formatMetadata('labels', allocationOf(row)?.labels),
     cell: (row) =>
       labelsOf(row).map(([key, value]) => (
-        <small key={key} class="below">
+        <small key={key} class="below hanging">
           {key}={value}
         </small>
       )),

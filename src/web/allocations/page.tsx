@@ -193,7 +193,9 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
           of={parseAddress(text) ? { ip: text, ...(vrf !== null && { vrf }) } : { vm_id: text }}
         />
       )}
-      {route.query.has('add') && <Allocate client={client} onClose={() => changeQuery(route.query, { add: '' })} />}
+      {canAllocate && route.query.has('add') && (
+        <Allocate client={client} onClose={() => changeQuery(route.query, { add: '' })} />
+      )}
       {dialog}
     </>
   );

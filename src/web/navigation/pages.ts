@@ -74,12 +74,7 @@ const ACTIONS = [
     'read',
   ],
   ['Add a network', 'or a container', linkTo('networks', undefined, { add: '1' }), 'operate'],
-  [
-    'Allocate an address',
-    'add or record a device, such as a printer',
-    linkTo('allocations', undefined, { add: '1' }),
-    'allocate',
-  ],
+  ['Allocate an address', 'add or record a device', linkTo('allocations', undefined, { add: '1' }), 'allocate'],
   ['Add a VM', 'with its hypervisor and MAC', linkTo('vms', undefined, { add: '1' }), 'allocate'],
   ['Restore a VM', 'that was deleted', linkTo('vms', undefined, { restore: '1' }), 'allocate'],
   ['Reserve a range', 'of addresses', linkTo('networks', undefined, { reserve: '1' }), 'operate'],

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Page } from '../../client/client.ts';
 import { ErrorMessage } from '../parts.tsx';
 import { csvHead, csvOf } from './csv.ts';
+import { closeOnEscape } from './filter-bar.tsx';
 import type { RowsRequest, Valued } from './rows.ts';
 import { save } from './save.ts';
 
@@ -38,7 +39,7 @@ export function ExportMenu<Row>({ title, columns, load }: ExportProps<Row>) {
   const linesOf = (rows: readonly Row[]) => rows.map((row) => `${JSON.stringify(row)}\n`).join('');
   return (
     <>
-      <details class="menu">
+      <details class="menu" onKeyDown={closeOnEscape}>
         <summary class="button">{isBusy ? 'Exporting …' : 'Export'}</summary>
         <div>
           <button

@@ -44,7 +44,7 @@ export function FilterBar({ filters, query }: FilterProps) {
   );
 }
 
-function closeOnEscape(event: KeyboardEvent & { readonly currentTarget: HTMLDetailsElement }): void {
+export function closeOnEscape(event: KeyboardEvent & { readonly currentTarget: HTMLDetailsElement }): void {
   if (event.key !== 'Escape') return;
   event.currentTarget.querySelector('summary')?.focus(); // the field that has the focus is about to be hidden
   event.currentTarget.open = false;
