@@ -29,7 +29,7 @@ export class Site {
   readonly machines: Machine[] = [];
   /** Every VM on every machine, whether libvirt has it there or not. */
   readonly spots: Spot[] = [];
-  /** The users of addresses that have no agent, by address. */
+  /** The VM IDs of the users of addresses that have no agent, by address. The ID of a device is empty. */
   readonly outsiders = new Map<string, string>();
   /** The address that a static guest has written to its disk, and uses after every boot. Only seeds with a port filter have any. */
   readonly disks = new Map<Nic, string>();

@@ -1,6 +1,6 @@
 // What an operator does through the API.
 import { ApiError, Unreachable } from '../../../../src/client/client.ts';
-import { enteredIdOf, type Vm } from '../profile.ts';
+import { enteredIdOf, type Network, type Vm } from '../profile.ts';
 import type { Site } from '../site.ts';
 import { type Action, type Step, step } from './step.ts';
 
@@ -79,6 +79,20 @@ export function replaceAddress(vm: Vm, { stage, service, admin }: Site): Action 
   );
 }
 
+/** Records a device for a minute, and moves it to an address that may be a guest's, held, or reserved for a host. */
+function moveDevice({ name, prefix }: Network, { stage, admin, outsiders }: Site): Action {
+  const ip = `${prefix}${stage.between(2, 14)}`;
+  const move = async () => {
+    const { id } = await admin.allocations.create({ network: name, ttl: 60 });
+    await admin.allocations.replaceAddress(id, { ip, in_reservation: true });
+    outsiders.set(ip, '');
+  };
+  return call(`to ${ip}`, move);
+}
+
+/** The IDs of the outsiders that are VMs, and not devices. */
+const outsideVms = ({ outsiders }: Site) => [...outsiders.values()].filter((id) => id !== '');
+
 /** Undoes an earlier deletion, or else one that it makes itself. */
 function undoDeletion(vm: Vm, { stage, service, admin, homes }: Site): Action {
   return call(vm.name, async () => {
@@ -90,8 +104,9 @@ function undoDeletion(vm: Vm, { stage, service, admin, homes }: Site): Action {
 }
 
 /** Twice, with a list that has only the guests that run. */
-function reconcile(network: string, { guests, outsiders, admin }: Site): Action {
-  const live = ['nobody', ...guests.map(({ domain }) => domain.vm.uuid), ...outsiders.values()];
+function reconcile(network: string, site: Site): Action {
+  const { guests, admin } = site;
+  const live = ['nobody', ...guests.map(({ domain }) => domain.vm.uuid), ...outsideVms(site)];
   const request = { network, live, grace_seconds: 0, dry_run: false, force: true };
   return call(network, () => admin.reconcile(request).then(() => admin.reconcile(request)));
 }
@@ -152,10 +167,6 @@ export const OPERATOR: readonly Step[] = [
   step('add a namesake', 1, vmsInPool, addNamesake),
   step('edit a network', 2, networks, ({ name }, site) => edit(name, site)),
   step('allocate', 7, networks, ({ name }, site) => allocate(name, site)),
-  step(
-    'release',
-    3,
-    ({ outsiders }) => [...outsiders.values()],
-    (id, { admin }) => call(id, () => admin.vms.delete(id)),
-  ),
+  step('move a device', 2, networks, moveDevice),
+  step('release', 3, outsideVms, (id, { admin }) => call(id, () => admin.vms.delete(id))),
 ];
