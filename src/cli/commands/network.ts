@@ -3,6 +3,7 @@ import type { Network, NetworkChange } from '../../client/client.ts';
 import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
 import { unprotectedRouter } from '../advice/router-address.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
+import { changeNetwork } from '../actions/change-network.ts';
 import type { Flag } from '../parse/flag.ts';
 import { IF_MATCH_FLAG, ifMatchHeader, shownEtag } from '../flags/etag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
@@ -207,11 +208,14 @@ export const networkUpdate: Command = {
     if (Object.keys(change).length === 0)
       throw missingInputError('what to change', `network update ${shellWord(name)} --description TEXT`);
     const where = { vrf: input.text('vrf'), ifMatch: ifMatchHeader(input) };
-    const terms = defined({ keep_allocations: input.switch('keep-allocations') });
-    const { networks } = await client();
-    const labels =
-      input.flags.label === undefined ? {} : addedLabelsIn(input, await networks.get(name, { vrf: where.vrf }));
-    const network = await networks.update(name, { ...change, ...labels, ...terms }, where);
+    const request = { ...change, ...defined({ keep_allocations: input.switch('keep-allocations') }) };
+    const network =
+      input.flags.label === undefined
+        ? await (await client()).networks.update(name, request, where)
+        : await changeNetwork(await client(), name, where, (current) => ({
+            ...request,
+            ...addedLabelsIn(input, current),
+          }));
     await printChanged(out, network, `Network ${network.id} updated successfully`);
     return 0;
   },

@@ -1,17 +1,16 @@
-import { ApiError, type Client, type Network, type NetworkChange } from '../../client/client.ts';
+import type { Client, Network, NetworkChange } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { lineInVrf } from '../advice/command-line.ts';
 import { WHAT_A_POOL_IS, withNewNetwork, withPlaceOfPool } from '../advice/mistaken-operand.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input } from '../parse/input.ts';
+import { changeNetwork } from '../actions/change-network.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
-/** The maximum number of attempts at a change that conflicts with a concurrent change of the network. */
-const ATTEMPTS = 8;
 
 type Pool = NonNullable<Network['pools']>[number];
 type PoolRequest = NonNullable<NetworkChange['pools']>[number];
@@ -159,21 +158,13 @@ async function rowsOf(networks: Client['networks'], { id, name, cidr, pools = []
   });
 }
 
-/** Changes the pools of a network, and retries if the network was modified concurrently. */
+/** Changes the pools of a network. */
 async function change(
   { input, client }: Context,
   decide: (pools: readonly PoolRequest[]) => readonly PoolRequest[],
 ): Promise<Network> {
-  const { networks } = await client();
-  const [network, vrf] = [input.text('network') ?? 'default', input.text('vrf')];
-  for (let attempt = 1; ; attempt++) {
-    const { value, etag } = await networks.getTagged(network, { vrf });
-    try {
-      return await networks.update(value.id, { pools: [...decide(value.pools ?? [])] }, { ifMatch: etag });
-    } catch (error) {
-      if (!(error instanceof ApiError) || error.code !== 'precondition_failed' || attempt >= ATTEMPTS) throw error;
-    }
-  }
+  const [name, vrf] = [input.text('network') ?? 'default', input.text('vrf')];
+  return changeNetwork(await client(), name, { vrf }, ({ pools = [] }) => ({ pools: [...decide(pools)] }));
 }
 
 async function show({ input, out }: Context, { pools = [] }: Network, what: string): Promise<number> {
