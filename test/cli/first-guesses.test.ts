@@ -183,7 +183,7 @@ describe('a first guess', () => {
     });
 
     it('keeps the labels that several commands set on a network at once', async () => {
-      await output('network add 10.15.0.0/24 --name shared --gateway first');
+      await output('network add 10.115.0.0/24 --name shared --gateway first');
       await Promise.all(['a', 'b', 'c'].map((key) => output(`network update shared --label ${key}=1`)));
       assert.deepEqual(await labelsOf('network show shared'), { a: '1', b: '1', c: '1' });
     });
