@@ -116,3 +116,6 @@ export const SERVERS_FLAG: Flag = {
   kind: 'list',
   help: 'URL or unix:PATH of the service, or URLs of its nodes (IPPOOL_SERVER, default http://127.0.0.1:8080)',
 };
+
+/** The title of the flags that are in none of a command's `flagGroups`. */
+export const USUAL_GROUP = 'Options';

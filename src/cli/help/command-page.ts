@@ -1,6 +1,6 @@
-import type { Command } from '../command.ts';
+import { type Command, USUAL_GROUP } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
-import { CONNECTION_GROUP, type FlagGroup, groupedFlags, OUTPUT_GROUP, USUAL_GROUP } from './flag-groups.ts';
+import { CONNECTION_GROUP, type FlagGroup, groupedFlags, OUTPUT_GROUP } from './flag-groups.ts';
 import { exampleSection, HELP_WIDTH, type HelpRow, helpSection, nameWidth } from './section.ts';
 import { wrap } from './wrap.ts';
 

@@ -1,4 +1,4 @@
-import { type Command, CONNECTION_FLAGS, flagsOf } from '../command.ts';
+import { type Command, CONNECTION_FLAGS, flagsOf, USUAL_GROUP } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 
 export interface FlagGroup {
@@ -6,7 +6,6 @@ export interface FlagGroup {
   readonly flags: readonly Flag[];
 }
 
-export const USUAL_GROUP = 'Options';
 export const OUTPUT_GROUP = 'Output';
 export const CONNECTION_GROUP = 'Connection';
 

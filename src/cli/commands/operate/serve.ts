@@ -1,7 +1,6 @@
 import { SERVE_SETTINGS } from '../../../config/settings.ts';
 import type { Cidr } from '../../../net/cidr.ts';
-import type { Command, Context } from '../../command.ts';
-import { USUAL_GROUP } from '../../help/flag-groups.ts';
+import { type Command, type Context, USUAL_GROUP } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
 
 /** The flags of `serve` that do not correspond to a setting of the same name. */
