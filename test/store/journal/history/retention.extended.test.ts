@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, unlink, writeFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
+import { defaultOf } from '../../../../src/config/setting-values.ts';
 import { seal } from '../../../../src/store/journal/codec/format.ts';
 import { Indexer } from '../../../../src/store/history-index/history-index.ts';
 import { BlockIndex } from '../../../../src/store/history-index/block-index.ts';
@@ -201,12 +202,13 @@ describe('history: a segment', () => {
   it('history files are deleted after 400 days by default, but a clock that is far ahead of the newest event deletes none early', async (t) => {
     const place = await written(t);
     const day = 24 * 60 * 60 * 1000;
+    const auditRetentionMs = defaultOf('audit-retention') * day;
     const start = async (now: number) => {
       const deleted: string[] = [];
       const log = (_level: string, { file }: Record<string, unknown>, message: string) => {
         if (message.startsWith('deleted history')) deleted.push(String(file));
       };
-      await new HistoryRetention({ dir: place.dir, now: () => now, log }).tidy();
+      await new HistoryRetention({ dir: place.dir, now: () => now, auditRetentionMs, log }).tidy();
       return deleted;
     };
     assert.deepEqual(await start(10_000 * day), [], 'a wrong clock deletes nothing');
