@@ -17,6 +17,7 @@ import type { FilterTable } from './nftables.ts';
 import {
   type FilteredPort,
   type FilterZone,
+  hasForeignMac,
   type PortRules,
   type PortUse,
   type Rules,
@@ -110,8 +111,10 @@ export class PortFilter {
     if (isEmptyRecord(record)) this.#records.delete(record.id);
     else this.#records.set(record.id, record);
     this.#areZonesOutdated = true;
-    if (this.#decide(this.ports.flatMap(({ name, vmId }) => (vmId === record.id ? name : []))))
-      await this.#queue.writeForStart();
+    const ports = this.ports.filter(({ vmId }) => vmId === record.id);
+    // An outdated zone still has a MAC that this VM has just lost, which must not be mistaken for another VM's.
+    if (ports.some((port) => hasForeignMac(port, this.#zones.get(port.zone), record))) await this.refresh();
+    else if (this.#decide(ports.map(({ name }) => name))) await this.#queue.writeForStart();
   }
 
   /**

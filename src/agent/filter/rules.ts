@@ -120,15 +120,24 @@ export function doubtOf(record: VmRecord): string | undefined {
   return record.view.filter && isLive(record) ? undefined : 'the service has not said which addresses are allowed';
 }
 
+function macsOf({ view, dhcp, retired }: VmRecord): string[] {
+  return [...view.vm.nics, ...dhcp, ...retired].flatMap(({ mac }) => mac ?? []);
+}
+
+/** Whether a port has a guarded MAC that is not its VM's. */
+export function hasForeignMac({ mac }: FilteredPort, zone: FilterZone | undefined, record: VmRecord): boolean {
+  return zone?.macs.has(mac) === true && !macsOf(record).includes(mac);
+}
+
 /** @returns undefined if the port is not filtered */
 export function rulesOf(port: FilteredPort, zone: FilterZone, record: VmRecord): PortRules | undefined {
-  const { view, dhcp, retired } = record;
+  const { view, dhcp } = record;
   if (view.filter?.exempt === true || record.forcedStarts || view.awaited) return undefined;
   // The agent is about to confirm the holds that it no longer needs, so the port must stop using their addresses now.
   const needless = needlessHolds(record);
   const held = view.held.filter(({ id }) => !needless.includes(id));
-  const macs = [...view.vm.nics, ...dhcp, ...retired].flatMap(({ mac }) => mac ?? []);
-  if (zone.macs.has(port.mac) && !macs.includes(port.mac)) {
+  const macs = macsOf(record);
+  if (hasForeignMac(port, zone, record)) {
     // The port has another VM's MAC, so none of the guarded addresses or MACs is allowed on it. After a forced start it is not filtered
     // while that other VM is stopped, because the user has accepted the shared MAC, and it harms nobody.
     return record.isForced && !zone.liveMacs.has(port.mac) ? undefined : { ...port, ips: [], macs: [] };
