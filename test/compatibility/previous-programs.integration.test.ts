@@ -22,6 +22,7 @@ const FIXTURES = {
   '82748a21': 'fixture-v0.3.0-82748a21',
   b32a0571: 'fixture-v0.4.0-b32a0571',
   '14017d7e': 'fixture-v0.5.0-14017d7e',
+  '159e2ed3': 'fixture-v0.6.0-159e2ed3',
 };
 const CURRENT = fileURLToPath(new URL('../..', import.meta.url));
 

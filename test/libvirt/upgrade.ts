@@ -11,6 +11,7 @@ export const EARLIER = {
   '0.3.0': '82748a21',
   '0.4.0': 'b32a0571',
   '0.5.0': '14017d7e',
+  '0.6.0': '159e2ed3',
 };
 
 export type Earlier = keyof typeof EARLIER;

@@ -8,7 +8,7 @@ import { countInstructions, type Counts } from './count.ts';
 import { PATHS } from './paths.ts';
 
 /** The release that is the reference. scripts/test-setup.sh builds it. */
-const RELEASE = { version: '0.5.0', build: 'release-14017d7e' };
+const RELEASE = { version: '0.6.0', build: 'release-159e2ed3' };
 
 interface Round {
   readonly own: Counts;
