@@ -50,16 +50,24 @@ export default defineConfig(
 
   // The clock, the random source, and the environment are parameters, so that tests can replace them.
   except('no-environment', 'config/environment.ts'),
-  except('no-date-now', 'compose/**', 'cli/**'),
+  except('no-date-now', 'server/wiring/**', 'cli/**'),
   except('no-new-date', 'cli/**', 'web/**'),
-  except('no-performance', 'http/**', 'webhooks/**', 'compose/**', 'web/**'),
-  except('no-random', 'compose/**'),
+  except('no-performance', 'server/http/**', 'server/webhooks/**', 'server/wiring/**', 'web/**'),
+  except('no-random', 'server/wiring/**'),
   except('no-console'),
   // A tenant must not see the networks and allocations of another.
-  except('no-unfiltered-lookup', 'pool/**', 'service/core/visibility.ts'),
-  except('no-unfiltered-vrf', 'pool/**', 'service/core/own-blocks.ts'),
+  except('no-unfiltered-lookup', 'core/pool/**', 'core/engine/visibility.ts'),
+  except('no-unfiltered-vrf', 'core/pool/**', 'core/engine/own-blocks.ts'),
   // All long work of a process shares one event loop, and therefore one queue.
-  except('no-module-state', 'timing/time-slicer.ts'),
-  except('no-module-write', 'timing/time-slicer.ts'),
-  { files: ['src/{net,collections,pool,api,service}/**/*.ts'], rules: { 'ippool/no-start-error': 'error' } },
+  except('no-module-state', 'base/timing/time-slicer.ts'),
+  except('no-module-write', 'base/timing/time-slicer.ts'),
+  // Code that answers requests never ends the process.
+  {
+    files: [
+      'src/{api,base/{net,collections},core/{pool,engine,allocations}}/**/*.ts',
+      'src/features/{hypervisors/{vms,hosts,holds,sightings,why},ipam,clouds/service,cluster/members}/**/*.ts',
+      'src/{core/tokens,server/{use-cases,policies}}.ts',
+    ],
+    rules: { 'ippool/no-start-error': 'error' },
+  },
 );

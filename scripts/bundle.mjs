@@ -55,8 +55,15 @@ const builtins = {
 
 /** The core of the command line, and small modules that a server shares with various commands. Every command loads all of them. */
 const COMMON = {
-  '.': ['marks', 'provider-error', 'base/plural', 'base/shell-quote', 'timing/time-slicer', 'base/time-units'],
-  access: ['roles'],
+  '.': [
+    'core/own-labels',
+    'base/provider-error',
+    'base/plural',
+    'base/shell-quote',
+    'base/timing/time-slicer',
+    'base/time-units',
+  ],
+  'core/access': ['roles'],
   api: [
     'values/config-formats',
     'values/csv-cell',
@@ -74,11 +81,11 @@ const COMMON = {
     'values/vm-id',
   ],
   cli: ['views/allocation', 'cli', 'connect/connection', 'help/wrap', 'flags/host-flag', 'process/stop'],
-  collections: ['bisect', 'span', 'steps'],
+  'base/collections': ['bisect', 'span', 'steps'],
   config: ['auto-tls', 'cluster-backend', 'input-file', 'node-folder', 'succession'],
-  drift: ['action'],
-  net: ['cidr', 'hex', 'host-name', 'mac', 'netmask', 'placement', 'range', 'reverse-name', 'subnets', 'vrf'],
-  pool: [
+  'features/clouds/drift': ['action'],
+  'base/net': ['cidr', 'hex', 'host-name', 'mac', 'netmask', 'placement', 'range', 'reverse-name', 'subnets', 'vrf'],
+  'core/pool': [
     'allocation/allocation',
     'network/network-status',
     'network/ranges',
@@ -86,11 +93,11 @@ const COMMON = {
     'owner/uuid',
     'reservation/reservation-kind',
   ],
-  process: ['replace-file'],
-  provider: ['present', 'secret-setting', 'setting'],
+  'base/process': ['replace-file'],
+  'features/clouds/provider': ['present', 'secret-setting', 'setting'],
 };
 /** Files whose `import()` calls run only in a process that has already loaded the whole service. */
-const IN_SERVICE = /^src\/(?:compose\/(?:compose|limits|tracing)\.ts|http\/)/;
+const IN_SERVICE = /^src\/server\/(?:wiring\/(?:compose|limits|tracing)\.ts|http\/)/;
 
 /**
  * Puts {@link COMMON} into a few files, because Node.js takes longer to find and link a small file than to run it. esbuild joins
@@ -117,7 +124,7 @@ const commonCode = {
     onLoad({ filter: /./, namespace: 'on-demand' }, ({ path, suffix }) => ({
       contents: [
         ...imports,
-        suffix === '?service' ? 'import "./src/compose/compose.ts";' : '',
+        suffix === '?service' ? 'import "./src/server/wiring/compose.ts";' : '',
         `export * from ${JSON.stringify(`./${path}`)};`,
       ].join('\n'),
       resolveDir: ROOT,

@@ -66,8 +66,8 @@ install_all() {
   # Debian's pynetbox needs pkg_resources, which later versions of setuptools lack.
   cached ansible-current from_conda_forge ansible=13.4.0 requests setuptools=80.9.0 --no-pyc
   cached opentofu from_conda_forge opentofu=1.11.5 terraform-provider-restapi=3.0.0
-  cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
-  cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
+  cached azure-clients from_npm test/features/clouds/provider/azure/clients "$(cksum <test/features/clouds/provider/azure/clients/package-lock.json)"
+  cached google-clients from_npm test/features/clouds/provider/gcp/clients "$(cksum <test/features/clouds/provider/gcp/clients/package-lock.json)"
   cached generators from_npm test/api/generators "$(cksum <test/api/generators/package-lock.json)"
   cached moto from_conda_forge moto=5.1.22 flask=3.1.3 flask-cors=6.0.2 jsonpath-ng=1.8.0
   cached nodejs-org-24 unpack_node 24 package/LICENSE

@@ -23,8 +23,8 @@ export function quickTestsOf(root: string, paths: readonly string[]): string[] {
 }
 
 /**
- * Returns the deepest folder of a path that both src/ and test/ have, or else its top folder. For example, `http/limits` is an area
- * of its own, whereas src/http/routes and test/http/networks both belong to `http`.
+ * Returns the deepest folder of a path that both src/ and test/ have, or else its top folder. For example, `server/http/limits` is
+ * an area of its own, whereas src/server/http/routes and test/server/http/networks both belong to `server/http`.
  */
 function areaOf(root: string, path: string): string {
   const isMirrored = (folder: string) => ['src', 'test'].every((top) => existsSync(join(root, top, folder)));

@@ -6,7 +6,7 @@
 import { readdirSync } from 'node:fs';
 import { get } from 'node:http';
 import { environment, setIn } from '../../src/config/environment.ts';
-import { serverOfProcesses } from '../../src/process/container.ts';
+import { serverOfProcesses } from '../../src/base/process/container.ts';
 
 /** Less than the timeout in the Dockerfile. */
 const LIMIT_MS = 2000;

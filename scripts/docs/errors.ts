@@ -1,6 +1,6 @@
 import { exitCodeOf } from '../../src/cli/exit.ts';
-import { type ErrorCode, PoolError } from '../../src/errors.ts';
-import { STATUS } from '../../src/http/errors.ts';
+import { type ErrorCode, PoolError } from '../../src/base/errors.ts';
+import { STATUS } from '../../src/server/http/errors.ts';
 import { code, page, table } from './markdown.ts';
 
 /** Errors that stop a start or a command. No response contains them. */

@@ -1,6 +1,6 @@
 import { NAME_RULE, VM_ID_RULE } from '../../src/api/schema.ts';
 import { TAG_VALUE_RULE } from '../../src/api/schemas/networks.ts';
-import { VRF_RULE } from '../../src/net/vrf.ts';
+import { VRF_RULE } from '../../src/base/net/vrf.ts';
 import { plain, table } from './markdown.ts';
 
 /** Long rules that many fields share. The API index states each rule, and the fields link to it. */

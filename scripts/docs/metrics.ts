@@ -1,8 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { clusterMetrics } from '../../src/compose/cluster-metrics.ts';
-import { start } from '../../src/compose/compose.ts';
+import { clusterMetrics } from '../../src/server/wiring/cluster-metrics.ts';
+import { start } from '../../src/server/wiring/compose.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import { code, codeList, page, sentence, table } from './markdown.ts';
 

@@ -1,5 +1,5 @@
-import { isPermitted } from '../../src/access/permissions.ts';
-import { ALL_ROLES, type Role } from '../../src/access/roles.ts';
+import { isPermitted } from '../../src/core/access/permissions.ts';
+import { ALL_ROLES, type Role } from '../../src/core/access/roles.ts';
 import type { Endpoint } from '../../src/api/endpoints.ts';
 
 /** The roles that may make a call; undefined if it needs no token. */

@@ -1,4 +1,4 @@
-import { ALL_ROLES, type Role } from '../../src/access/roles.ts';
+import { ALL_ROLES, type Role } from '../../src/core/access/roles.ts';
 import { ENDPOINTS } from './api-areas.ts';
 import { code, codeList, page, shell, table } from './markdown.ts';
 import { isForOwnTokens, rolesOf } from './permissions.ts';

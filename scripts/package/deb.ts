@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { cpSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { packageVersion } from '../../src/process/version.ts';
+import { packageVersion } from '../../src/base/process/version.ts';
 import { filesBelow, resetModes, ROOT, write } from './files.ts';
 import { run } from './run.ts';
 import type { Runtime } from './runtime.ts';

@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { packageVersion } from '../../src/process/version.ts';
+import { packageVersion } from '../../src/base/process/version.ts';
 import { buildDeb } from './deb.ts';
 import { ROOT } from './files.ts';
 import { run } from './run.ts';

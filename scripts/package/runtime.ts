@@ -1,7 +1,7 @@
 // Checks the Node.js binary that goes into the package, and finds out what it needs from a host.
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import { oldestNode } from '../../src/process/version.ts';
+import { oldestNode } from '../../src/base/process/version.ts';
 import { run } from './run.ts';
 
 export interface Runtime {

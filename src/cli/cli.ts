@@ -8,7 +8,7 @@
  */
 
 import { ApiError, Unreachable } from '../client/errors.ts';
-import { PoolError } from '../errors.ts';
+import { PoolError } from '../base/errors.ts';
 import type { Command } from './command.ts';
 import { exitCodeOf, printError } from './exit.ts';
 import { type Io, processIo } from './io.ts';

@@ -1,6 +1,6 @@
 import { ApiError, Unreachable } from '../client/errors.ts';
 import { TlsError } from '../client/tls-error.ts';
-import { type ErrorCode, PoolError } from '../errors.ts';
+import { type ErrorCode, PoolError } from '../base/errors.ts';
 import { messageOf } from './advice/advice.ts';
 import type { Command } from './command.ts';
 import type { OutputStream } from './output/output.ts';

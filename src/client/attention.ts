@@ -8,7 +8,7 @@ import {
 import { isStarting } from '../api/values/starting-host.ts';
 import { isAboutFurtherLosses, vmNamedIn } from '../api/values/lost-address-words.ts';
 import { survivalOf } from '../api/wording/survival.ts';
-import { hostMeantBy } from '../net/host-name.ts';
+import { hostMeantBy } from '../base/net/host-name.ts';
 import { misspelledHostRemedy, scriptHostRemedy, type WithRemedy } from '../base/remedy.ts';
 import { shellWord } from '../base/shell-quote.ts';
 import { DAY_SECONDS } from '../base/time-units.ts';

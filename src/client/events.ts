@@ -3,7 +3,7 @@ import type { Event } from '../api/schemas/events.ts';
 import { ApiError, Unreachable } from './errors.ts';
 import type { PlacementQuery } from './records.ts';
 import type { Transport } from './transport.ts';
-import { sleep } from '../timing/retry.ts';
+import { sleep } from '../base/timing/retry.ts';
 
 /** Selects events. All fields that are set must match. */
 export interface EventFilter extends PlacementQuery {

@@ -1,6 +1,6 @@
 // Chooses the node of a cluster for a caller whose changes must not be repeated, such as a command.
 import type { Readiness } from '../api/schema.ts';
-import { sleep } from '../timing/retry.ts';
+import { sleep } from '../base/timing/retry.ts';
 import type { Fetch, FetchInit, FetchResponse } from './fetch.ts';
 import { parsed } from './response.ts';
 

@@ -1,6 +1,6 @@
 // The file that keeps the known nodes across restarts.
 import { readFileSync, rmSync } from 'node:fs';
-import { replaceFileSync } from '../process/replace-file.ts';
+import { replaceFileSync } from '../base/process/replace-file.ts';
 import { type KnownNode, preferredUrls } from './known-nodes.ts';
 
 const VERSION = 1;

@@ -1,4 +1,4 @@
-import { backoffMs, retry } from '../timing/retry.ts';
+import { backoffMs, retry } from '../base/timing/retry.ts';
 import { ApiError, Unreachable } from './errors.ts';
 
 /** Makes a call, and may repeat it. @param signal the caller's, which ends the repetitions */

@@ -1,5 +1,5 @@
 import type { MemberSettings } from './member-settings.ts';
-import { PoolError } from '../errors.ts';
+import { PoolError } from '../base/errors.ts';
 
 /** The settings that name a database which several nodes share. */
 export interface SharedSettings {

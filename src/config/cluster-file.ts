@@ -1,7 +1,7 @@
 import { closeSync, existsSync, fsyncSync, linkSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { PoolError } from '../errors.ts';
+import { PoolError } from '../base/errors.ts';
 import { isMissingFile, readSettingsJson } from './input-file.ts';
 
 export interface HostPort {

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { PoolError } from '../errors.ts';
+import { PoolError } from '../base/errors.ts';
 import { CA_CERTIFICATE, CA_FOLDER, MEMBER_CERTIFICATE, PUBLIC_CA } from './auto-tls.ts';
 import { type ClusterFile, memberClientAddress, parseHostPort, memberUrlOf } from './cluster-file.ts';
 import type { MemberSettings } from './member-settings.ts';

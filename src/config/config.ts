@@ -5,8 +5,8 @@
  * source. The `…-settings.ts` file of a feature combines the settings that depend on each other.
  */
 
-import type { Cidr } from '../net/cidr.ts';
-import { TIME_LIMITS, type TimeLimits } from '../timing/time-limits.ts';
+import type { Cidr } from '../base/net/cidr.ts';
+import { TIME_LIMITS, type TimeLimits } from '../base/timing/time-limits.ts';
 import type { DnsmasqSettings } from './dnsmasq-settings.ts';
 import type { LimitSettings } from './limit-settings.ts';
 import type { MemberSettings } from './member-settings.ts';

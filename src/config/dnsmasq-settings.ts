@@ -1,4 +1,4 @@
-import { PoolError } from '../errors.ts';
+import { PoolError } from '../base/errors.ts';
 import type { BackendSetting } from './cluster-backend.ts';
 import { defaultOf, type SettingValues } from './setting-values.ts';
 

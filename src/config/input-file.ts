@@ -1,10 +1,10 @@
 import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs';
 import { getSystemErrorMap } from 'node:util';
-import { PoolError } from '../errors.ts';
-import { decode } from '../input/decode.ts';
-import { fileError } from '../input/file-error.ts';
-import { isObject, readJson } from '../input/json.ts';
-import { MIB, SETTINGS_BYTES } from '../input/limits.ts';
+import { PoolError } from '../base/errors.ts';
+import { decode } from '../base/input/decode.ts';
+import { fileError } from '../base/input/file-error.ts';
+import { isObject, readJson } from '../base/input/json.ts';
+import { MIB, SETTINGS_BYTES } from '../base/input/limits.ts';
 
 /** Standard input is read by its descriptor, because it may be a socket, which cannot be opened by path. */
 export const STANDARD_INPUT = 0;

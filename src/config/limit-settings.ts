@@ -1,5 +1,5 @@
-import { PoolError } from '../errors.ts';
-import { normalizeRanges, type Range } from '../net/range.ts';
+import { PoolError } from '../base/errors.ts';
+import { normalizeRanges, type Range } from '../base/net/range.ts';
 import { setIn } from './environment.ts';
 import { PARSERS } from './setting-parsers.ts';
 import type { SettingValue, SettingValues } from './setting-values.ts';

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
-import { scaledTimeLimits } from '../timing/time-limits.ts';
+import { scaledTimeLimits } from '../base/timing/time-limits.ts';
 import { CA_FOLDER, isCertifiable } from './auto-tls.ts';
 import { machineNames } from './machine-names.ts';
 import { type Config, DEFAULT_NETWORK } from './config.ts';
@@ -13,7 +13,7 @@ import { readClusterFile } from './cluster-file.ts';
 import { apiUrlOf, hostsOf, memberEndpointOf, memberOf, settingsOfFile } from './cluster-settings.ts';
 import { monitoringSettings } from './monitoring-settings.ts';
 import { oidcSettings } from './oidc-settings.ts';
-import { PoolError } from '../errors.ts';
+import { PoolError } from '../base/errors.ts';
 import { SERVE_SETTINGS } from './settings.ts';
 import { completedUrl, platformUrl } from './postgres-url.ts';
 import { backendSetting } from './cluster-backend.ts';

@@ -14,7 +14,7 @@ export function machineNames(name = hostname(), hosts = readHosts()): string[] {
 }
 
 /**
- * Lists the addresses at which this machine can be reached now. It omits links without a carrier, which linux/own-addresses.ts includes,
+ * Lists the addresses at which this machine can be reached now. It omits links without a carrier, which base/linux/own-addresses.ts includes,
  * and loopback and link-local addresses; each running VM adds a link-local address.
  *
  * @throws in a sandbox without AF_NETLINK

@@ -1,5 +1,5 @@
-import type { Role } from '../access/roles.ts';
-import { PoolError } from '../errors.ts';
+import type { Role } from '../core/access/roles.ts';
+import { PoolError } from '../base/errors.ts';
 import type { SettingValues } from './setting-values.ts';
 
 /** How people sign in: with the OpenID Connect provider of the site. */

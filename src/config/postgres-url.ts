@@ -1,4 +1,4 @@
-import { PoolError } from '../errors.ts';
+import { PoolError } from '../base/errors.ts';
 import { setIn } from './environment.ts';
 import { readPem } from './input-file.ts';
 

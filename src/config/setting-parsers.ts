@@ -1,14 +1,14 @@
-import { parseRole, type Role, ROLES } from '../access/roles.ts';
+import { parseRole, type Role, ROLES } from '../core/access/roles.ts';
 import { DAY_SECONDS } from '../base/time-units.ts';
-import { isObject, readJson } from '../input/json.ts';
-import { parseAddress } from '../net/address.ts';
-import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../net/cidr.ts';
-import { dnsName, isHostName } from '../net/host-name.ts';
-import { parseRange } from '../net/range.ts';
-import { SUBNET_LENGTHS } from '../net/subnets.ts';
-import { isVrfName, VRF_RULE } from '../net/vrf.ts';
-import { PREFIX_LENGTHS } from '../pool/decide/network-validation.ts';
-import { STRATEGY_NAMES } from '../pool/space/strategy.ts';
+import { isObject, readJson } from '../base/input/json.ts';
+import { parseAddress } from '../base/net/address.ts';
+import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../base/net/cidr.ts';
+import { dnsName, isHostName } from '../base/net/host-name.ts';
+import { parseRange } from '../base/net/range.ts';
+import { SUBNET_LENGTHS } from '../base/net/subnets.ts';
+import { isVrfName, VRF_RULE } from '../base/net/vrf.ts';
+import { PREFIX_LENGTHS } from '../core/pool/decide/network-validation.ts';
+import { STRATEGY_NAMES } from '../core/pool/space/strategy.ts';
 import { parseTlsNames, TLS_NAMES_RULE } from './auto-tls.ts';
 import { DURATION_RULE, parseDuration } from './duration.ts';
 import { readPem, readSettingsText } from './input-file.ts';
@@ -48,7 +48,7 @@ const SECURE_RULE = 'must be an https URL, or an http URL on this machine';
 const SECRET_RULE = 'must be a readable file with 32 to 256 letters, digits, and _ ~ + / = -';
 
 /**
- * The names of our keys below an etcd prefix; see store/replicated/names.ts. A prefix with such a segment could lie inside another
+ * The names of our keys below an etcd prefix; see features/cluster/log/names.ts. A prefix with such a segment could lie inside another
  * cluster's prefix, and that cluster would mistake the keys for its own.
  */
 const KEYS = ['archive', 'filter', 'index', 'join', 'log', 'node', 'snapshot', 'state'] as const;
@@ -124,7 +124,7 @@ export const PARSERS = {
     'must be a name of up to 40 letters, digits, and _ that starts with a letter',
   ),
 
-  // health-checks/switches.ts validates the names of the rules.
+  // features/checks/switches.ts validates the names of the rules.
   checks: collection(entriesOrNone(parseName), 'must be RULE=off or TENANT/RULE=on, separated by commas, or none'),
   schedules: { ...single(parseSchedules, SCHEDULES_RULE), unset: new Map() },
   metricsPort: single(parseMetricsPort, 'must be a port, an address with a port such as 10.0.0.5:9464, or off'),
@@ -286,7 +286,7 @@ function readSecret(file: string): string | undefined {
   return /^[\w~+/=-]{32,256}$/.test(text) ? text : undefined;
 }
 
-/** http/requests/templates.ts validates the templates. @throws PoolError `usage` if the file cannot be read, or is not JSON */
+/** server/http/requests/templates.ts validates the templates. @throws PoolError `usage` if the file cannot be read, or is not JSON */
 function readTemplates(file: string): Readonly<Record<string, unknown>> | undefined {
   const value = readJson(readSettingsText(file, 'templates'), file);
   return isObject(value) ? value : undefined;

@@ -1,4 +1,4 @@
-import { PoolError } from '../errors.ts';
+import { PoolError } from '../base/errors.ts';
 import { setIn } from './environment.ts';
 import { PARSERS, type SettingParser } from './setting-parsers.ts';
 import { SERVE_SETTINGS, SETTING_ROWS, type SettingName, type SettingRow, type SettingRows } from './settings.ts';

@@ -1,5 +1,5 @@
-import { PoolError } from '../errors.ts';
-import { readJson } from '../input/json.ts';
+import { PoolError } from '../base/errors.ts';
+import { readJson } from '../base/input/json.ts';
 import { readSettingsText } from './input-file.ts';
 import { SERVE_SETTINGS } from './settings.ts';
 

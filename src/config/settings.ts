@@ -1,4 +1,4 @@
-import { STRATEGY_NAMES } from '../pool/space/strategy.ts';
+import { STRATEGY_NAMES } from '../core/pool/space/strategy.ts';
 import { PARSERS, type SettingParser } from './setting-parsers.ts';
 
 export interface SettingRow {

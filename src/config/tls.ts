@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { PoolError } from '../errors.ts';
+import { PoolError } from '../base/errors.ts';
 
 // Validates TLS files: the server's own, and those of --etcd-ca, --etcd-cert, and --etcd-key before the first connection to etcd.
 

@@ -10,23 +10,23 @@
  * safeguards.ts limits the harm of a wrong choice. Totals and notes are reported through totals.ts and outcome.ts.
  */
 
-import { countLines } from '../input/csv.ts';
-import { fileError, reading } from '../input/file-error.ts';
-import { otherAddressesIn } from '../input/hosts/other-addresses.ts';
-import { readStaticHosts } from '../input/hosts/read.ts';
-import { isObject, readJson } from '../input/json.ts';
-import { textProblemOf } from '../input/other-kinds.ts';
-import { HEADER_WITHIN } from '../input/table.ts';
-import { choiceError, isMapped } from './choices.ts';
-import { type ExportRecord, recordsOfDocument } from './export-records.ts';
-import type { FileRows } from './file-rows.ts';
-import { rowsOfHosts } from './host-rows.ts';
-import { rowsOfJson } from './json-rows.ts';
-import { counterOf, tolerantCounterOf } from './layout.ts';
-import { implyChosen } from './missing-networks.ts';
-import { joinRvTools } from './rvtools.ts';
-import { type ReadOptions, rowsOfTables } from './table-rows.ts';
-import { chosenSheets, type FileContent, tablesOf } from './tables.ts';
+import { countLines } from './formats/csv.ts';
+import { fileError, reading } from '../base/input/file-error.ts';
+import { otherAddressesIn } from './formats/hosts/other-addresses.ts';
+import { readStaticHosts } from './formats/hosts/read.ts';
+import { isObject, readJson } from '../base/input/json.ts';
+import { textProblemOf } from '../base/input/other-kinds.ts';
+import { HEADER_WITHIN } from './formats/table.ts';
+import { choiceError, isMapped } from './columns/choices.ts';
+import { type ExportRecord, recordsOfDocument } from './rows/export-records.ts';
+import type { FileRows } from './rows/file-rows.ts';
+import { rowsOfHosts } from './rows/host-rows.ts';
+import { rowsOfJson } from './rows/json-rows.ts';
+import { counterOf, tolerantCounterOf } from './columns/layout.ts';
+import { implyChosen } from './checks/missing-networks.ts';
+import { joinRvTools } from './rows/rvtools.ts';
+import { type ReadOptions, rowsOfTables } from './rows/table-rows.ts';
+import { chosenSheets, type FileContent, tablesOf } from './rows/tables.ts';
 
 /** An export of ippool, which is restored unchanged. */
 export interface ExportFile {

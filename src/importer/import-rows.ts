@@ -1,17 +1,17 @@
-import type { Warn } from '../input/decode.ts';
-import type { Progress } from './progress.ts';
-import { batchesOf, batchesOfGroups, type ImportBatch, partOfBatch } from './batches.ts';
-import type { FileRows } from './file-rows.ts';
-import { noteFormerAddresses } from './former-addresses.ts';
-import { type ImportClient, runImport } from './import-run.ts';
-import { describeStop } from './outcome.ts';
-import { matchHosts } from './known-hosts.ts';
-import { KnownNetworks } from './known-networks.ts';
-import { rivalsOf } from './rivals.ts';
-import { checkBatch } from './row-check.ts';
-import { Totals } from './totals.ts';
-import { deriveVmIds, nicNamer } from './vm-ids.ts';
-import { completeVms } from './vm-rows.ts';
+import type { Warn } from '../base/input/decode.ts';
+import type { Progress } from './requests/progress.ts';
+import { batchesOf, batchesOfGroups, type ImportBatch, partOfBatch } from './requests/batches.ts';
+import type { FileRows } from './rows/file-rows.ts';
+import { noteFormerAddresses } from './checks/former-addresses.ts';
+import { type ImportClient, runImport } from './requests/import-run.ts';
+import { describeStop } from './requests/outcome.ts';
+import { matchHosts } from './checks/known-hosts.ts';
+import { KnownNetworks } from './checks/known-networks.ts';
+import { rivalsOf } from './checks/rivals.ts';
+import { checkBatch } from './checks/row-check.ts';
+import { Totals } from './requests/totals.ts';
+import { deriveVmIds, nicNamer } from './checks/vm-ids.ts';
+import { completeVms } from './checks/vm-rows.ts';
 
 export interface RowImportOptions {
   readonly client: ImportClient;

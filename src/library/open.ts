@@ -1,7 +1,7 @@
 import { Client, type ClientOptions, type WatchOptions } from '../client/client.ts';
-import { embed } from '../compose/compose.ts';
-import { fetchOf } from '../compose/in-process.ts';
-import { PoolError } from '../errors.ts';
+import { embed } from '../server/wiring/compose.ts';
+import { fetchOf } from '../server/wiring/in-process.ts';
+import { PoolError } from '../base/errors.ts';
 import { PendingCalls } from './calls.ts';
 import { libraryConfigOf } from './settings.ts';
 import type * as types from './types.ts';

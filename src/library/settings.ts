@@ -2,7 +2,7 @@ import { suggestionFor } from '../api/unknown-names/suggestion.ts';
 import type { Config } from '../config/config.ts';
 import { loadConfig, type Raw } from '../config/load.ts';
 import { SERVE_SETTINGS, type SettingName, type SettingRows } from '../config/settings.ts';
-import { PoolError } from '../errors.ts';
+import { PoolError } from '../base/errors.ts';
 import type { Settings } from './types.ts';
 
 type OptionName = Extract<SettingRows[SettingName], { option: string }>['option'];

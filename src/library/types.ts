@@ -3,7 +3,7 @@
 import type { Client, ClientOptions } from '../client/client.ts';
 
 export * from '../client/client.ts';
-export { PoolError } from '../errors.ts';
+export { PoolError } from '../base/errors.ts';
 
 /** Seconds, or a text such as `90m` or `7d`. */
 type Duration = number | string;

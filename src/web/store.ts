@@ -1,6 +1,6 @@
 import { createContext } from 'preact';
-import { ALL_ROLES } from '../access/roles.ts';
-import { isPermitted, type Permission } from '../access/permissions.ts';
+import { ALL_ROLES } from '../core/access/roles.ts';
+import { isPermitted, type Permission } from '../core/access/permissions.ts';
 import { type Activity, type Change, Client, type Fetch } from '../client/client.ts';
 import { warningsOf } from '../client/response.ts';
 import { LiveConnection } from './connection.ts';

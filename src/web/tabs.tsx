@@ -1,5 +1,5 @@
 import type { ComponentType } from 'preact';
-import type { Permission } from '../access/permissions.ts';
+import type { Permission } from '../core/access/permissions.ts';
 import type { PageProps } from './page.ts';
 import { linkTo } from './route.ts';
 

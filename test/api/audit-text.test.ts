@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { auditText } from '../../src/api/wording/audit-text.ts';
-import { PoolReducer } from '../../src/pool/reducer.ts';
+import { PoolReducer } from '../../src/core/pool/reducer.ts';
 
 /** Only snapshots have them, so no audit log lists them. */
 const SNAPSHOT_ONLY = ['cursor_moved', 'time_told'];

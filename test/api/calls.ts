@@ -1,18 +1,18 @@
-import type { SystemEvent } from '../../src/system/events.ts';
-import { AllocationIds } from '../../src/pool/allocation/allocation-id.ts';
-import type { AccessEvent } from '../../src/access/events.ts';
-import type { PlanEvent } from '../../src/plan/events.ts';
-import type { PoolEvent } from '../../src/pool/events/events.ts';
-import type { ProviderEvent } from '../../src/drift/observed/events.ts';
-import type { ProposalEvent } from '../../src/drift/proposals/events.ts';
-import type { DriftEvent } from '../../src/drift/records/events.ts';
+import type { SystemEvent } from '../../src/core/installation/events.ts';
+import { AllocationIds } from '../../src/core/pool/allocation/allocation-id.ts';
+import type { AccessEvent } from '../../src/core/access/events.ts';
+import type { PlanEvent } from '../../src/features/ipam/plan/events.ts';
+import type { PoolEvent } from '../../src/core/pool/events/events.ts';
+import type { ProviderEvent } from '../../src/core/observed/events.ts';
+import type { ProposalEvent } from '../../src/features/clouds/drift/proposals/events.ts';
+import type { DriftEvent } from '../../src/core/observed/records/events.ts';
 import { NOW } from '../support/app.ts';
 import { PROVIDER_CALLS, PROVIDER_CALLS_WHEN_FULL, PROVIDER_NAMES, PROVIDER_STATE } from './provider-calls.ts';
 import { EXECUTION_CALLS, EXECUTION_CALLS_WHEN_FULL } from './execution-calls.ts';
 import { PROPOSAL_CALLS, PROPOSAL_CALLS_WHEN_FULL, PROPOSAL_NAMES, PROPOSAL_STATE } from './proposal-calls.ts';
 import { DRIFT_CALLS, DRIFT_CALLS_WHEN_FULL, DRIFT_NAMES, DRIFT_STATE } from './drift-calls.ts';
 import { REALIZATION_CALLS, REALIZATION_CALLS_WHEN_FULL, REALIZATION_STATE } from './realization-calls.ts';
-import type { HostEvent } from '../../src/system/hosts/events.ts';
+import type { HostEvent } from '../../src/features/hypervisors/host-state/events.ts';
 import { HOST_CALLS, HOST_CALLS_WHEN_FULL, HOST_STATE } from './host-calls.ts';
 import { VM_CALLS, VM_CALLS_WHEN_FULL } from './vm-calls.ts';
 

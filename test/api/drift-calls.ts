@@ -1,8 +1,8 @@
-import { shortDigestOf } from '../../src/drift/digest.ts';
-import type { ProviderEvent } from '../../src/drift/observed/events.ts';
-import { observationKey } from '../../src/drift/observed/key.ts';
-import type { DriftEvent } from '../../src/drift/records/events.ts';
-import type { PoolEvent } from '../../src/pool/events/events.ts';
+import { shortDigestOf } from '../../src/core/observed/digest.ts';
+import type { ProviderEvent } from '../../src/core/observed/events.ts';
+import { observationKey } from '../../src/core/observed/key.ts';
+import type { DriftEvent } from '../../src/core/observed/records/events.ts';
+import type { PoolEvent } from '../../src/core/pool/events/events.ts';
 import { NOW } from '../support/app.ts';
 import type { Call } from './calls.ts';
 

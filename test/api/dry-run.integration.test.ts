@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ErrorBody } from '../../src/api/schema.ts';
-import type { Cluster } from '../../src/service/cluster/cluster.ts';
+import type { Cluster } from '../../src/features/cluster/members/cluster.ts';
 import { startSite } from '../support/site.ts';
 import { documentOf } from './document.ts';
 

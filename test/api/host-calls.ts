@@ -1,8 +1,8 @@
-import type { TokenEvent } from '../../src/access/events.ts';
-import type { PoolEvent } from '../../src/pool/events/events.ts';
-import type { HostEvent } from '../../src/system/hosts/events.ts';
-import type { FencedGroupEvent } from '../../src/system/hosts/fenced-groups.ts';
-import type { ExemptionEvent } from '../../src/system/hosts/filter.ts';
+import type { TokenEvent } from '../../src/core/access/events.ts';
+import type { PoolEvent } from '../../src/core/pool/events/events.ts';
+import type { HostEvent } from '../../src/features/hypervisors/host-state/events.ts';
+import type { FencedGroupEvent } from '../../src/features/hypervisors/host-state/fenced-groups.ts';
+import type { ExemptionEvent } from '../../src/features/hypervisors/host-state/filter.ts';
 import { NOW } from '../support/app.ts';
 import type { Call } from './calls.ts';
 

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import request from 'supertest';
 import { CLUSTER_ENDPOINTS, listEndpoints, NODE_ENDPOINTS } from '../../src/api/endpoints.ts';
-import { Cluster } from '../../src/service/cluster/cluster.ts';
+import { Cluster } from '../../src/features/cluster/members/cluster.ts';
 import { FakeMembership, UNPROBED } from '../support/fake-membership.ts';
 import { createTestApp } from '../support/app.ts';
 import { sampled } from '../support/size.ts';

@@ -1,6 +1,6 @@
-import type { ProviderEvent } from '../../src/drift/observed/events.ts';
-import { observationKey } from '../../src/drift/observed/key.ts';
-import type { ProposalEvent, ProposalMade } from '../../src/drift/proposals/events.ts';
+import type { ProviderEvent } from '../../src/core/observed/events.ts';
+import { observationKey } from '../../src/core/observed/key.ts';
+import type { ProposalEvent, ProposalMade } from '../../src/features/clouds/drift/proposals/events.ts';
 import { NOW } from '../support/app.ts';
 import type { Call } from './calls.ts';
 

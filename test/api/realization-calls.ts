@@ -1,6 +1,6 @@
-import type { ProviderEvent } from '../../src/drift/observed/events.ts';
-import type { RealizationEvent } from '../../src/drift/realizations/events.ts';
-import type { PoolEvent } from '../../src/pool/events/events.ts';
+import type { ProviderEvent } from '../../src/core/observed/events.ts';
+import type { RealizationEvent } from '../../src/features/clouds/drift/realizations/events.ts';
+import type { PoolEvent } from '../../src/core/pool/events/events.ts';
 import { NOW } from '../support/app.ts';
 import type { Call } from './calls.ts';
 

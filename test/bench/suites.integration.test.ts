@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { OPERATIONS_BY_ID } from '../../src/api/endpoints.ts';
-import { missingHost } from '../dnsmasq/host.ts';
+import { missingHost } from '../features/hypervisors/dnsmasq/host.ts';
 import { compiled } from '../support/bundle.ts';
 import { missingChroot } from '../support/programs/chroot.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';

@@ -18,9 +18,9 @@ function makeProject(t: TestContext) {
   const { root, write, commit } = makeRepository(t, configs);
   commit({
     'knip.json': JSON.stringify({ entry: ['src/web/main.ts'], project: ['src/**'], include: ['files'] }),
-    'src/net/size.ts': 'export const SIZE = 1;\n',
-    'src/web/main.ts': "import { SIZE } from '../net/size.ts';\nexport const DOUBLE = 2 * SIZE;\n",
-    'test/net/size.test.ts': '',
+    'src/base/net/size.ts': 'export const SIZE = 1;\n',
+    'src/web/main.ts': "import { SIZE } from '../base/net/size.ts';\nexport const DOUBLE = 2 * SIZE;\n",
+    'test/base/net/size.test.ts': '',
     'test/run.mjs': "console.log('ran', ...process.argv.slice(2));\n",
   });
   mkdirSync(join(root, 'node_modules'));
@@ -45,21 +45,21 @@ describe('npm run check', () => {
 
   it('cached results of a successful npm run check do not hide the errors of a later faulty change', (t) => {
     const { write, check } = makeProject(t);
-    write({ 'src/net/size.ts': 'export const SIZE = 2;\n', '--version.js': '', 'a; $HOME.json': '{}\n' });
+    write({ 'src/base/net/size.ts': 'export const SIZE = 2;\n', '--version.js': '', 'a; $HOME.json': '{}\n' });
     const correct = check();
     assert.equal(correct.status, 0, correct.output);
-    assert.match(correct.output, /^ran test\/net\/size\.test\.ts$/m);
+    assert.match(correct.output, /^ran test\/base\/net\/size\.test\.ts$/m);
 
     write({
-      'src/net/size.ts': "export const SIZE = 'two';\n",
-      "src/net/[ä] it's {a,b}.ts": 'import "node:fs"; Promise.resolve(Date.now())',
+      'src/base/net/size.ts': "export const SIZE = 'two';\n",
+      "src/base/net/[ä] it's {a,b}.ts": 'import "node:fs"; Promise.resolve(Date.now())',
       'test/run.mjs': 'process.exit(1);\n',
     });
     const { status, output } = check();
     assert.equal(status, 1);
     assert.match(output, /^Failed: format, lint, typed lint, imports, types, unused code, tests$/m);
     for (const finding of [
-      '[warn] src/net/[ä]',
+      '[warn] src/base/net/[ä]',
       'no-date-now',
       'no-floating-promises',
       'layer-net',

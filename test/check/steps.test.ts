@@ -10,7 +10,7 @@ const testIn = (folder: string) => join('test', folder, 'a.test.ts');
 const FILES = Object.fromEntries(
   [
     ...['README.md', 'src/http/a.ts', 'src/http/limits/a.ts', 'src/http/routes/a.ts', 'test/http/a.extended.test.ts'],
-    ...['.', 'docs', 'faults', 'http', 'http/limits', 'http/networks', 'pool'].map(testIn),
+    ...['.', 'docs', 'faults', 'http', 'http/limits', 'http/networks', 'core/pool'].map(testIn),
   ].map((path) => [path, '']),
 );
 
@@ -60,7 +60,7 @@ describe('the tests of npm run check', () => {
     'src/errors.ts': [],
     'src/http/limits/a.ts': ['http/limits'],
     'src/http/routes/a.ts': ['http', 'http/networks'],
-    'src/pool/deleted/a.ts': ['faults', 'pool'],
+    'src/core/pool/deleted/a.ts': ['core/pool', 'faults'],
     'test/http/limits/fixtures/a.json': ['http/limits'],
   })) {
     it(`npm run check selects ${['the general tests', ...folders].join(', ')} when ${path} has changed`, (t) => {

@@ -24,21 +24,22 @@ const FOREIGN =
   /\b(?:virsh|qm|pct|npm|systemctl|journalctl|semanage|firewall-cmd|az|curl) [^,;\n]*|--live --config|--(?:max-old-space-size|conf-file|interface|take-over|keep(?!-))\b/g;
 /** Files whose strings are input for other programs. */
 const NOT_MESSAGES =
-  /^(?:(?:agent|linux|provider)\/libvirt\/|cli\/help\/completion|cli\/setup\/(?:dnsmasq|systemd|libvirt\/libvirtd)\.ts)/;
+  /^(?:.*\/(?:agent|linux|provider)\/libvirt\/|cli\/help\/completion|cli\/setup\/(?:dnsmasq|systemd|libvirt\/libvirtd)\.ts)/;
 
 /** The commands that print the messages of shared code. Each of them must have every flag that such a message advises by itself. */
 const PRINTED_BY: readonly (readonly [files: RegExp, commands: readonly string[]])[] = [
-  [/^pool\//, ['serve', 'network add', 'import']],
-  [/^store\/journal\//, ['serve', 'list']],
-  [/^(?:compose|config(?!\/cluster-file)|http\/server|oidc|site-dns|store|webhooks|etcd-member)\//, ['serve']],
-  [/^(?:importer|input)\//, ['import', 'allocate']],
+  [/^core\/pool\//, ['serve', 'network add', 'import']],
+  [/^core\/store\/journal\//, ['serve', 'list']],
+  [/^(?:config(?!\/cluster-file)|core\/store|server\/(?:wiring|http\/server|oidc|webhooks))\//, ['serve']],
+  [/^features\/(?:hypervisors\/site-dns|cluster\/(?:log|etcd|postgres|etcd-member))\//, ['serve']],
+  [/^(?:importer|base\/input)\//, ['import', 'allocate']],
   [/^cli\/setup\/server\/(?:join|node|restore)\//, ['setup server']],
   [/^cli\/setup\/proxmox\//, ['setup proxmox']],
   [/^cli\/setup\/libvirt\//, ['setup libvirt']],
   [/^cli\/setup\//, ['setup libvirt', 'setup proxmox']],
   [/^cli\/backup\//, ['backup']],
-  [/^service\/vms\/moves/, ['vm move']],
-  [/^service\/vms\/(?:draft|readdressing|replacer)/, ['vm set']],
+  [/^features\/hypervisors\/vms\/moves/, ['vm move']],
+  [/^features\/hypervisors\/vms\/(?:draft|readdressing|replacer)/, ['vm set']],
 ];
 
 /**

@@ -20,7 +20,7 @@ import { prune } from '../../src/cli/backup/series.ts';
 import { runCli } from '../support/cli.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { MAIN, startServer } from '../support/server.ts';
-import { FIXTURE } from '../store/backup/fixture.ts';
+import { FIXTURE } from '../core/store/backup/fixture.ts';
 import { ippool } from './in-process.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-backup-'));

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { DAY_MS } from '../../src/base/time-units.ts';
-import { macOf } from '../service/hosts/site.ts';
-import { seen, startObservedSite } from '../service/sightings/site.ts';
+import { macOf } from '../features/hypervisors/hosts/site.ts';
+import { seen, startObservedSite } from '../features/hypervisors/sightings/site.ts';
 import { ippool } from './in-process.ts';
 
 const LAPTOP = 7;

@@ -20,7 +20,7 @@ import { checkClock, checkVersions } from '../../src/cli/doctor/machine.ts';
 import type { Diagnosis } from '../../src/cli/doctor/diagnosis.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { startServer } from '../support/server.ts';
-import { FIXTURE } from '../store/backup/fixture.ts';
+import { FIXTURE } from '../core/store/backup/fixture.ts';
 import { ippool } from './in-process.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-doctor-'));

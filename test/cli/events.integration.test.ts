@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Event } from '../../src/client/client.ts';
-import { SECRET, startReceiver } from '../webhooks/receiver.ts';
+import { SECRET, startReceiver } from '../server/webhooks/receiver.ts';
 import { runCli } from '../support/cli.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { spawnCli } from '../support/spawn-cli.ts';

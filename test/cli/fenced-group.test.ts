@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { startSite } from '../service/hosts/site.ts';
+import { startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
 
 const UUID = 'abcdef00-0000-4000-8000-000000000001';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { networkAttention } from '../../src/client/network-attention.ts';
-import { exhaustionIn } from '../../src/pool/decide/choice/room.ts';
-import { macOf, startSite } from '../service/hosts/site.ts';
+import { exhaustionIn } from '../../src/core/pool/decide/choice/room.ts';
+import { macOf, startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
 
 const ALL = Array.from({ length: 14 }, (_, index) => `10.1.0.${index + 1}`);

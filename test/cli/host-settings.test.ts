@@ -4,9 +4,9 @@ import { parseJoinSecret } from '../../src/api/joining/join-secret.ts';
 import type { HostSettings } from '../../src/api/schemas/hosts.ts';
 import { ApiError } from '../../src/client/errors.ts';
 import { HostsClient } from '../../src/client/hosts.ts';
-import { MemoryStore } from '../../src/store/memory.ts';
-import { startLan } from '../agent/service.ts';
-import { Hypervisor } from '../agent/site.ts';
+import { MemoryStore } from '../../src/core/store/memory.ts';
+import { startLan } from '../features/hypervisors/agent/service.ts';
+import { Hypervisor } from '../features/hypervisors/agent/site.ts';
 import { ippool } from './in-process.ts';
 
 const PLAIN: HostSettings = { filter: 'report', keep_dhcp: false };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { startLan } from '../agent/service.ts';
+import { startLan } from '../features/hypervisors/agent/service.ts';
 import { ippool } from './in-process.ts';
 
 describe('ippool host show', () => {

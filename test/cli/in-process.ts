@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
 import { run as current } from '../../src/cli/cli.ts';
-import { start } from '../../src/compose/compose.ts';
+import { start } from '../../src/server/wiring/compose.ts';
 import { DEFAULT_NETWORK } from '../../src/config/config.ts';
 import { loadConfig, type Raw } from '../../src/config/load.ts';
 import type { Finished } from '../support/cli.ts';

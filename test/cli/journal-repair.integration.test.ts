@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { PoolError } from '../../src/errors.ts';
+import type { PoolError } from '../../src/base/errors.ts';
 import { call } from '../compatibility/data/scenario.ts';
 import type { Finished } from '../support/cli.ts';
 import { ippool, startService } from './in-process.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { FORMAT_VERSION } from '../../src/store/journal/codec/format.ts';
+import { FORMAT_VERSION } from '../../src/core/store/journal/codec/format.ts';
 import { ippool } from './in-process.ts';
 
 describe('ippool migrate status', () => {
@@ -15,7 +15,7 @@ describe('ippool migrate status', () => {
 
   it('migrate status shows the format version of data folders from every release', async () => {
     for (let version = 1; version <= FORMAT_VERSION; version++) {
-      const folder = fileURLToPath(new URL(`../store/journal/fixture-v${version}`, import.meta.url));
+      const folder = fileURLToPath(new URL(`../core/store/journal/fixture-v${version}`, import.meta.url));
       assert.deepEqual(await status(folder), { folder, version, newest: FORMAT_VERSION });
     }
   });

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { ATTENTION_SEVERITIES, causesOf } from '../../src/client/attention.ts';
-import { PoolError } from '../../src/errors.ts';
-import { disputeFor } from '../../src/pool/reservation/disputes.ts';
-import { fakeProvider } from '../../src/provider/fake/provider.ts';
-import { FakeSite } from '../../src/provider/fake/site.ts';
-import { Cluster } from '../../src/service/cluster/cluster.ts';
+import { PoolError } from '../../src/base/errors.ts';
+import { disputeFor } from '../../src/core/pool/reservation/disputes.ts';
+import { fakeProvider } from '../../src/features/clouds/provider/fake/provider.ts';
+import { FakeSite } from '../../src/features/clouds/provider/fake/site.ts';
+import { Cluster } from '../../src/features/cluster/members/cluster.ts';
 import { DAY_MS, HOUR_MS } from '../../src/base/time-units.ts';
-import { AMS, subnet } from '../service/cloud/discovery/lab.ts';
-import { keyOf } from '../service/cloud/proposals/site.ts';
-import { macOf, startSite } from '../service/hosts/site.ts';
+import { AMS, subnet } from '../features/clouds/service/discovery/lab.ts';
+import { keyOf } from '../features/clouds/service/proposals/site.ts';
+import { macOf, startSite } from '../features/hypervisors/hosts/site.ts';
 import { FakeMembership, member, UNPROBED } from '../support/fake-membership.ts';
 import { SCOPE } from '../support/service.ts';
 import { ippool } from './in-process.ts';
@@ -29,7 +29,7 @@ async function start(t: TestContext) {
     settings: {},
     create: (_, context) => fakeProvider(cloud, { ...context, now: Date.now }),
   };
-  // Stands for `serve --dnsmasq`, which test/agent/guests/why.integration.test.ts runs with a real dnsmasq.
+  // Stands for `serve --dnsmasq`, which test/features/hypervisors/agent/guests/why.integration.test.ts runs with a real dnsmasq.
   const dhcp = {
     serves: () => false,
     faults: [],

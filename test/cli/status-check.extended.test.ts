@@ -8,7 +8,7 @@ import { whileStarting } from '../../src/api/values/starting-host.ts';
 import { HOUR_MS } from '../../src/base/time-units.ts';
 import { readHostAlarms } from '../../src/cli/status/own-host.ts';
 import { lossText, STILL_IN_USE } from '../../src/api/values/lost-address-words.ts';
-import { startSite } from '../service/hosts/site.ts';
+import { startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
 
 async function start(t: TestContext) {

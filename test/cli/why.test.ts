@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import { AdvisedNames } from '../../src/cli/advice/advised-names.ts';
-import { macOf, nicOf, startSite } from '../service/hosts/site.ts';
+import { macOf, nicOf, startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
 
 const UUID = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { ApiError, Client, type Fetch, Unreachable } from '../../src/client/client.ts';
-import { closedUrl } from '../http/serve-handler.ts';
+import { closedUrl } from '../server/http/serve-handler.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { sized } from '../support/size.ts';
 

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { address, startDriftSite, subnet } from '../service/cloud/drift/site.ts';
+import { address, startDriftSite, subnet } from '../features/clouds/service/drift/site.ts';
 
 it('the API client resolves 1,100 drift findings in two requests, and adds up the results without counting any twice', async (t) => {
   const site = await startDriftSite({ cidr: '10.0.0.0/16' });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { after, before, describe, it } from 'node:test';
-import { PROFILES } from '../../src/http/limits/profiles.ts';
+import { PROFILES } from '../../src/server/http/limits/profiles.ts';
 import { freePorts, type Etcd, startEtcd } from '../support/programs/etcd.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { missingNginx, startNginx } from '../support/programs/nginx.ts';

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import type { Host } from '../dnsmasq/host.ts';
+import type { Host } from '../features/hypervisors/dnsmasq/host.ts';
 import { quoted } from '../support/programs/machine.ts';
 
 export const VM_RUN = fileURLToPath(new URL('../../config/vm-run.sh', import.meta.url));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { argumentsOf } from '../../src/etcd-member/arguments.ts';
+import { argumentsOf } from '../../src/features/cluster/etcd-member/arguments.ts';
 import { checkClusterFile, memberClientAddress, parseHostPort, parseMembers } from '../../src/config/cluster-file.ts';
 
 const THREE = { '1': 'a:5001', '2': 'b:5002', '3': 'c:5003' };

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { loadConfig } from '../../src/config/load.ts';
-import { formatAddress } from '../../src/net/address.ts';
-import { formatCidr } from '../../src/net/cidr.ts';
-import { formatRange } from '../../src/net/range.ts';
+import { formatAddress } from '../../src/base/net/address.ts';
+import { formatCidr } from '../../src/base/net/cidr.ts';
+import { formatRange } from '../../src/base/net/range.ts';
 import { fileWith, refusal } from './scratch.ts';
 
 describe('loadConfig', () => {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadConfig, type Raw } from '../../src/config/load.ts';
-import { PoolError } from '../../src/errors.ts';
+import { PoolError } from '../../src/base/errors.ts';
 
 /** A folder that is removed when the process exits. Several test files share it. */
 export const dir = mkdtempSync(join(tmpdir(), 'ippool-config-'));

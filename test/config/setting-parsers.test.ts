@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { loadConfig } from '../../src/config/load.ts';
 import { dir, fileWith, refusal, variableOf } from './scratch.ts';
-import * as names from '../../src/store/replicated/names.ts';
+import * as names from '../../src/features/cluster/log/names.ts';
 
 const BAD: Readonly<Record<string, readonly unknown[]>> = {
   network: [

@@ -3,9 +3,9 @@ import { hostname } from 'node:os';
 import { describe, it } from 'node:test';
 import type { Config } from '../../src/config/config.ts';
 import { loadConfig, type Raw, SERVE_SETTINGS } from '../../src/config/load.ts';
-import { formatAddress } from '../../src/net/address.ts';
-import { formatCidr } from '../../src/net/cidr.ts';
-import { formatRange } from '../../src/net/range.ts';
+import { formatAddress } from '../../src/base/net/address.ts';
+import { formatCidr } from '../../src/base/net/cidr.ts';
+import { formatRange } from '../../src/base/net/range.ts';
 import { fileWith, variableOf } from './scratch.ts';
 
 /** One setting with four values that differ by source; `read` makes them comparable. */

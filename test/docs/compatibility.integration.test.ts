@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { serveFlags } from '../../src/cli/flags/serve-flags.ts';
 import { Client } from '../../src/client/client.ts';
-import { openFolder } from '../../src/compose/compose.ts';
+import { openFolder } from '../../src/server/wiring/compose.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import { runCli } from '../support/cli.ts';
 import { tableRows } from '../support/page.ts';

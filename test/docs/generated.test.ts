@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { EXAMPLES, requestOf } from '../../scripts/docs/api-examples.ts';
 import { GENERATED_FOLDERS, generatedPages } from '../../scripts/docs/pages.ts';
-import { start } from '../../src/compose/compose.ts';
+import { start } from '../../src/server/wiring/compose.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import { pageText } from '../support/page.ts';
 

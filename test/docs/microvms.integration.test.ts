@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { installVmRun } from '../config-files/vm-run.ts';
-import { Host } from '../dnsmasq/host.ts';
-import { installQemu, missingQemu } from '../dnsmasq/qemu.ts';
+import { Host } from '../features/hypervisors/dnsmasq/host.ts';
+import { installQemu, missingQemu } from '../features/hypervisors/dnsmasq/qemu.ts';
 import { pageText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { KERNEL_FLAGS } from '../support/programs/guest.ts';

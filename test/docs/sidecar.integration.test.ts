@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { Host } from '../dnsmasq/host.ts';
-import { installQemu, missingQemu } from '../dnsmasq/qemu.ts';
+import { Host } from '../features/hypervisors/dnsmasq/host.ts';
+import { installQemu, missingQemu } from '../features/hypervisors/dnsmasq/qemu.ts';
 import { unwrappedText } from '../support/page.ts';
 import { KERNEL_FLAGS } from '../support/programs/guest.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';

@@ -3,11 +3,11 @@ import { describe, it } from 'node:test';
 import { exitCodeOf } from '../../src/cli/exit.ts';
 import { Unreachable } from '../../src/client/errors.ts';
 import { SERVE_SETTINGS } from '../../src/config/settings.ts';
-import { PoolError } from '../../src/errors.ts';
-import { STATUS } from '../../src/http/errors.ts';
-import { RULE_SEVERITIES } from '../../src/health-checks/finding.ts';
-import { DEFAULT_SCHEDULES } from '../../src/service/reports/jobs.ts';
-import { CONFLICT_SEVERITIES } from '../../src/service/reports/verification.ts';
+import { PoolError } from '../../src/base/errors.ts';
+import { STATUS } from '../../src/server/http/errors.ts';
+import { RULE_SEVERITIES } from '../../src/features/checks/finding.ts';
+import { DEFAULT_SCHEDULES } from '../../src/features/ipam/reports/jobs.ts';
+import { CONFLICT_SEVERITIES } from '../../src/features/ipam/reports/verification.ts';
 import { tableRows } from '../support/page.ts';
 
 describe('the table of exit codes in docs/reference/cli-conventions.md', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { packageVersion } from '../../src/process/version.ts';
+import { packageVersion } from '../../src/base/process/version.ts';
 import { pageText } from '../support/page.ts';
 
 describe('the version in package.json', () => {

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Event } from '../../src/api/schemas/events.ts';
 import { Client } from '../../src/client/client.ts';
 import { until } from '../support/until.ts';
-import { SECRET, startReceiver } from '../webhooks/receiver.ts';
+import { SECRET, startReceiver } from '../server/webhooks/receiver.ts';
 import { startServer } from '../support/server.ts';
 import { scratch } from './serving.ts';
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import type { PoolEvent } from '../../src/pool/events/events.ts';
-import { PoolError } from '../../src/errors.ts';
-import { AddressSpace } from '../../src/pool/address-space.ts';
-import { Journal } from '../../src/store/journal/journal.ts';
-import { verifyFolder } from '../../src/store/journal/verify.ts';
+import type { PoolEvent } from '../../src/core/pool/events/events.ts';
+import { PoolError } from '../../src/base/errors.ts';
+import { AddressSpace } from '../../src/core/pool/address-space.ts';
+import { Journal } from '../../src/core/store/journal/journal.ts';
+import { verifyFolder } from '../../src/core/store/journal/verify.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { FATES } from './disk.ts';
 import { Random, SEED } from './random.ts';

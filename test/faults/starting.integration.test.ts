@@ -1,12 +1,12 @@
 // Hooks call a node of a cluster from the moment when it is started. kill.faults.test.ts does the same to a single server.
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { start } from '../../src/compose/compose.ts';
+import { start } from '../../src/server/wiring/compose.ts';
 import { loadConfig } from '../../src/config/load.ts';
-import { EtcdClient } from '../../src/store/etcd/client.ts';
-import { EtcdEngine } from '../../src/store/etcd/engine.ts';
-import { added, allocated } from '../store/replicated/events.ts';
-import { logStore } from '../store/replicated/node.ts';
+import { EtcdClient } from '../../src/features/cluster/etcd/client.ts';
+import { EtcdEngine } from '../../src/features/cluster/etcd/engine.ts';
+import { added, allocated } from '../features/cluster/log/events.ts';
+import { logStore } from '../features/cluster/log/node.ts';
 import { RAISED_LIMITS_ENV } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { type Etcd, freePorts, startEtcd } from '../support/programs/etcd.ts';

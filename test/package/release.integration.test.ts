@@ -19,7 +19,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { packageVersion } from '../../src/process/version.ts';
+import { packageVersion } from '../../src/base/process/version.ts';
 import { brokenReferences } from '../docs/references.ts';
 import { SOURCE } from '../setup/checkout.ts';
 import { spawnRun } from '../setup/run.ts';

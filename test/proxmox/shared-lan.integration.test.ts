@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { sdnConfig } from '../agent/proxmox/root.ts';
+import { sdnConfig } from '../features/hypervisors/agent/proxmox/root.ts';
 import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
 import { Lan } from '../support/programs/lan.ts';
 import { guideBlocks, runBlock } from './guide.ts';

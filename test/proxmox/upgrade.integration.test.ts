@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { sdnConfig } from '../agent/proxmox/root.ts';
+import { sdnConfig } from '../features/hypervisors/agent/proxmox/root.ts';
 import { missingHypervisor } from '../support/programs/hypervisor.ts';
 import { macOf, makeNode, reconciled } from './node.ts';
 

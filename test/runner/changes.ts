@@ -4,7 +4,10 @@ import { spawnSync } from 'node:child_process';
 const RECENT_COMMITS = 30;
 const HYPERVISORS = ['libvirt', 'proxmox', 'real-host'];
 
-/** A change in src/NAME or test/NAME concerns test/NAME. These paths concern other folders of test/ too. */
+/** A folder of src/ or test/. Those that only group other folders, such as `features/ipam/`, are too large to count as one. */
+const FOLDER = /^(?:src|test)\/((?:(?:base|core|server|features\/[^/]+)\/)?[^/]+)\//;
+
+/** A change in a {@link FOLDER} concerns the one of that name in test/. These paths concern other folders of test/ too. */
 const ALSO_TESTED_IN: Readonly<Record<string, readonly string[]>> = {
   'README.md': ['docs'],
   Dockerfile: ['container'],
@@ -14,29 +17,32 @@ const ALSO_TESTED_IN: Readonly<Record<string, readonly string[]>> = {
   'docs/': ['docs', ...HYPERVISORS],
   'scripts/': ['setup', 'package', 'container', 'check'],
   'site/': ['docs'],
-  'src/agent/': ['dnsmasq', ...HYPERVISORS],
+  'src/features/hypervisors/agent/': ['features/hypervisors/dnsmasq', ...HYPERVISORS],
   'src/cli/setup/': HYPERVISORS,
-  'src/health-checks/': ['service/reports', 'http/reports'],
-  'src/importer/': ['cli/exchange', 'input'],
-  'src/linux/': [
-    'agent',
+  'src/features/checks/': ['features/ipam/reports', 'server/http/reports'],
+  'src/importer/': ['cli/exchange', 'importer/formats'],
+  'src/base/input/': ['importer/formats'],
+  'src/base/linux/': [
+    'features/hypervisors/agent',
     'cli/setup',
     'cli/doctor',
-    'dnsmasq',
-    'provider/libvirt',
-    'provider/neighbor',
+    'features/hypervisors/dnsmasq',
+    'features/clouds/provider/libvirt',
+    'features/clouds/provider/neighbor',
     ...HYPERVISORS,
   ],
-  'src/marks.ts': ['marks'],
-  'src/pool/': ['faults'],
-  'src/store/': ['faults', 'migration'],
-  'src/system/': ['service/holds', 'service/hosts'],
+  'src/core/own-labels.ts': ['core/own-labels'],
+  'src/core/pool/': ['faults'],
+  'src/core/store/': ['faults', 'server/migration', 'features/cluster'],
+  'src/features/cluster/': ['faults', 'server/migration'],
+  'src/core/installation/': ['features/hypervisors/holds', 'features/hypervisors/hosts'],
+  'src/features/hypervisors/host-state/': ['features/hypervisors/holds', 'features/hypervisors/hosts'],
 };
 
 /** The folders of tests that these paths concern, each with a final slash. */
 export function changedFolders(paths: readonly string[]): string[] {
   const folders = paths.flatMap((path) => [
-    ...(/^(?:src|test)\/([^/]+)\//.exec(path)?.slice(1) ?? []).map((name) => `test/${name}/`),
+    ...(FOLDER.exec(path)?.slice(1) ?? []).map((name) => `test/${name}/`),
     ...alsoTestedIn(path),
   ]);
   return [...new Set(folders)];

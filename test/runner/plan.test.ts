@@ -31,7 +31,7 @@ describe('shards', () => {
   });
 
   it('every test file is in exactly one shard', () => {
-    const options = parseOptions(['test/net']);
+    const options = parseOptions(['test/base/net']);
     const shards = [1, 2, 3].map((index) => tasksOf({ ...options, shard: { index, count: 3 } }));
     assert.deepEqual(filesIn(shards).flat().sort(), options.files);
   });
@@ -39,7 +39,7 @@ describe('shards', () => {
 
 describe('the plan of a run', () => {
   it('the test runner lets only test files that need no outside program share a process, and starts the longest first', () => {
-    const simulation = 'test/store/replicated/simulation/s.test.ts';
+    const simulation = 'test/features/cluster/log/simulation/s.test.ts';
     const minutes = {
       'a.test.ts': 2,
       'b.test.ts': 5,
@@ -60,8 +60,8 @@ describe('the plan of a run', () => {
   it('the test runner runs large-ranges.extended.test.ts and the simulation tests in separate processes', () => {
     const files = [
       'a.test.ts',
-      'test/http/large-ranges.extended.test.ts',
-      'test/store/replicated/simulation/s.test.ts',
+      'test/server/http/large-ranges.extended.test.ts',
+      'test/features/cluster/log/simulation/s.test.ts',
     ];
     const batches = plan(
       files.map((file) => task(file)),
@@ -91,13 +91,20 @@ describe('the plan of a run', () => {
   });
 
   it("after a change to the agent's source, the test runner prioritizes the hypervisor tests as well as the agent's own tests", () => {
-    assert.deepEqual(changedFolders(['src/agent/agent.ts', 'test/agent/site.ts', 'package.json']), [
-      'test/agent/',
-      'test/dnsmasq/',
-      'test/libvirt/',
-      'test/proxmox/',
-      'test/real-host/',
-    ]);
+    assert.deepEqual(
+      changedFolders([
+        'src/features/hypervisors/agent/agent.ts',
+        'test/features/hypervisors/agent/site.ts',
+        'package.json',
+      ]),
+      [
+        'test/features/hypervisors/agent/',
+        'test/features/hypervisors/dnsmasq/',
+        'test/libvirt/',
+        'test/proxmox/',
+        'test/real-host/',
+      ],
+    );
   });
 
   it('the commit ID shuffles test files of similar duration, so that the time budget does not always skip the same files', () => {

@@ -7,7 +7,7 @@ import { needsOnlyNode } from './tiers.ts';
  * No other test may share the process of these. The simulations replace the global timers, and the other file counts steps, which
  * works only for code that has not been loaded yet.
  */
-const ISOLATED = ['test/store/replicated/simulation/', 'test/http/large-ranges.'] as const;
+const ISOLATED = ['test/features/cluster/log/simulation/', 'test/server/http/large-ranges.'] as const;
 
 /** Batches whose elapsed seconds fall into the same step of this size count as equally long. */
 const LENGTH_STEP = 30;

@@ -106,17 +106,17 @@ function programsFor(...paths: string[]): string[] {
 
 /** Each name that tests compute, with a test and a program that it needs. A new one also needs a case in the script's `is_needed`. */
 const COMPUTED = {
-  '*-clients': ['test/provider/gcp', 'google-clients'],
-  'chroot-*': ['test/provider/neighbor', 'chroot-neighbor'],
+  '*-clients': ['test/features/clouds/provider/gcp', 'google-clients'],
+  'chroot-*': ['test/features/clouds/provider/neighbor', 'chroot-neighbor'],
   'nodejs-conda-*': ['test/package/refusals.integration.test.ts', 'nodejs-conda-22'],
   'nodejs-org-*': ['test/container', 'nodejs-org-24'],
-  'postgresql-*': ['test/store/postgres/versions.faults.test.ts', 'postgresql-18'],
+  'postgresql-*': ['test/features/cluster/postgres/versions.faults.test.ts', 'postgresql-18'],
   'release-*': ['test/compatibility/previous-programs.integration.test.ts', 'release-b32a0571'],
 } as const;
 
 describe('the programs that scripts/test-setup.sh chooses', () => {
   it('given the .ci folder and tests that need no external program, test-setup.sh installs only actionlint, Node.js, and shellcheck', () => {
-    assert.deepEqual(programsFor('.ci', 'test/net').sort(), ['actionlint', 'nodejs-org-24', 'shellcheck']);
+    assert.deepEqual(programsFor('.ci', 'test/base/net').sort(), ['actionlint', 'nodejs-org-24', 'shellcheck']);
   });
 
   it('for the upgrade tests, test-setup.sh builds an older ippool release before it installs that release with npm', () => {
@@ -127,7 +127,10 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
   });
 
   it('test-setup.sh installs only the programs that the given test folders and files need', () => {
-    const programs = programsFor('./test/provider/neighbor/', 'test/site-dns/powerdns.integration.test.ts');
+    const programs = programsFor(
+      './test/features/clouds/provider/neighbor/',
+      'test/features/hypervisors/site-dns/powerdns.integration.test.ts',
+    );
     const some = ['iproute2', 'chroot-neighbor', 'powerdns', 'bind', 'chroot-openstack', 'moto', 'valgrind'];
     assert.deepEqual(
       some.filter((name) => programs.includes(name)),

@@ -88,7 +88,10 @@ describe('the compiled server', () => {
       sources.filter((path) => path.startsWith('cli/commands')),
       ['cli/commands/operate/serve.ts'],
     );
-    assert.ok(!sources.includes('compose/offline.ts'), 'the tools that verify and repair a data folder are loaded');
+    assert.ok(
+      !sources.includes('server/wiring/offline.ts'),
+      'the tools that verify and repair a data folder are loaded',
+    );
   });
 
   it('the compiled server does not preload packages that only some requests need', async () => {
@@ -135,7 +138,7 @@ describe('the compiled client', () => {
     assert.deepEqual(packages, []);
     assert.deepEqual(sources.filter((path) => !path.startsWith('client/')).sort(), [
       'api/wording/lost-quorum.ts',
-      'timing/retry.ts',
+      'base/timing/retry.ts',
     ]);
   });
 });

@@ -28,8 +28,8 @@ describe('the ESLint rules of src/', () => {
     ['no-performance', 'performance.now()', 'http/a.ts'],
     ['no-random', 'Math.random()', 'compose/a.ts'],
     ['no-console', 'console.log(1)'],
-    ['no-unfiltered-lookup', 'space.findById(id)', 'service/core/visibility.ts'],
-    ['no-unfiltered-vrf', 'space.inVrf(vrf)', 'service/core/own-blocks.ts'],
+    ['no-unfiltered-lookup', 'space.findById(id)', 'core/engine/visibility.ts'],
+    ['no-unfiltered-vrf', 'space.inVrf(vrf)', 'core/engine/own-blocks.ts'],
     ['no-start-error', "throw new PoolError('usage', '')", 'cli/a.ts'],
     ['no-module-state', 'let count = 0'],
     ['no-module-state', 'export const CACHE = new Map()'],
@@ -76,7 +76,7 @@ describe('the rules of dependency-cruiser', () => {
       const rules = [`layer-${entry.replace(/[/.].*/, '')}`, ...(entry === 'store/' ? ['database-clients'] : [])];
       write(entry.replace(/\/$/, '/package.ts'), "import 'tsx';", ...rules);
     }
-    write('service/use-cases.ts', "import './core/empty.ts';");
+    write('server/use-cases.ts', "import './core/empty.ts';");
     const partRules = { core: ['part-core'], allocations: ['part-core'], access: ['part-shared'] };
     for (const room of Object.keys(ROOMS))
       write(`service/${room}/up.ts`, "import '../use-cases.ts';", `room-${room}`, ...(partRules[room] ?? []));

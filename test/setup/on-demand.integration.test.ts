@@ -27,7 +27,7 @@ async function ippool({ url }: Server, ...args: string[]): Promise<string> {
 describe('the packages that dist/ loads on demand', () => {
   it('the compiled ippool finds the packages that it loads on demand for text logs, workbooks, YAML, CSV, and metrics', async (t) => {
     const server = await serve(t);
-    await ippool(server, 'import', 'test/input/fixtures/site/06-rvtools.xlsx');
+    await ippool(server, 'import', 'test/importer/formats/fixtures/site/06-rvtools.xlsx');
     assert.match(await ippool(server, 'list', '--output', 'csv'), /10\.0\.1\.50,.*alder/);
     assert.match(await ippool(server, 'plan', 'config/plans/ipv6.yaml'), /::\/\d+/);
     assert.match(await (await fetch(`${server.url}/metrics`)).text(), /^# TYPE ippool_/m);

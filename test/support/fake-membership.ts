@@ -1,5 +1,5 @@
-import type { ClusterOptions } from '../../src/service/cluster/cluster.ts';
-import type { LiveNode, Member, Membership } from '../../src/store/membership.ts';
+import type { ClusterOptions } from '../../src/features/cluster/members/cluster.ts';
+import type { LiveNode, Member, Membership } from '../../src/features/cluster/membership.ts';
 
 /** Options of a cluster whose members and nodes respond as the membership says. */
 export const UNPROBED: Pick<ClusterOptions, 'probe' | 'settleMs'> = {

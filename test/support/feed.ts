@@ -1,5 +1,5 @@
-import { Feed } from '../../src/service/core/feed.ts';
-import type { Store } from '../../src/store/store.ts';
+import { Feed } from '../../src/core/engine/feed.ts';
+import type { Store } from '../../src/core/store/store.ts';
 
 /** The feed of a store. Whoever opens the store publishes what it delivers. */
 export function feedOf(store: Store): Feed {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { parseCidr } from '../../src/net/cidr.ts';
-import { parseRange } from '../../src/net/range.ts';
-import type { UseCases } from '../../src/service/use-cases.ts';
-import { AllocationIds } from '../../src/pool/allocation/allocation-id.ts';
-import type { Targets } from '../http/access/scope-requests.ts';
+import { parseCidr } from '../../src/base/net/cidr.ts';
+import { parseRange } from '../../src/base/net/range.ts';
+import type { UseCases } from '../../src/server/use-cases.ts';
+import { AllocationIds } from '../../src/core/pool/allocation/allocation-id.ts';
+import type { Targets } from '../server/http/access/scope-requests.ts';
 
 /** Of the networks that {@link fill} makes, those that a limited scope sees. `net_past` is removed in the end. */
 export const VISIBLE: ReadonlySet<string> = new Set(['default', 'net_past', 'net_around']);

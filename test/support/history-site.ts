@@ -1,4 +1,4 @@
-import { MemoryStore } from '../../src/store/memory.ts';
+import { MemoryStore } from '../../src/core/store/memory.ts';
 import { type AppOptions } from './app.ts';
 import { startSite, V1 } from './site.ts';
 

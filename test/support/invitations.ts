@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { openAuthority } from '../../src/auto-tls/authority.ts';
-import { WaitingKeys } from '../../src/auto-tls/waiting-keys.ts';
-import { sealKey } from '../../src/process/sealed-key.ts';
+import { openAuthority } from '../../src/server/auto-tls/authority.ts';
+import { WaitingKeys } from '../../src/server/auto-tls/waiting-keys.ts';
+import { sealKey } from '../../src/base/process/sealed-key.ts';
 
 /** The data folder of a node, with a CA. */
 export async function nodeFolder(t: TestContext) {

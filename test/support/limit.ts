@@ -1,4 +1,4 @@
-import { scaledTimeLimits } from '../../src/timing/time-limits.ts';
+import { scaledTimeLimits } from '../../src/base/timing/time-limits.ts';
 
 /**
  * How long a test waits for something that must happen, in milliseconds. Only a failure takes so long, and a busy machine may

@@ -1,9 +1,9 @@
-import { PoolError } from '../../src/errors.ts';
-import type { PoolEvent } from '../../src/pool/events/events.ts';
-import { Backlog } from '../../src/store/backlog.ts';
-import { MemoryStore } from '../../src/store/memory.ts';
-import { Delivery, type Deliver, type DeliverySource } from '../../src/store/delivered.ts';
-import type { Store, StoreHealth } from '../../src/store/store.ts';
+import { PoolError } from '../../src/base/errors.ts';
+import type { PoolEvent } from '../../src/core/pool/events/events.ts';
+import { Backlog } from '../../src/core/store/backlog.ts';
+import { MemoryStore } from '../../src/core/store/memory.ts';
+import { Delivery, type Deliver, type DeliverySource } from '../../src/core/store/delivered.ts';
+import type { Store, StoreHealth } from '../../src/core/store/store.ts';
 import { EVERY_TURN, until } from './until.ts';
 
 /** A commit whose outcome the test decides. */

@@ -1,21 +1,21 @@
-import { HostReducer } from '../../src/system/hosts/reducer.ts';
-import { HostTable } from '../../src/system/hosts/table.ts';
-import { SystemReducer } from '../../src/system/reducer.ts';
-import { SystemState } from '../../src/system/state.ts';
-import { AccessReducer } from '../../src/access/reducer.ts';
-import { TokenTable } from '../../src/access/token-table.ts';
-import { ProviderReducer } from '../../src/drift/observed/reducer.ts';
-import { Observed } from '../../src/drift/observed/observed.ts';
-import { ProposalReducer } from '../../src/drift/proposals/reducer.ts';
-import { ProposalTable } from '../../src/drift/proposals/table.ts';
-import { DriftReducer } from '../../src/drift/records/reducer.ts';
-import { DriftRecords } from '../../src/drift/records/records.ts';
-import { PlanReducer } from '../../src/plan/reducer.ts';
-import { PlanTable } from '../../src/plan/plan-table.ts';
-import type { PoolEvent } from '../../src/pool/events/events.ts';
-import { isPoolEvent, PoolReducer } from '../../src/pool/reducer.ts';
-import { AddressSpace } from '../../src/pool/address-space.ts';
-import { type DomainEvent, Reducers } from '../../src/store/reducers.ts';
+import { HostReducer } from '../../src/features/hypervisors/host-state/reducer.ts';
+import { HostTable } from '../../src/features/hypervisors/host-state/table.ts';
+import { SystemReducer } from '../../src/core/installation/reducer.ts';
+import { SystemState } from '../../src/core/installation/state.ts';
+import { AccessReducer } from '../../src/core/access/reducer.ts';
+import { TokenTable } from '../../src/core/access/token-table.ts';
+import { ProviderReducer } from '../../src/core/observed/reducer.ts';
+import { Observed } from '../../src/core/observed/observed.ts';
+import { ProposalReducer } from '../../src/features/clouds/drift/proposals/reducer.ts';
+import { ProposalTable } from '../../src/features/clouds/drift/proposals/table.ts';
+import { DriftReducer } from '../../src/core/observed/records/reducer.ts';
+import { DriftRecords } from '../../src/core/observed/records/records.ts';
+import { PlanReducer } from '../../src/features/ipam/plan/reducer.ts';
+import { PlanTable } from '../../src/features/ipam/plan/plan-table.ts';
+import type { PoolEvent } from '../../src/core/pool/events/events.ts';
+import { isPoolEvent, PoolReducer } from '../../src/core/pool/reducer.ts';
+import { AddressSpace } from '../../src/core/pool/address-space.ts';
+import { type DomainEvent, Reducers } from '../../src/core/store/reducers.ts';
 
 /** The registry of all families. */
 export function reducersOf(

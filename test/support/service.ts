@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { parseCidr } from '../../src/net/cidr.ts';
-import { type ErrorCode, PoolError } from '../../src/errors.ts';
-import type { PoolEvent } from '../../src/pool/events/events.ts';
-import type { RequestedAllocation } from '../../src/service/allocations/allocations.ts';
-import type { LocatedAllocation } from '../../src/pool/allocation/located-allocation.ts';
+import { parseCidr } from '../../src/base/net/cidr.ts';
+import { type ErrorCode, PoolError } from '../../src/base/errors.ts';
+import type { PoolEvent } from '../../src/core/pool/events/events.ts';
+import type { RequestedAllocation } from '../../src/core/allocations/allocations.ts';
+import type { LocatedAllocation } from '../../src/core/pool/allocation/located-allocation.ts';
 import { type AppOptions, createTestApp, NOW } from './app.ts';
 import { ManualStore, settled } from './manual-store.ts';
 

@@ -4,7 +4,7 @@ import { parse } from 'csv-parse/sync';
 import { METADATA_FIELDS } from '../../src/api/metadata/metadata-fields.ts';
 import { parseMetadata } from '../../src/api/metadata/metadata-text.ts';
 import { Client } from '../../src/client/client.ts';
-import { MAX_LABELS } from '../../src/marks.ts';
+import { MAX_LABELS } from '../../src/core/own-labels.ts';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { openNewSite } from './new-site.ts';
 import { allocationPage } from './pages/allocation.ts';

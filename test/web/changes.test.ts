@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { take } from '../../src/web/lists.ts';
 import { summarizeChanges } from '../../src/web/overview/changes.ts';
-import { seen, startObservedSite } from '../service/sightings/site.ts';
-import { macOf, startSite } from '../service/hosts/site.ts';
+import { seen, startObservedSite } from '../features/hypervisors/sightings/site.ts';
+import { macOf, startSite } from '../features/hypervisors/hosts/site.ts';
 
 describe('the latest changes', () => {
   it("the console's list of latest changes has one entry per user request, and omits internal holds on released addresses", async (t) => {

@@ -1,6 +1,6 @@
 import type { TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { untilLoginWorks } from '../http/access/until-login.ts';
+import { untilLoginWorks } from '../server/http/access/until-login.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { startProvider } from '../support/oidc.ts';
 import { startServer } from '../support/server.ts';

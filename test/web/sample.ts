@@ -1,9 +1,9 @@
 import type { Client } from '../../src/client/client.ts';
-import { formatAddress } from '../../src/net/address.ts';
-import { parseCidr } from '../../src/net/cidr.ts';
-import type { IpAllocated, IpReleased, PoolEvent } from '../../src/pool/events/events.ts';
-import type { Metadata } from '../../src/pool/network/metadata.ts';
-import { createDataFolder } from '../../src/store/journal/create.ts';
+import { formatAddress } from '../../src/base/net/address.ts';
+import { parseCidr } from '../../src/base/net/cidr.ts';
+import type { IpAllocated, IpReleased, PoolEvent } from '../../src/core/pool/events/events.ts';
+import type { Metadata } from '../../src/core/pool/network/metadata.ts';
+import { createDataFolder } from '../../src/core/store/journal/create.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
 const DAY_MS = 24 * HOUR_MS;

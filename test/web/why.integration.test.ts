@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Hypervisor, macOf, withoutProcess } from '../agent/site.ts';
+import { Hypervisor, macOf, withoutProcess } from '../features/hypervisors/agent/site.ts';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { consoleSite, MARKUP } from './site.ts';
 

@@ -10,7 +10,7 @@ const BEFORE_CLAIM: readonly OperationId[] = [
   'POST /api/v1/hosts/{host}/join',
 ];
 
-/** The operations that a claimed join secret may call, to adopt the host's VMs. service/holds/join-limits.ts limits their changes. */
+/** The operations that a claimed join secret may call, to adopt the host's VMs. features/hypervisors/holds/join-limits.ts limits their changes. */
 const AFTER_CLAIM: readonly OperationId[] = [
   ...BEFORE_CLAIM,
   'PATCH /api/v1/networks/{network}',

@@ -1,6 +1,6 @@
-import { BITS, formatAddress } from '../../net/address.ts';
-import { formatCidr } from '../../net/cidr.ts';
-import { findSpecialUse } from '../../net/special-use.ts';
+import { BITS, formatAddress } from '../../base/net/address.ts';
+import { formatCidr } from '../../base/net/cidr.ts';
+import { findSpecialUse } from '../../base/net/special-use.ts';
 import { addressField, cidrField, invalid, macField } from '../validation/fields.ts';
 
 interface Route {

@@ -1,6 +1,6 @@
 // A small OpenAPI 3.0 document with the calls of a hook, for generators that cannot read version 3.1.
 import * as Type from 'typebox';
-import { finish } from '../../collections/steps.ts';
+import { finish } from '../../base/collections/steps.ts';
 import { describeOperations } from './openapi.ts';
 import { IP_OPERATIONS } from '../operations/ip.ts';
 import { SERVICE_OPERATIONS } from '../operations/service.ts';

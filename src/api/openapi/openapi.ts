@@ -1,4 +1,4 @@
-import { finish, mapStepwise, type Steps } from '../../collections/steps.ts';
+import { finish, mapStepwise, type Steps } from '../../base/collections/steps.ts';
 import { CLUSTER_ENDPOINTS, NODE_ENDPOINTS } from '../endpoints.ts';
 import type { Operation, Operations } from '../operations/operation.ts';
 import { type Json, SchemaNames } from './schema-names.ts';

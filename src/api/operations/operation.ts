@@ -1,5 +1,5 @@
 import type { TSchema } from 'typebox';
-import type { AccessRule } from '../../access/permissions.ts';
+import type { AccessRule } from '../../core/access/permissions.ts';
 import { header, ID_TEXT, integer, NAME, oneOf, type Parameter, query, RANGE, TEXT, VRF } from './parameter.ts';
 
 /*

@@ -1,5 +1,5 @@
 import type { TSchema } from 'typebox';
-import { isVrfName, VRF_RULE } from '../../net/vrf.ts';
+import { isVrfName, VRF_RULE } from '../../base/net/vrf.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { cidrField, rangeField, invalid, macField, timeField, vmIdField } from '../validation/fields.ts';
 import { identifierFault } from '../validation/identifier-fault.ts';

@@ -20,7 +20,7 @@ import {
 
 // Allocations in any network: requests and responses.
 
-/** Any common notation; parsed by net/mac.ts. */
+/** Any common notation; parsed by base/net/mac.ts. */
 const MacText = Type.String({ maxLength: 24, description: 'a unicast MAC address such as 52:54:00:12:34:56' });
 const NetworkRef = Type.String({ minLength: 1, maxLength: 64, description: 'the id, name, or CIDR of a network' });
 const Ttl = Type.Integer({

@@ -1,7 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { EVENT_TYPES } from './events.ts';
-import { VRF_RULE } from '../../net/vrf.ts';
+import { VRF_RULE } from '../../base/net/vrf.ts';
 import { HOST_RULE } from '../schema.ts';
 import { Vrf } from './networks.ts';
 

@@ -1,6 +1,6 @@
 import * as Type from 'typebox';
-import { isMarkLabel, MAX_LABELS, MAX_MARK_LABELS } from '../../marks.ts';
-import { MAX_ALIASES } from '../../net/host-name.ts';
+import { isMarkLabel, MAX_LABELS, MAX_MARK_LABELS } from '../../core/own-labels.ts';
+import { MAX_ALIASES } from '../../base/net/host-name.ts';
 import { METADATA_FIELDS, type MetadataField, type MetadataName } from '../metadata/metadata-fields.ts';
 
 // The schemas of metadata, generated from the table in metadata-fields.ts.

@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { VRF_PATTERN, VRF_RULE } from '../../net/vrf.ts';
+import { VRF_PATTERN, VRF_RULE } from '../../base/net/vrf.ts';
 import { LABELS, METADATA, REQUESTED_METADATA } from './metadata.ts';
 import { Pool, PoolRequests } from './pools.ts';
 import { REALIZATION, REALIZATION_REQUEST } from './realization.ts';
@@ -29,7 +29,7 @@ export const RequestedTags = Type.Optional(
   nullable(Type.Union([Tags, LABELS]), `${TAGS_RULE}; or labels such as {"team":"web"}`),
 );
 const Seconds = (rule: string) => Type.Integer({ minimum: 0, maximum: 31_536_000, description: rule });
-/** An address, a range `a-b`, or a CIDR; parsed by net/range.ts. */
+/** An address, a range `a-b`, or a CIDR; parsed by base/net/range.ts. */
 const RangeText = Type.String({ maxLength: 96 });
 const Ranges = Type.Array(RangeText, {
   maxItems: 1000,

@@ -1,4 +1,4 @@
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { OPERATIONS_BY_ID } from '../endpoints.ts';
 import { EFFECTIVE_NAMES } from './established-names.ts';
 import type { Operation } from '../operations/operation.ts';

@@ -1,5 +1,5 @@
 import type { Static, TSchema } from 'typebox';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { establishedNamesOf } from './established-names.ts';
 import { isDeletionGuard, isHarmless, isOverride, isSetting, refuseDryRun } from './intent.ts';
 import { canonicalValue } from '../metadata/metadata-values.ts';

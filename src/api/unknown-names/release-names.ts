@@ -1,4 +1,4 @@
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import type { OperationId } from '../endpoints.ts';
 
 // Some fields decide which addresses a clean-up releases. If such a field arrives under another name, or in the URL, ignoring it would

@@ -1,9 +1,9 @@
 import { parseTime } from '../values/time.ts';
-import { type Address, parseAddress } from '../../net/address.ts';
-import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../../net/cidr.ts';
-import { parseMac } from '../../net/mac.ts';
-import { parseRange, type Range } from '../../net/range.ts';
-import { invalid } from '../../errors.ts';
+import { type Address, parseAddress } from '../../base/net/address.ts';
+import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../../base/net/cidr.ts';
+import { parseMac } from '../../base/net/mac.ts';
+import { parseRange, type Range } from '../../base/net/range.ts';
+import { invalid } from '../../base/errors.ts';
 import { identifierFault } from './identifier-fault.ts';
 import { VM_ID_RULE, VmId } from '../schema.ts';
 import { checker } from './validate.ts';

@@ -1,5 +1,5 @@
-import { KeyedHash } from '../../collections/keyed-hash.ts';
-import { hex32 } from '../../net/hex.ts';
+import { KeyedHash } from '../../base/collections/keyed-hash.ts';
+import { hex32 } from '../../base/net/hex.ts';
 
 /** Each aligned run of 64 addresses shares a block, because VMs that start together usually get adjacent addresses. */
 const NEIGHBOR_BITS = 6n;

@@ -1,4 +1,4 @@
-// The codes under which `ippool status` lists the findings of `ippool why`. service/why/ratings.ts assigns them.
+// The codes under which `ippool status` lists the findings of `ippool why`. features/hypervisors/why/ratings.ts assigns them.
 
 /** An error puts VMs at risk now, and a warning will do so. A note is not worth telling anyone. */
 export const PROBLEM_SEVERITIES = ['error', 'warning', 'note'] as const;

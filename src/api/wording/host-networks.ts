@@ -1,4 +1,4 @@
-import { parseCidr } from '../../net/cidr.ts';
+import { parseCidr } from '../../base/net/cidr.ts';
 import type { Host } from '../schemas/hosts.ts';
 
 /** Sorts a host's networks for display, by VRF, family, and address. The API returns them in the order of the host's report. */

@@ -1,6 +1,6 @@
 // A declaration releases the addresses of the NICs that it omits. As for `release`, a name may do that only if a person confirms it.
 import type { DeclaredVm } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { commandLine } from '../advice/command-line.ts';
 import type { Context } from '../command.ts';
 import { hostNameFact } from '../find/find-vm.ts';

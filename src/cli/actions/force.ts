@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { HOOK } from '../../agent/libvirt/hook-calls.ts';
-import { HOOKSCRIPT } from '../../agent/proxmox/config.ts';
-import { readSettings } from '../../agent/settings.ts';
+import { HOOK } from '../../features/hypervisors/agent/libvirt/hook-calls.ts';
+import { HOOKSCRIPT } from '../../features/hypervisors/agent/proxmox/config.ts';
+import { readSettings } from '../../features/hypervisors/agent/settings.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { Programs } from '../setup/programs.ts';
 import { setupRefusal } from '../setup/steps.ts';

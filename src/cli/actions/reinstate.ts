@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
-import { forgetNodes } from '../../agent/nodes.ts';
+import { forgetNodes } from '../../features/hypervisors/agent/nodes.ts';
 import { loadConfig } from '../../config/load.ts';
 import { successionFolder } from '../../config/succession.ts';
-import { PoolError } from '../../errors.ts';
-import { reinstateService } from '../../succession/stepped-down.ts';
+import { PoolError } from '../../base/errors.ts';
+import { reinstateService } from '../../server/succession/stepped-down.ts';
 import type { Context } from '../command.ts';
 import { withServiceSettings } from '../doctor/settings-file.ts';
 import { defined, flagError } from '../parse/input.ts';

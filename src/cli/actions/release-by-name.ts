@@ -2,8 +2,8 @@
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { PoolError } from '../../errors.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { PoolError } from '../../base/errors.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import type { Context } from '../command.ts';
 import { allocationsNamed, isUnknownName, searchAreaOf } from '../find/find-allocation.ts';
 import { hostNameFact, mayBeSeveralVms, withIdHint } from '../find/find-vm.ts';

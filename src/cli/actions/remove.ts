@@ -1,5 +1,5 @@
 import { ApiError } from '../../client/errors.ts';
-import { type ErrorCode, PoolError } from '../../errors.ts';
+import { type ErrorCode, PoolError } from '../../base/errors.ts';
 import type { Context } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { exitCodeOf } from '../exit.ts';

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 
 interface Seed {
   readonly metaData: string;

@@ -1,5 +1,5 @@
 import type { ApiError } from '../../client/errors.ts';
-import type { ErrorCode } from '../../errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
 import { plural } from '../../base/plural.ts';
 import { describeSetAside, setAsideOf } from '../../base/set-aside.ts';
 import { shellWord } from '../../base/shell-quote.ts';

@@ -1,9 +1,9 @@
 // Fits the arguments of a guess into a template, such as `network add CIDR [--name NAME]`.
-import { PoolError } from '../../errors.ts';
-import { parseAddress } from '../../net/address.ts';
-import { parseCidr } from '../../net/cidr.ts';
-import { parseMac } from '../../net/mac.ts';
-import { parseRange } from '../../net/range.ts';
+import { PoolError } from '../../base/errors.ts';
+import { parseAddress } from '../../base/net/address.ts';
+import { parseCidr } from '../../base/net/cidr.ts';
+import { parseMac } from '../../base/net/mac.ts';
+import { parseRange } from '../../base/net/range.ts';
 import { type Command, flagsOf } from '../command.ts';
 import type { Input } from '../parse/input.ts';
 import { canonicalArguments, flagMeantBy, parseLine, type LineToken, tokenize } from '../parse/line.ts';

@@ -2,7 +2,7 @@
 // first words (guess-words.ts), and fits the rest into the templates for that meaning (guess-template.ts). The line is printed, never run.
 import type { Client } from '../../client/client.ts';
 import type { ApiError } from '../../client/errors.ts';
-import type { PoolError } from '../../errors.ts';
+import type { PoolError } from '../../base/errors.ts';
 import type { Command } from '../command.ts';
 import { connect } from '../connect/connection.ts';
 import { targetOf } from '../connect/target.ts';

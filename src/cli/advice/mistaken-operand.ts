@@ -1,13 +1,13 @@
 // Prints the right line if an operand names another kind of thing than the command takes, as in `show lan` or `allocate 10.1.0.7`.
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { PoolError } from '../../errors.ts';
-import { formatAddress } from '../../net/address.ts';
-import { parseCidr } from '../../net/cidr.ts';
-import { parseMac } from '../../net/mac.ts';
-import { isInRanges, parseRange } from '../../net/range.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { additionalNicName } from '../../pool/owner/nic-name.ts';
+import { PoolError } from '../../base/errors.ts';
+import { formatAddress } from '../../base/net/address.ts';
+import { parseCidr } from '../../base/net/cidr.ts';
+import { parseMac } from '../../base/net/mac.ts';
+import { isInRanges, parseRange } from '../../base/net/range.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import { additionalNicName } from '../../core/pool/owner/nic-name.ts';
 import type { Context } from '../command.ts';
 import { exists, idsNamed, returnRefusal, shownVmIdOf } from '../find/find-vm.ts';
 import type { Input } from '../parse/input.ts';

@@ -1,7 +1,7 @@
 // A network without a gateway gives its first address to a VM, although a router usually has that address.
 import type { Network } from '../../client/client.ts';
-import { firstHost, parseCidr, sizeOf } from '../../net/cidr.ts';
-import { formatAddress } from '../../net/address.ts';
+import { firstHost, parseCidr, sizeOf } from '../../base/net/cidr.ts';
+import { formatAddress } from '../../base/net/address.ts';
 import type { Context } from '../command.ts';
 import { commandLine, connectionFlagsOf } from './command-line.ts';
 

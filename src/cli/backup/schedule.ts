@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { backoffMs } from '../../timing/retry.ts';
+import { backoffMs } from '../../base/timing/retry.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
 
 /** The delay after the first failure. Each further failure doubles it, up to an hour. */

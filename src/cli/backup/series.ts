@@ -1,6 +1,6 @@
 import { access, constants, mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 
 // Manages a folder with a series of backups. Each file is named after its start time: ippool-2026-12-21T03-00-00Z.backup.gz

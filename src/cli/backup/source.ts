@@ -1,5 +1,5 @@
-import { PoolError } from '../../errors.ts';
-import type { Receive } from '../../migration/backup.ts';
+import { PoolError } from '../../base/errors.ts';
+import type { Receive } from '../../server/migration/backup.ts';
 import type { Context } from '../command.ts';
 import { databaseConfigOf, type DataLocation, locationsOf } from '../flags/database.ts';
 import { targetOf } from '../connect/target.ts';
@@ -20,9 +20,9 @@ export async function readBackupLines(context: Context, receive: Receive): Promi
   if (!place && node === undefined) return receive((await client()).backup({ history }));
   const [{ emptyReducers, withClusterSource, withLoneMember }, { backupCluster, backupFolder }, { packageVersion }] =
     await Promise.all([
-      import('../../compose/offline.ts'),
-      import('../../migration/backup.ts'),
-      import('../../process/version.ts'),
+      import('../../server/wiring/offline.ts'),
+      import('../../server/migration/backup.ts'),
+      import('../../base/process/version.ts'),
     ]);
   const how = { created: new Date().toISOString(), application: packageVersion(), withHistory: history };
   if (place?.kind === 'folder') return backupFolder(place.value, emptyReducers(), how, receive);

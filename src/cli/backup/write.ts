@@ -3,10 +3,10 @@ import { rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { emptyReducers } from '../../compose/offline.ts';
-import { PoolError } from '../../errors.ts';
-import { checkedBackup, type LoadedBackup, loadBackup } from '../../migration/restore.ts';
-import { syncFolder } from '../../process/folder.ts';
+import { emptyReducers } from '../../server/wiring/offline.ts';
+import { PoolError } from '../../base/errors.ts';
+import { checkedBackup, type LoadedBackup, loadBackup } from '../../server/migration/restore.ts';
+import { syncFolder } from '../../base/process/folder.ts';
 
 export interface WrittenBackup extends LoadedBackup {
   /** The size of the file, in bytes. */

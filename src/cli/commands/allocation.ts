@@ -1,7 +1,7 @@
 import { shellWord } from '../../base/shell-quote.ts';
 import type { NetworkAllocation, Vm } from '../../client/client.ts';
-import { parseAddress } from '../../net/address.ts';
-import { isSameHost } from '../../pool/owner/normalize.ts';
+import { parseAddress } from '../../base/net/address.ts';
+import { isSameHost } from '../../core/pool/owner/normalize.ts';
 import { allocationFactsOf, formatSpan } from '../views/allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { commandLine, connectionFlagsOf, lineInVrf } from '../advice/command-line.ts';

@@ -1,6 +1,6 @@
 import { isDay } from '../../api/values/time.ts';
 import type { Tenure } from '../../client/client.ts';
-import { parseAddress } from '../../net/address.ts';
+import { parseAddress } from '../../base/net/address.ts';
 import { formatOwner, formatOwnerName, secondOf } from '../views/allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
 import { anyVmIdOf, isVm, vmFilterOf } from '../find/find-vm.ts';

@@ -1,6 +1,6 @@
 import { joinCommand, USUAL_BRIDGES } from '../../api/joining/join-command.ts';
 import { MAX_JOIN_CA_LENGTH } from '../../api/joining/join-secret.ts';
-import { pemCertificates } from '../../process/certificates.ts';
+import { pemCertificates } from '../../base/process/certificates.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Command, Context } from '../command.ts';
 import { clientTls } from '../connect/client-tls.ts';

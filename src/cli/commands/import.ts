@@ -1,13 +1,13 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
 import type { Command, Context } from '../command.ts';
-import { IMPORT_FORMATS, type ReadChoices } from '../../importer/choices.ts';
+import { IMPORT_FORMATS, type ReadChoices } from '../../importer/columns/choices.ts';
 import type { ExportFile } from '../../importer/import-file.ts';
-import type { ImportClient, ImportStop } from '../../importer/import-run.ts';
+import type { ImportClient, ImportStop } from '../../importer/requests/import-run.ts';
 import { choicesOf, DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
 import { commandWith, printAmbiguity, showLayout } from '../exchange/readings.ts';
 import { EXIT_REFUSED } from '../exit.ts';
-import type { Totals } from '../../importer/totals.ts';
+import type { Totals } from '../../importer/requests/totals.ts';
 import { startProgress } from '../output/progress.ts';
 
 export const importing: Command = {
@@ -59,8 +59,8 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
       import('../exchange/open-file.ts'),
       import('../exchange/import-summary.ts'),
       import('../../importer/import-rows.ts'),
-      import('../../importer/gateways.ts'),
-      import('../../importer/import-run.ts'),
+      import('../../importer/checks/gateways.ts'),
+      import('../../importer/requests/import-run.ts'),
     ]);
   const warnings: string[] = [];
   const warn = (text: string) => {
@@ -97,9 +97,9 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
 
 async function restore({ input, out, client }: Context, { records }: ExportFile): Promise<Totals> {
   const [{ checkImport, runImport }, { describeStop }, { exportPartsOf }] = await Promise.all([
-    import('../../importer/import-run.ts'),
-    import('../../importer/outcome.ts'),
-    import('../../importer/parts.ts'),
+    import('../../importer/requests/import-run.ts'),
+    import('../../importer/requests/outcome.ts'),
+    import('../../importer/requests/parts.ts'),
   ]);
   const progress = await startProgress(out.stderr, 0, 'importing');
   try {

@@ -2,7 +2,7 @@ import { WITHHELD_TITLES, type WithheldCause } from '../../api/values/withheld.t
 import { ALLOCATIONS, SEEN_ALLOCATIONS, withShortTable } from '../views/allocation.ts';
 import type { Network, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { commandLine, connectionFlagsOf, didYouMeanLines } from '../advice/command-line.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { flagError } from '../parse/input.ts';

@@ -1,5 +1,5 @@
 import type { Client, Network, NetworkChange } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { lineInVrf } from '../advice/command-line.ts';
 import { WHAT_A_POOL_IS, withNewNetwork, withPlaceOfPool } from '../advice/mistaken-operand.ts';

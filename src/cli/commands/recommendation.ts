@@ -1,6 +1,6 @@
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Recommendation } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import type { Command } from '../command.ts';
 import { EXIT_REFUSED } from '../exit.ts';
 import { missingInputError } from '../parse/input.ts';

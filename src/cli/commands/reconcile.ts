@@ -1,5 +1,5 @@
 import type { ReconcileResponse } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { plural } from '../../base/plural.ts';
 import { incompleteListMessage } from '../advice/advice.ts';
 import { formatOwner } from '../views/allocation.ts';

@@ -1,5 +1,5 @@
 import type { Client, NetworkAllocation } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { confirmByName } from '../actions/release-by-name.ts';
 import { commandLine } from '../advice/command-line.ts';
 import { formatSpan } from '../views/allocation.ts';

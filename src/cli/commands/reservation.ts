@@ -1,7 +1,7 @@
 import type { Client, Reservation } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
-import { contains, parseCidr } from '../../net/cidr.ts';
-import { formatRange, parseRange } from '../../net/range.ts';
+import { PoolError } from '../../base/errors.ts';
+import { contains, parseCidr } from '../../base/net/cidr.ts';
+import { formatRange, parseRange } from '../../base/net/range.ts';
 import { formatOwner, minuteOf } from '../views/allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';

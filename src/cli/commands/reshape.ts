@@ -1,7 +1,7 @@
 import { growthNotes } from '../../api/wording/growth-text.ts';
 import type { Growth } from '../../api/schemas/reshaping.ts';
 import type { Reshaped } from '../../client/client.ts';
-import { enclosingNetwork, formatCidr } from '../../net/cidr.ts';
+import { enclosingNetwork, formatCidr } from '../../base/net/cidr.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import { IF_MATCH_FLAG, ifMatchHeader } from '../flags/etag.ts';

@@ -1,6 +1,6 @@
 import type { AddressReport, Tenure } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
-import { lengthAdvice } from '../../net/cidr.ts';
+import { PoolError } from '../../base/errors.ts';
+import { lengthAdvice } from '../../base/net/cidr.ts';
 import { lineInVrf } from '../advice/command-line.ts';
 import { allocationFactsOf, ALLOCATIONS, lastSeenFact, withShortTable } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';

@@ -1,4 +1,4 @@
-import { packageVersion } from '../../process/version.ts';
+import { packageVersion } from '../../base/process/version.ts';
 import type { Command } from '../command.ts';
 
 export const version: Command = {

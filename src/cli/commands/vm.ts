@@ -1,7 +1,7 @@
 import { CONFIG_FORMATS } from '../../api/values/config-formats.ts';
 import type { DeclaredVm } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { confirmOmittedNics } from '../actions/declare-by-name.ts';
 import { confirmByName } from '../actions/release-by-name.ts';

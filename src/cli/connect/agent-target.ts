@@ -1,7 +1,7 @@
 // The service that the agent of this hypervisor uses. Import this file on demand: the agent's settings need the schema library.
 import { existsSync } from 'node:fs';
-import { knownServers } from '../../agent/nodes.ts';
-import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings } from '../../agent/settings.ts';
+import { knownServers } from '../../features/hypervisors/agent/nodes.ts';
+import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings } from '../../features/hypervisors/agent/settings.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { bestNode } from '../../client/node-choice.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';

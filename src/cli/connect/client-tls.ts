@@ -3,7 +3,7 @@ import type { ClientTls } from '../../client/node-fetch.ts';
 import { autoCaIn } from '../../config/auto-tls.ts';
 import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/setting-values.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import type { SavedLogin } from './login.ts';
 
 interface Pem {

@@ -5,7 +5,7 @@ import { nodeFetch } from '../../client/node-fetch.ts';
 import { clientTls } from './client-tls.ts';
 import { DEFAULT_FILE, readClusterFile } from '../../config/cluster-file.ts';
 import { nodeFolder } from '../../config/node-folder.ts';
-import { notedApiUrl } from '../../etcd-member/api-url.ts';
+import { notedApiUrl } from '../../features/cluster/etcd-member/api-url.ts';
 import type { Context } from '../command.ts';
 import { defined } from '../parse/input.ts';
 import { targetOf } from './target.ts';

@@ -13,7 +13,7 @@ import { canLearnFrom } from '../../client/known-nodes.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/setting-values.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { clientTls } from './client-tls.ts';
 import type { Command } from '../command.ts';
 import type { Io } from '../io.ts';
@@ -70,8 +70,8 @@ export async function connect(
     );
   }
   const [{ openFolder }, { fetchOf }] = await Promise.all([
-    import('../../compose/compose.ts'),
-    import('../../compose/in-process.ts'),
+    import('../../server/wiring/compose.ts'),
+    import('../../server/wiring/in-process.ts'),
   ]);
   const isTemporary = isMissing && missingFolder === 'empty'; // a read-only command must not create the folder
   const { handle, close } = await withNotice(stderr, db, () => openFolder(isTemporary ? undefined : db, fatal));

@@ -6,7 +6,7 @@ import type { KnownNode } from '../../client/known-nodes.ts';
 import { readNodes, saveNodes } from '../../client/nodes-file.ts';
 import { setIn } from '../../config/environment.ts';
 import { readSettingsText } from '../../config/input-file.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { jsonText, writeSetupFile } from '../setup/files.ts';
 
 export interface LoginDetails {

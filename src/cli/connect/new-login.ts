@@ -6,7 +6,7 @@ import { canLearnFrom } from '../../client/known-nodes.ts';
 import { type ClientTls, nodeFetch } from '../../client/node-fetch.ts';
 import { TlsError } from '../../client/tls-error.ts';
 import { setIn } from '../../config/environment.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import type { Context } from '../command.ts';
 import { flagError } from '../parse/input.ts';
 import { readSecret } from '../input/read-secret.ts';

@@ -2,8 +2,8 @@ import { resolve } from 'node:path';
 import { autoCaIn } from '../../config/auto-tls.ts';
 import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/load.ts';
-import { PoolError } from '../../errors.ts';
-import { serverOfContainer } from '../../process/container.ts';
+import { PoolError } from '../../base/errors.ts';
+import { serverOfContainer } from '../../base/process/container.ts';
 import { isLoginFor, isSameServer, readLogin, type SavedLogin, usableLogin } from './login.ts';
 
 /** Where a command finds the service. */

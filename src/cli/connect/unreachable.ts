@@ -1,10 +1,10 @@
 import { lookup } from 'node:dns/promises';
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { RECOVERY_ADVICE } from '../../agent/commands.ts';
-import { knownServers } from '../../agent/nodes.ts';
-import type { AgentSettings } from '../../agent/settings.ts';
-import { within } from '../../timing/retry.ts';
+import { RECOVERY_ADVICE } from '../../features/hypervisors/agent/commands.ts';
+import { knownServers } from '../../features/hypervisors/agent/nodes.ts';
+import type { AgentSettings } from '../../features/hypervisors/agent/settings.ts';
+import { within } from '../../base/timing/retry.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { RECORD_PATH } from '../setup/record.ts';
 import { localAgent } from './agent-target.ts';

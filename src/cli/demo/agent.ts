@@ -2,7 +2,7 @@ import { GUEST_LIMITS, type GuestAddress } from '../../api/schemas/guests.ts';
 import type { Seen } from '../../api/schemas/sightings.ts';
 import { Client, type Host } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
-import { packageVersion } from '../../process/version.ts';
+import { packageVersion } from '../../base/process/version.ts';
 import { BRIDGES, type DemoVm } from './site.ts';
 
 /** Sends the requests of an agent, for a hypervisor that does not exist. All VMs on it are running. */

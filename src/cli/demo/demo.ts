@@ -1,7 +1,7 @@
 import { Client } from '../../client/client.ts';
-import { type Running, start } from '../../compose/compose.ts';
+import { type Running, start } from '../../server/wiring/compose.ts';
 import { loadConfig } from '../../config/load.ts';
-import type { PoolError } from '../../errors.ts';
+import type { PoolError } from '../../base/errors.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { DemoAgent } from './agent.ts';
 import { DAYS } from './site.ts';

@@ -1,8 +1,8 @@
 // Plugs a temporary network namespace into a bridge, as if it were a guest.
 import type { Socket } from 'node:dgram';
-import { waitWhile } from '../../timing/retry.ts';
+import { waitWhile } from '../../base/timing/retry.ts';
 import { readTextIfExists } from '../setup/files.ts';
-import { readHostInterfaces } from '../../linux/links.ts';
+import { readHostInterfaces } from '../../base/linux/links.ts';
 import type { Programs } from '../setup/programs.ts';
 import { Namespace } from './namespace.ts';
 

@@ -1,7 +1,11 @@
 // The checks that are the same for every hypervisor.
 import { existsSync } from 'node:fs';
-import { HOOK_SETTINGS_PATH, installedHookSettings, matchesHookSettings } from '../../agent/hooks/hook-settings.ts';
-import { type AgentSettings, hypervisorOf } from '../../agent/settings.ts';
+import {
+  HOOK_SETTINGS_PATH,
+  installedHookSettings,
+  matchesHookSettings,
+} from '../../features/hypervisors/agent/hooks/hook-settings.ts';
+import { type AgentSettings, hypervisorOf } from '../../features/hypervisors/agent/settings.ts';
 import { bindingLabelOf } from '../setup/record.ts';
 import { AGENT_TO_SERVICE, type Diagnosis, ok, problem } from './diagnosis.ts';
 

@@ -1,18 +1,18 @@
 import { reportedProblem } from '../../base/remedy.ts';
 import type { Config } from '../../config/config.ts';
-import { PoolError } from '../../errors.ts';
-import { SPACE_ADVICE } from '../../etcd-member/space-watch.ts';
+import { PoolError } from '../../base/errors.ts';
+import { SPACE_ADVICE } from '../../features/cluster/etcd-member/space-watch.ts';
 import { sizeText } from '../output/size.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
-/** The fraction of etcd's quota above which doctor warns. The service uses the same threshold; see store/membership.ts. */
+/** The fraction of etcd's quota above which doctor warns. The service uses the same threshold; see features/cluster/membership.ts. */
 const NEARLY_FULL = 0.8;
-/** The tolerated clock difference in milliseconds. The nodes use the same tolerance; see store/replicated/skew.ts. */
+/** The tolerated clock difference in milliseconds. The nodes use the same tolerance; see features/cluster/log/skew.ts. */
 const CLOCK_MS = 15_000;
 
 /** Checks the members of the database, the nodes that use it, and their clocks. @param now returns milliseconds since 1970 */
 export async function checkDatabase(config: Config, now: () => number): Promise<Diagnosis[]> {
-  const { withMembership } = await import('../../compose/offline.ts');
+  const { withMembership } = await import('../../server/wiring/offline.ts');
   const about = config.postgres === undefined ? 'etcd' : 'PostgreSQL';
   try {
     return await withMembership(config, async (membership) => {

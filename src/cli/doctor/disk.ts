@@ -1,7 +1,7 @@
 import { constants, existsSync, type StatsFs } from 'node:fs';
 import { open, readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { AgentSettings } from '../../agent/settings.ts';
+import type { AgentSettings } from '../../features/hypervisors/agent/settings.ts';
 import type { Config } from '../../config/config.ts';
 import { sizeText } from '../output/size.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';

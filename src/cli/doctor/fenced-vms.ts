@@ -1,5 +1,5 @@
-import { clientOf } from '../../agent/connect.ts';
-import type { AgentSettings } from '../../agent/settings.ts';
+import { clientOf } from '../../features/hypervisors/agent/connect.ts';
+import type { AgentSettings } from '../../features/hypervisors/agent/settings.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Libvirtd } from '../setup/libvirt/libvirtd.ts';
 import { type Diagnosis, ok, problem } from './diagnosis.ts';

@@ -1,5 +1,5 @@
-import { TABLE } from '../../agent/filter/ruleset.ts';
-import { type Binding, isFiltered } from '../../agent/settings.ts';
+import { TABLE } from '../../features/hypervisors/agent/filter/ruleset.ts';
+import { type Binding, isFiltered } from '../../features/hypervisors/agent/settings.ts';
 import type { AgentSocketStatus } from '../setup/agent-status.ts';
 import type { Programs } from '../setup/programs.ts';
 import { type Diagnosis, ok, unknown, warning } from './diagnosis.ts';

@@ -1,12 +1,12 @@
 // Notices that the router has another address than the one that guests get as their gateway.
-import type { Binding } from '../../agent/settings.ts';
-import { ask } from '../../agent/wire/ask.ts';
-import { attachmentTo } from '../../agent/wire/probe.ts';
+import type { Binding } from '../../features/hypervisors/agent/settings.ts';
+import { ask } from '../../features/hypervisors/agent/wire/ask.ts';
+import { attachmentTo } from '../../features/hypervisors/agent/wire/probe.ts';
 import type { Network } from '../../client/client.ts';
-import { isIn } from '../../dnsmasq/datagrams.ts';
-import { readRoutes } from '../../linux/links.ts';
-import { readOwnAddresses } from '../../linux/own-addresses.ts';
-import { parseCidr } from '../../net/cidr.ts';
+import { isIn } from '../../features/hypervisors/dnsmasq/datagrams.ts';
+import { readRoutes } from '../../base/linux/links.ts';
+import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
+import { parseCidr } from '../../base/net/cidr.ts';
 import type { Programs } from '../setup/programs.ts';
 import { type Diagnosis, unknown, warning } from './diagnosis.ts';
 

@@ -1,7 +1,7 @@
 // Checks what can keep guests from using a running dnsmasq: the firewall, their ports, checksums, AppArmor, and SELinux.
-import type { Binding } from '../../agent/settings.ts';
-import type { AgentStatus } from '../../agent/status.ts';
-import { discover } from '../../dnsmasq/discover.ts';
+import type { Binding } from '../../features/hypervisors/agent/settings.ts';
+import type { AgentStatus } from '../../features/hypervisors/agent/status.ts';
+import { discover } from '../../features/hypervisors/dnsmasq/discover.ts';
 import { plural } from '../../base/plural.ts';
 import { reportedProblem } from '../../base/remedy.ts';
 import { checksumUnit, hasChecksumRule, needsChecksums } from '../setup/checksums.ts';

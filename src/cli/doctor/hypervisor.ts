@@ -1,7 +1,12 @@
-import { knownServers } from '../../agent/nodes.ts';
-import { type AgentSettings, type Binding, hypervisorOf, readSettings } from '../../agent/settings.ts';
-import { clientOf, clientOfNode } from '../../agent/connect.ts';
-import { restartDnsmasqCommand } from '../../agent/commands.ts';
+import { knownServers } from '../../features/hypervisors/agent/nodes.ts';
+import {
+  type AgentSettings,
+  type Binding,
+  hypervisorOf,
+  readSettings,
+} from '../../features/hypervisors/agent/settings.ts';
+import { clientOf, clientOfNode } from '../../features/hypervisors/agent/connect.ts';
+import { restartDnsmasqCommand } from '../../features/hypervisors/agent/commands.ts';
 import { remedyText } from '../../base/remedy.ts';
 import { ApiError, type Client, type Network } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';

@@ -1,4 +1,4 @@
-import type { Binding } from '../../agent/settings.ts';
+import type { Binding } from '../../features/hypervisors/agent/settings.ts';
 import { plural } from '../../base/plural.ts';
 import type { AgentSocketStatus } from '../setup/agent-status.ts';
 import { obstacleOn } from '../setup/filter.ts';

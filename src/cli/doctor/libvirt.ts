@@ -1,5 +1,5 @@
 import { shellWord } from '../../base/shell-quote.ts';
-import { type AgentSettings, type Binding, isHooked } from '../../agent/settings.ts';
+import { type AgentSettings, type Binding, isHooked } from '../../features/hypervisors/agent/settings.ts';
 import { HOOK_PATHS, isCurrentHook, oldHooks } from '../setup/libvirt/hooks.ts';
 import { Libvirtd, type LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
 import { ANNOUNCE_DHCPV6, includeOption, networkFactsOf } from '../setup/libvirt/network-xml.ts';

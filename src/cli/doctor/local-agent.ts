@@ -1,6 +1,6 @@
 // The checks of this host's agent that `status --check` runs. They cover what the service learns late or never.
-import { type AgentSettings, hypervisorOf, usesHook } from '../../agent/settings.ts';
-import { sleep } from '../../timing/retry.ts';
+import { type AgentSettings, hypervisorOf, usesHook } from '../../features/hypervisors/agent/settings.ts';
+import { sleep } from '../../base/timing/retry.ts';
 import { type AgentSocketStatus, readAgentStatus } from '../setup/agent-status.ts';
 import { hasSystemd } from '../setup/systemd.ts';
 import { type Diagnosis, problem, warning } from './diagnosis.ts';

@@ -2,7 +2,7 @@
 import { isIP, SocketAddress } from 'node:net';
 import { parseHostPort } from '../../config/cluster-file.ts';
 import type { MemberSettings } from '../../config/member-settings.ts';
-import { readOwnAddresses } from '../../linux/own-addresses.ts';
+import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
 import { etcdVersionOf, SERVICE_PATH } from '../setup/server/node/etcd.ts';
 import { type Diagnosis, warning } from './diagnosis.ts';
 

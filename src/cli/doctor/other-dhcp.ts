@@ -1,5 +1,5 @@
-import { clientOf } from '../../agent/connect.ts';
-import { type AgentSettings, type Binding, hypervisorOf } from '../../agent/settings.ts';
+import { clientOf } from '../../features/hypervisors/agent/connect.ts';
+import { type AgentSettings, type Binding, hypervisorOf } from '../../features/hypervisors/agent/settings.ts';
 import { competition, findOtherServers, overlap } from '../setup/other-dhcp.ts';
 import { type Diagnosis, ok, unknown, warning } from './diagnosis.ts';
 

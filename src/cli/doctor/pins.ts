@@ -1,11 +1,11 @@
 import { plural } from '../../base/plural.ts';
-import { unpinCommand } from '../../pool/network/pins.ts';
+import { unpinCommand } from '../../core/pool/network/pins.ts';
 import {
   type DomainDefinition,
   escape,
   type LibvirtDhcpHost,
   parseNetworkXml,
-} from '../../linux/libvirt/definition.ts';
+} from '../../base/linux/libvirt/definition.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Libvirtd, LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
 import { type Diagnosis, offer, unknown, warning } from './diagnosis.ts';

@@ -1,5 +1,5 @@
-import { boundNics, HOOKSCRIPT, isIgnored } from '../../agent/proxmox/config.ts';
-import type { AgentSettings } from '../../agent/settings.ts';
+import { boundNics, HOOKSCRIPT, isIgnored } from '../../features/hypervisors/agent/proxmox/config.ts';
+import type { AgentSettings } from '../../features/hypervisors/agent/settings.ts';
 import type { Programs } from '../setup/programs.ts';
 import { Proxmox } from '../setup/proxmox/proxmox.ts';
 import { checkBridge, checkHookSettings, repairOf } from './chain.ts';

@@ -1,7 +1,7 @@
 // Checks whether programs on this host can use the names of VMs. That is optional, so no finding changes doctor's exit code.
-import { isLeaseLabel } from '../../dnsmasq/lease-labels.ts';
-import { isInRanges } from '../../net/range.ts';
-import { runProgram } from '../../linux/program.ts';
+import { isLeaseLabel } from '../../features/hypervisors/dnsmasq/lease-labels.ts';
+import { isInRanges } from '../../base/net/range.ts';
+import { runProgram } from '../../base/linux/program.ts';
 import { routerLinesOf } from '../setup/domain.ts';
 import { readTextIfExists } from '../setup/files.ts';
 import { hasCarrier, hasResolved, isKnownToResolved, NSS_ADVICE } from '../setup/libvirt/resolved.ts';

@@ -92,7 +92,7 @@ async function checkTokens(client: Client, now: number): Promise<Diagnosis[]> {
 
 /** Checks that the data folder can be loaded, by reading it as a starting server would. */
 async function checkData(dir: string, now: number): Promise<Diagnosis[]> {
-  const { offline } = await import('../../compose/offline.ts');
+  const { offline } = await import('../../server/wiring/offline.ts');
   try {
     const { allocations, newest, expiring: tokens } = await offline.look(dir);
     const data = ok('Data', `${plural(allocations, 'allocation')}; a start can read them`);

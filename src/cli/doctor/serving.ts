@@ -2,8 +2,8 @@
  * The faults of a hypervisor that leave its guests without an address or a name, or give them a wrong one, and that its agent cannot see.
  * `status --check` runs these checks. The agent itself reports a stopped dnsmasq, a bridge without an address, and a detached port.
  */
-import { HOOKSCRIPT } from '../../agent/proxmox/config.ts';
-import { type AgentSettings, type Binding, hypervisorOf, usesHook } from '../../agent/settings.ts';
+import { HOOKSCRIPT } from '../../features/hypervisors/agent/proxmox/config.ts';
+import { type AgentSettings, type Binding, hypervisorOf, usesHook } from '../../features/hypervisors/agent/settings.ts';
 import { readAgentStatus } from '../setup/agent-status.ts';
 import { isDnsmasqRunning } from '../setup/dnsmasq.ts';
 import { isRunnable } from '../setup/files.ts';

@@ -1,11 +1,11 @@
 // The part of `ippool why` that works only on the VM's host.
-import { hypervisorOf, usesHook } from '../../agent/settings.ts';
+import { hypervisorOf, usesHook } from '../../features/hypervisors/agent/settings.ts';
 import { isGuestRunning } from '../../api/wording/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
 import type { Vm } from '../../client/client.ts';
-import { isIn } from '../../dnsmasq/datagrams.ts';
-import { parseCidr } from '../../net/cidr.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { isIn } from '../../features/hypervisors/dnsmasq/datagrams.ts';
+import { parseCidr } from '../../base/net/cidr.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { localAgent } from '../connect/agent-target.ts';
 import { readAgentStatus } from '../setup/agent-status.ts';
 import { Programs } from '../setup/programs.ts';

@@ -1,13 +1,13 @@
 // Probes the addresses of a guest and of its gateway. The results reveal faults that ippool has no specific check for.
-import { ProxmoxFiles } from '../../agent/proxmox/cluster.ts';
-import type { HypervisorName } from '../../agent/settings.ts';
-import { ask } from '../../agent/wire/ask.ts';
-import { attachmentTo } from '../../agent/wire/probe.ts';
+import { ProxmoxFiles } from '../../features/hypervisors/agent/proxmox/cluster.ts';
+import type { HypervisorName } from '../../features/hypervisors/agent/settings.ts';
+import { ask } from '../../features/hypervisors/agent/wire/ask.ts';
+import { attachmentTo } from '../../features/hypervisors/agent/wire/probe.ts';
 import type { Vm } from '../../client/client.ts';
-import { isIn } from '../../dnsmasq/datagrams.ts';
-import { readOwnAddresses } from '../../linux/own-addresses.ts';
-import { parseCidr } from '../../net/cidr.ts';
-import { foldVm } from '../../pool/owner/uuid.ts';
+import { isIn } from '../../features/hypervisors/dnsmasq/datagrams.ts';
+import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
+import { parseCidr } from '../../base/net/cidr.ts';
+import { foldVm } from '../../core/pool/owner/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { Libvirtd } from '../setup/libvirt/libvirtd.ts';
 import type { Programs } from '../setup/programs.ts';

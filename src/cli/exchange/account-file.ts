@@ -5,11 +5,17 @@ import { parseMetadata } from '../../api/metadata/metadata-text.ts';
 import { AccountRequest } from '../../api/schemas/accounts.ts';
 import { LABELS } from '../../api/schemas/metadata.ts';
 import { checker } from '../../api/validation/validate.ts';
-import { PoolError } from '../../errors.ts';
-import { type ColumnChoice, ColumnReader, headingCounter, matchColumns, type Vocabulary } from '../../input/columns.ts';
-import { fileError, lineError, reading } from '../../input/file-error.ts';
+import { PoolError } from '../../base/errors.ts';
+import {
+  type ColumnChoice,
+  ColumnReader,
+  headingCounter,
+  matchColumns,
+  type Vocabulary,
+} from '../../importer/formats/columns.ts';
+import { fileError, lineError, reading } from '../../base/input/file-error.ts';
 import type { Warn } from '../input/file.ts';
-import { checkChoices, headingsOf, tableNameOf, tablesOf, warnOfUnused } from '../../importer/tables.ts';
+import { checkChoices, headingsOf, tableNameOf, tablesOf, warnOfUnused } from '../../importer/rows/tables.ts';
 import { readContent } from './content.ts';
 
 const FIELDS: Vocabulary = {

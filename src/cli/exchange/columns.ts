@@ -1,7 +1,7 @@
 import { formatMetadata } from '../../api/metadata/metadata-text.ts';
 import { parseTime } from '../../api/values/time.ts';
 import type { BulkItem, NetworkAllocation } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 
 // ippool's own CSV columns, which `export --format csv` writes, and `import` and `allocate --from` read.
 

@@ -1,4 +1,4 @@
-import { contentOf, type FileContent } from '../../importer/tables.ts';
+import { contentOf, type FileContent } from '../../importer/rows/tables.ts';
 import { readBytes, type Warn } from '../input/file.ts';
 
 /** Reads a file, and recognizes its format. @throws PoolError `usage`, `import_refused` */

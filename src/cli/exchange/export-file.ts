@@ -1,12 +1,12 @@
 import { createReadStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
-import { PoolError } from '../../errors.ts';
-import { type ExportRecord, type ListName, listNamed } from '../../importer/export-records.ts';
-import { readJson } from '../../input/json.ts';
+import { PoolError } from '../../base/errors.ts';
+import { type ExportRecord, type ListName, listNamed } from '../../importer/rows/export-records.ts';
+import { readJson } from '../../base/input/json.ts';
 import { isStandardInput } from '../input/file.ts';
 
-// Reads what `ippool export` writes. See service/transfer/export-text.ts for the format.
+// Reads what `ippool export` writes. See features/ipam/transfer/export-text.ts for the format.
 
 const HEAD = /^\uFEFF?\{"format":"ippool","version":1,"\w+":\[[\r\n]/;
 const LIST = /(?:^\]|^\uFEFF?\{.*),"(\w+)":\[$/;

@@ -1,10 +1,10 @@
 import { createWriteStream, existsSync, renameSync, rmSync, statSync } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import type { Client } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { cellsOf, EXPORT_COLUMNS } from './columns.ts';
 import { csvWriter } from './csv.ts';
-import { cellsOfNetwork, NETWORK_COLUMNS } from '../../importer/network-columns.ts';
+import { cellsOfNetwork, NETWORK_COLUMNS } from '../../importer/columns/network-columns.ts';
 
 /** The data that a CSV export lacks, because it has only one row for each allocation. */
 export const CSV_LEAVES_OUT = 'networks, reservations, cooling addresses, and idempotency keys';

@@ -5,10 +5,15 @@ import { EXIT_REFUSED } from '../exit.ts';
 import type { Output } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';
 import type { ListLayout } from '../output/table.ts';
-import { describePlace, type FileRows } from '../../importer/file-rows.ts';
-import { describeMissing, withoutRepeats } from '../../importer/missing-networks.ts';
-import { describeNothing, importOutcomeOf, importSentenceOf, type ListOutcome } from '../../importer/outcome.ts';
-import type { RowNote, Totals } from '../../importer/totals.ts';
+import { describePlace, type FileRows } from '../../importer/rows/file-rows.ts';
+import { describeMissing, withoutRepeats } from '../../importer/checks/missing-networks.ts';
+import {
+  describeNothing,
+  importOutcomeOf,
+  importSentenceOf,
+  type ListOutcome,
+} from '../../importer/requests/outcome.ts';
+import type { RowNote, Totals } from '../../importer/requests/totals.ts';
 
 export interface PrintedImport {
   readonly file: string;

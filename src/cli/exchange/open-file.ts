@@ -1,13 +1,13 @@
 /*
  * This folder reads and writes the files of `ippool import`, `export`, `allocate --from`, and `account import`; most of the parsing is in
- * src/input/ and src/importer/. `openImportFile` returns an `ExportFile` for ippool's own export, or `FileRows` for any other format.
+ * src/importer/formats/ and src/importer/. `openImportFile` returns an `ExportFile` for ippool's own export, or `FileRows` for any other format.
  * read-flags.ts has the flags that say how to read a file, import-summary.ts prints the result, and export.ts writes CSV.
  */
 
-import { isMapped } from '../../importer/choices.ts';
-import type { FileRows } from '../../importer/file-rows.ts';
+import { isMapped } from '../../importer/columns/choices.ts';
+import type { FileRows } from '../../importer/rows/file-rows.ts';
 import { type ExportFile, readImportFile } from '../../importer/import-file.ts';
-import type { ReadOptions } from '../../importer/table-rows.ts';
+import type { ReadOptions } from '../../importer/rows/table-rows.ts';
 import { readContent } from './content.ts';
 import { isStreamable, recordsOf } from './export-file.ts';
 

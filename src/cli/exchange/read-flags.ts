@@ -1,5 +1,5 @@
-import { IMPORT_FORMATS, type ReadChoices, validated } from '../../importer/choices.ts';
-import { DATE_ORDERS } from '../../input/date.ts';
+import { IMPORT_FORMATS, type ReadChoices, validated } from '../../importer/columns/choices.ts';
+import { DATE_ORDERS } from '../../importer/formats/date.ts';
 import type { Flag } from '../parse/flag.ts';
 import { flagError, type Input } from '../parse/input.ts';
 

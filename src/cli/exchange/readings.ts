@@ -1,8 +1,8 @@
-import { PoolError } from '../../errors.ts';
-import type { TableLayout } from '../../importer/layout.ts';
-import type { ColumnChoice } from '../../input/columns.ts';
-import { quotedExcerpt } from '../../input/file-error.ts';
-import type { InputTable } from '../../input/table.ts';
+import { PoolError } from '../../base/errors.ts';
+import type { TableLayout } from '../../importer/columns/layout.ts';
+import type { ColumnChoice } from '../../importer/formats/columns.ts';
+import { quotedExcerpt } from '../../base/input/file-error.ts';
+import type { InputTable } from '../../importer/formats/table.ts';
 import { commandLine } from '../advice/command-line.ts';
 import type { Output } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';

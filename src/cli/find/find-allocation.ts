@@ -1,9 +1,9 @@
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { PoolError } from '../../errors.ts';
-import { contains, parseCidr } from '../../net/cidr.ts';
-import { parseAddress } from '../../net/address.ts';
+import { PoolError } from '../../base/errors.ts';
+import { contains, parseCidr } from '../../base/net/cidr.ts';
+import { parseAddress } from '../../base/net/address.ts';
 import { ownVmIdOf, returnRefusal, wasId } from './find-vm.ts';
 import { formatSpan } from '../views/allocation.ts';
 import type { Input } from '../parse/input.ts';

@@ -2,8 +2,8 @@
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Client, Vm } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { PoolError } from '../../errors.ts';
-import { isSameHost } from '../../pool/owner/normalize.ts';
+import { PoolError } from '../../base/errors.ts';
+import { isSameHost } from '../../core/pool/owner/normalize.ts';
 import { commandLine } from '../advice/command-line.ts';
 import type { Context } from '../command.ts';
 import type { Input } from '../parse/input.ts';

@@ -1,8 +1,8 @@
 // Warns when a command has treated a text as the ID of one VM, although that text is also the host name or the VMID of another VM.
 import type { Client } from '../../client/client.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { additionalNicName } from '../../pool/owner/nic-name.ts';
-import { isUuid } from '../../pool/owner/uuid.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import { additionalNicName } from '../../core/pool/owner/nic-name.ts';
+import { isUuid } from '../../core/pool/owner/uuid.ts';
 import { commandLine, connectionFlagsOf, lineInVrf } from '../advice/command-line.ts';
 import { type Command, type Context } from '../command.ts';
 import { hostNameFact, idsNamed, livingNamesakeOf, wasId } from './find-vm.ts';

@@ -1,4 +1,4 @@
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import type { Context } from '../command.ts';
 
 /**

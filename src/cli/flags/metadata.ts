@@ -1,7 +1,7 @@
 import { METADATA_FIELDS, type MetadataField } from '../../api/metadata/metadata-fields.ts';
 import { formatMetadata, parseMetadata } from '../../api/metadata/metadata-text.ts';
 import type { NetworkAllocation } from '../../client/client.ts';
-import { userLabelsOf } from '../../marks.ts';
+import { userLabelsOf } from '../../core/own-labels.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
 

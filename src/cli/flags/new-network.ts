@@ -1,4 +1,4 @@
-import { SUBNET_LENGTHS } from '../../net/subnets.ts';
+import { SUBNET_LENGTHS } from '../../base/net/subnets.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input } from '../parse/input.ts';
 

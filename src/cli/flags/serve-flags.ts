@@ -1,7 +1,7 @@
 import { DEFAULT_FILE } from '../../config/cluster-file.ts';
 import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/setting-values.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 
 /**
  * Turns the flags of `serve` into settings. For compatibility with go-ipam, `--db` is an alias of `--data`, and `--address` sets the host

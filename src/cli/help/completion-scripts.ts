@@ -1,4 +1,4 @@
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 
 // The scripts only pass the line to `ippool __complete`, which knows the commands. So an upgrade of ippool upgrades them too.
 

@@ -1,7 +1,7 @@
 import { readError, readUpTo, STANDARD_INPUT } from '../../config/input-file.ts';
-import { PoolError } from '../../errors.ts';
-import { decodeFile, type Warn } from '../../input/decode.ts';
-import { FILE_BYTES } from '../../input/limits.ts';
+import { PoolError } from '../../base/errors.ts';
+import { decodeFile, type Warn } from '../../base/input/decode.ts';
+import { FILE_BYTES } from '../../base/input/limits.ts';
 
 export type { Warn };
 

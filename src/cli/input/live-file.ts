@@ -1,5 +1,5 @@
-import { lineError, quotedExcerpt } from '../../input/file-error.ts';
-import { MIB } from '../../input/limits.ts';
+import { lineError, quotedExcerpt } from '../../base/input/file-error.ts';
+import { MIB } from '../../base/input/limits.ts';
 import { readText } from './file.ts';
 
 /** The characters and the length of a VM's ID. api/values/vm-id.ts has the complete pattern. */

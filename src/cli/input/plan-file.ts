@@ -2,11 +2,11 @@ import { getHeapStatistics } from 'node:v8';
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, type Node, parseDocument, type Scalar } from 'yaml';
 import { BULK_BODY_LIMIT, PLAN_LIMIT } from '../../api/values/limits.ts';
 import type { PlanRequest } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
-import { reading } from '../../input/file-error.ts';
-import { isObject, readJson } from '../../input/json.ts';
-import { DEPTH_LIMIT } from '../../input/limits.ts';
-import { onOneLine } from '../../input/spelling.ts';
+import { PoolError } from '../../base/errors.ts';
+import { reading } from '../../base/input/file-error.ts';
+import { isObject, readJson } from '../../base/input/json.ts';
+import { DEPTH_LIMIT } from '../../base/input/limits.ts';
+import { onOneLine } from '../../importer/formats/spelling.ts';
 import { readText, type Warn } from './file.ts';
 
 /** The maximum size of a plan file: twice the service's limit, to leave room for comments and indentation. */

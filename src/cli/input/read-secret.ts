@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import { isatty } from 'node:tty';
 import { STANDARD_INPUT } from '../../config/input-file.ts';
-import { SETTINGS_BYTES } from '../../input/limits.ts';
+import { SETTINGS_BYTES } from '../../base/input/limits.ts';
 import { readText } from './file.ts';
 import type { Output } from '../output/output.ts';
 

@@ -1,6 +1,6 @@
 // Parses the lease file of ISC DHCP, as described in dhcpd.leases(5).
-import { lineError } from '../../input/file-error.ts';
-import { type DhcpdStatement, statementValuesOf, stringOf } from '../../input/hosts/dhcpd-syntax.ts';
+import { lineError } from '../../base/input/file-error.ts';
+import { type DhcpdStatement, statementValuesOf, stringOf } from '../../importer/formats/hosts/dhcpd-syntax.ts';
 import { addressAt, type LeaseFileEntry } from './lease.ts';
 
 /** The binding states in which an address is in use. `abandoned` means that it has answered a ping, or that a client has declined it. */

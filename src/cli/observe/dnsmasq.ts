@@ -1,5 +1,5 @@
-import { leaseLabelOf } from '../../dnsmasq/lease-labels.ts';
-import { lineError } from '../../input/file-error.ts';
+import { leaseLabelOf } from '../../features/hypervisors/dnsmasq/lease-labels.ts';
+import { lineError } from '../../base/input/file-error.ts';
 import type { Warn } from '../input/file.ts';
 import { addressAt, type LeaseFileEntry } from './lease.ts';
 

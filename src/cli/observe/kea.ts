@@ -1,8 +1,8 @@
 // Parses the lease files of Kea; see https://kea.readthedocs.io/en/stable/arm/lfc.html
 import { existsSync } from 'node:fs';
-import { ColumnReader, headingCounter, matchColumns, type Vocabulary } from '../../input/columns.ts';
-import { readCsv } from '../../input/csv.ts';
-import { lineError } from '../../input/file-error.ts';
+import { ColumnReader, headingCounter, matchColumns, type Vocabulary } from '../../importer/formats/columns.ts';
+import { readCsv } from '../../importer/formats/csv.ts';
+import { lineError } from '../../base/input/file-error.ts';
 import { addressAt, type LeaseFileEntry } from './lease.ts';
 
 const FIELDS: Vocabulary = {

@@ -1,7 +1,7 @@
-import type { ObservedAddress } from '../../drift/resource.ts';
-import { lineError, quotedExcerpt } from '../../input/file-error.ts';
-import { addressIn, parseLooseMac } from '../../input/spelling.ts';
-import { present } from '../../provider/present.ts';
+import type { ObservedAddress } from '../../core/observed/resource.ts';
+import { lineError, quotedExcerpt } from '../../base/input/file-error.ts';
+import { addressIn, parseLooseMac } from '../../importer/formats/spelling.ts';
+import { present } from '../../features/clouds/provider/present.ts';
 
 /** An entry in the lease file of a DHCP server. A later entry replaces an earlier one for the same address. */
 export interface LeaseFileEntry {

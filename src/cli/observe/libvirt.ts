@@ -1,6 +1,6 @@
-import { lineError } from '../../input/file-error.ts';
-import { linesOfItems, readJson } from '../../input/json.ts';
-import { libvirtLeaseOf } from '../../linux/libvirt/leases.ts';
+import { lineError } from '../../base/input/file-error.ts';
+import { linesOfItems, readJson } from '../../base/input/json.ts';
+import { libvirtLeaseOf } from '../../base/linux/libvirt/leases.ts';
 import { addressAt, type LeaseFileEntry } from './lease.ts';
 
 /** Parses a lease file of libvirt, such as /var/lib/libvirt/dnsmasq/virbr0.status. @throws PoolError `usage`, `import_refused` */

@@ -1,5 +1,5 @@
 // Parses phpIPAM's exports of subnets and of IP addresses (Administration > Import / Export), saved as CSV.
-import type { ObservedAddress, ObservedNetwork, ObservedSubnet, Resource } from '../../drift/resource.ts';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet, Resource } from '../../core/observed/resource.ts';
 import {
   type ColumnChoice,
   ColumnReader,
@@ -8,14 +8,14 @@ import {
   isChoiceOf,
   matchColumns,
   type Vocabulary,
-} from '../../input/columns.ts';
-import { fileError, lineError, quotedExcerpt } from '../../input/file-error.ts';
-import { networkIn, onOneLine, parseLooseMac } from '../../input/spelling.ts';
-import { type Cidr, contains, formatCidr } from '../../net/cidr.ts';
-import { present } from '../../provider/present.ts';
-import { flagOf } from '../../importer/cells.ts';
-import { checkChoices, type FileContent, tableNameOf, tablesOf, warnOfUnused } from '../../importer/tables.ts';
-import { ADDRESS_FIELDS } from '../../importer/vocabulary.ts';
+} from '../../importer/formats/columns.ts';
+import { fileError, lineError, quotedExcerpt } from '../../base/input/file-error.ts';
+import { networkIn, onOneLine, parseLooseMac } from '../../importer/formats/spelling.ts';
+import { type Cidr, contains, formatCidr } from '../../base/net/cidr.ts';
+import { present } from '../../features/clouds/provider/present.ts';
+import { flagOf } from '../../importer/columns/cells.ts';
+import { checkChoices, type FileContent, tableNameOf, tablesOf, warnOfUnused } from '../../importer/rows/tables.ts';
+import { ADDRESS_FIELDS } from '../../importer/columns/vocabulary.ts';
 import type { Warn } from '../input/file.ts';
 import { addressAt } from './lease.ts';
 

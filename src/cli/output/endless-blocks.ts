@@ -1,7 +1,7 @@
 import { BLOCK_LIST_LIMIT, FIRST_BLOCKS } from '../../api/values/limits.ts';
-import { PoolError } from '../../errors.ts';
-import { parseCidr } from '../../net/cidr.ts';
-import { countBlocks } from '../../net/placement.ts';
+import { PoolError } from '../../base/errors.ts';
+import { parseCidr } from '../../base/net/cidr.ts';
+import { countBlocks } from '../../base/net/placement.ts';
 
 type Regions = AsyncIterable<{ readonly cidr: string }>;
 

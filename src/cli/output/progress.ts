@@ -1,4 +1,4 @@
-import type { Progress } from '../../importer/progress.ts';
+import type { Progress } from '../../importer/requests/progress.ts';
 import type { OutputStream } from './output.ts';
 
 export type { Progress };

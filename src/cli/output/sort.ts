@@ -1,4 +1,4 @@
-import { parseAddress } from '../../net/address.ts';
+import { parseAddress } from '../../base/net/address.ts';
 
 /** While rows arrive, the buffer is cut back to the limit once it holds this multiple of the limit (or of 1,000, if that is more). */
 const PRUNE = 4;

@@ -1,4 +1,4 @@
-import type { StateSummary } from '../../migration/checksum.ts';
+import type { StateSummary } from '../../server/migration/checksum.ts';
 import { plural } from '../../base/plural.ts';
 import type { Output } from './output.ts';
 

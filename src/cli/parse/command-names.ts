@@ -1,4 +1,4 @@
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import type { Command } from '../command.ts';
 import { didYouMean } from './suggest.ts';
 

@@ -1,7 +1,7 @@
 import { parseRelativeTime } from '../../api/values/time.ts';
 import { DURATION_RULE, parseDuration } from '../../config/duration.ts';
 import type { Raw } from '../../config/setting-values.ts';
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 
 /** The flags and operands of a command line. For an invalid value, every method throws a `usage` error that names the flag. */
 export class Input {

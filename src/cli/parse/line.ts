@@ -1,4 +1,4 @@
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { type Command, flagsOf } from '../command.ts';
 import type { Flag } from './flag.ts';
 import { flagError } from './input.ts';

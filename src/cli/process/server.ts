@@ -1,9 +1,9 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { type Running, start } from '../../compose/compose.ts';
+import { type Running, start } from '../../server/wiring/compose.ts';
 import type { Config } from '../../config/config.ts';
 import { loadConfig, type Raw } from '../../config/load.ts';
-import type { PoolError } from '../../errors.ts';
+import type { PoolError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Context } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';

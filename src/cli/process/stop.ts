@@ -1,4 +1,4 @@
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { EXIT_REFUSED } from '../exit.ts';
 
 /** The signals that stop a process, with their numbers. */

@@ -1,8 +1,8 @@
 import type { Client, Network, NetworkAllocation, Reservation } from '../../client/client.ts';
-import { isInRanges } from '../../net/range.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { newNicName } from '../../pool/owner/nic-name.ts';
-import { isUuid } from '../../pool/owner/uuid.ts';
+import { isInRanges } from '../../base/net/range.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import { newNicName } from '../../core/pool/owner/nic-name.ts';
+import { isUuid } from '../../core/pool/owner/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { findNetwork } from './networks.ts';
 import { recordAddress } from './outside-ranges.ts';

@@ -1,7 +1,7 @@
-import type { Agent } from '../../agent/agent.ts';
-import type { HypervisorName } from '../../agent/settings.ts';
+import type { Agent } from '../../features/hypervisors/agent/agent.ts';
+import type { HypervisorName } from '../../features/hypervisors/agent/settings.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
-import { packageVersion } from '../../process/version.ts';
+import { packageVersion } from '../../base/process/version.ts';
 
 const TIMEOUT_MS = 20_000;
 

@@ -1,5 +1,10 @@
 import { join } from 'node:path';
-import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE, serversOf } from '../../agent/settings.ts';
+import {
+  type AgentSettings,
+  type Binding,
+  DEFAULT_SETTINGS_FILE,
+  serversOf,
+} from '../../features/hypervisors/agent/settings.ts';
 import { type AgentSocketStatus, isOtherRelease, readAgentStatus } from './agent-status.ts';
 import { hasDedicatedDomain } from './dnsmasq-config.ts';
 import { changedAt, jsonText, readTextIfExists, writeSteps } from './files.ts';

@@ -1,10 +1,10 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Binding } from '../../agent/settings.ts';
-import { configurationOf } from '../../dnsmasq/configuration.ts';
-import { includeLine, localDomainIn, serversFileLine } from '../../dnsmasq/format.ts';
-import { defaultPidFile, findDnsmasq } from '../../dnsmasq/process.ts';
-import { tagsText } from '../../dnsmasq/tags.ts';
+import type { Binding } from '../../features/hypervisors/agent/settings.ts';
+import { configurationOf } from '../../features/hypervisors/dnsmasq/configuration.ts';
+import { includeLine, localDomainIn, serversFileLine } from '../../features/hypervisors/dnsmasq/format.ts';
+import { defaultPidFile, findDnsmasq } from '../../features/hypervisors/dnsmasq/process.ts';
+import { tagsText } from '../../features/hypervisors/dnsmasq/tags.ts';
 import { readTextIfExists, writeSetupFile } from './files.ts';
 import type { SetupStep } from './steps.ts';
 

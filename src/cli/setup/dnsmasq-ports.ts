@@ -2,10 +2,10 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, isIPv6 } from 'node:net';
-import { parseCidr } from '../../net/cidr.ts';
+import { parseCidr } from '../../base/net/cidr.ts';
 import { isDnsmasqRunning } from './dnsmasq.ts';
 import { readTextIfExists } from './files.ts';
-import { readHostInterfaces } from '../../linux/links.ts';
+import { readHostInterfaces } from '../../base/linux/links.ts';
 import type { Programs } from './programs.ts';
 import { bindingOf, type SetupSegment } from './record.ts';
 import { hasSystemd } from './systemd.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import type { Binding } from '../../agent/settings.ts';
-import { defaultPidFile, findDnsmasq } from '../../dnsmasq/process.ts';
+import type { Binding } from '../../features/hypervisors/agent/settings.ts';
+import { defaultPidFile, findDnsmasq } from '../../features/hypervisors/dnsmasq/process.ts';
 import { configUpgradeSteps, hasDedicatedDomain } from './dnsmasq-config.ts';
 import { changedAt } from './files.ts';
 import type { Programs } from './programs.ts';

@@ -1,13 +1,13 @@
 // `--domain` on a repeated setup, and `--dedicated-domain`. A dedicated domain contains only VMs, so dnsmasq answers for all of it, and
 // other resolvers can forward it without a loop: the host's for a libvirt network (libvirt/resolved.ts), and the router's for a bridge.
-import type { Binding } from '../../agent/settings.ts';
+import type { Binding } from '../../features/hypervisors/agent/settings.ts';
 import type { Client, Network } from '../../client/client.ts';
-import { changeLabels, markOf } from '../../marks.ts';
-import { dnsName } from '../../net/host-name.ts';
-import { isInRanges } from '../../net/range.ts';
+import { changeLabels, markOf } from '../../core/own-labels.ts';
+import { dnsName } from '../../base/net/host-name.ts';
+import { isInRanges } from '../../base/net/range.ts';
 import { flagError, type Input } from '../parse/input.ts';
 import { guestSettings } from './bridge.ts';
-import { readHostInterfaces } from '../../linux/links.ts';
+import { readHostInterfaces } from '../../base/linux/links.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
 import { bindingLabelOf, recordedDomainOf, selectorOf, type SetupSegment } from './record.ts';

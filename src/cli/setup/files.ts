@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { replaceFileSync, replaceWith } from '../../process/replace-file.ts';
+import { replaceFileSync, replaceWith } from '../../base/process/replace-file.ts';
 import type { SetupStep } from './steps.ts';
 
 export const SETTINGS_FOLDER = '/etc/ippool';

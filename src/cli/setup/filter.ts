@@ -1,16 +1,16 @@
 // Turns the port filter on and off.
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { FILTER_MODES } from '../../agent/filter/modes.ts';
-import { Nftables } from '../../agent/filter/nftables.ts';
-import { NFTABLES_TABLES } from '../../agent/filter/open-table.ts';
-import { type AgentSettings, type Binding, usesNftables } from '../../agent/settings.ts';
-import { STATE_FILES } from '../../agent/state-folder.ts';
+import { FILTER_MODES } from '../../features/hypervisors/agent/filter/modes.ts';
+import { Nftables } from '../../features/hypervisors/agent/filter/nftables.ts';
+import { NFTABLES_TABLES } from '../../features/hypervisors/agent/filter/open-table.ts';
+import { type AgentSettings, type Binding, usesNftables } from '../../features/hypervisors/agent/settings.ts';
+import { STATE_FILES } from '../../features/hypervisors/agent/state-folder.ts';
 import type { Input } from '../parse/input.ts';
 import { readAgentStatus } from './agent-status.ts';
 import { readTextIfExists, writeSetupFile } from './files.ts';
 import type { Hypervisor } from './hypervisor.ts';
-import { readHostInterfaces } from '../../linux/links.ts';
+import { readHostInterfaces } from '../../base/linux/links.ts';
 import type { Programs } from './programs.ts';
 import { bindingLabelOf, bindingOf, type SetupSegment } from './record.ts';
 import { setupRefusal, type SetupStep } from './steps.ts';

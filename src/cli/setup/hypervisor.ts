@@ -1,4 +1,4 @@
-import type { AgentSettings, HypervisorName } from '../../agent/settings.ts';
+import type { AgentSettings, HypervisorName } from '../../features/hypervisors/agent/settings.ts';
 import type { Network } from '../../client/client.ts';
 import type { Input } from '../parse/input.ts';
 import type { UsedAddress } from './addresses.ts';

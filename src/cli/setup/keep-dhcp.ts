@@ -1,5 +1,5 @@
 // `--keep-dhcp`: ippool works beside another DHCP server. The agent's part is in agent/shared-dhcp/.
-import type { Binding } from '../../agent/settings.ts';
+import type { Binding } from '../../features/hypervisors/agent/settings.ts';
 import { flagError, type Input } from '../parse/input.ts';
 import { obstacleOn } from './filter.ts';
 import type { Programs } from './programs.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { Unreachable } from '../../client/errors.ts';
 import type { Config } from '../../config/config.ts';
-import { packageVersion } from '../../process/version.ts';
+import { packageVersion } from '../../base/process/version.ts';
 import { flagError } from '../parse/input.ts';
 import { readTextIfExists, removeSteps, rewriteFile } from './files.ts';
 import { isHandStartedIppool, listenerOn, loopbackPortOf } from './listener.ts';

@@ -1,5 +1,5 @@
-import { knownServers } from '../../agent/nodes.ts';
-import { serversOf } from '../../agent/settings.ts';
+import { knownServers } from '../../features/hypervisors/agent/nodes.ts';
+import { serversOf } from '../../features/hypervisors/agent/settings.ts';
 import { isSameServer } from '../connect/login.ts';
 import { readTextIfExists } from './files.ts';
 import { readAgent } from './server/local-agent.ts';

@@ -1,11 +1,11 @@
 import { NetworkRequest } from '../../api/schemas/networks.ts';
 import { checker } from '../../api/validation/validate.ts';
 import type { Client, Network } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
-import { changeLabels, markOf } from '../../marks.ts';
-import { overlaps, parseCidr } from '../../net/cidr.ts';
-import { isInRanges } from '../../net/range.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { PoolError } from '../../base/errors.ts';
+import { changeLabels, markOf } from '../../core/own-labels.ts';
+import { overlaps, parseCidr } from '../../base/net/cidr.ts';
+import { isInRanges } from '../../base/net/range.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { DAY_SECONDS } from '../../base/time-units.ts';
 import type { SetupSegment } from './record.ts';
 import { setupRefusal, type SetupStep } from './steps.ts';

@@ -1,11 +1,11 @@
 // Looks for other DHCP servers on a plain bridge, and writes the messages that setup and doctor print about them.
-import type { Binding, HypervisorName } from '../../agent/settings.ts';
+import type { Binding, HypervisorName } from '../../features/hypervisors/agent/settings.ts';
 import { ApiError, type Client, Unreachable } from '../../client/client.ts';
-import { type DhcpOffer, discoverServers } from '../../dnsmasq/discover.ts';
-import { readOwnAddresses } from '../../linux/own-addresses.ts';
-import { isInRanges } from '../../net/range.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { rangesOf } from '../../pool/network/ranges.ts';
+import { type DhcpOffer, discoverServers } from '../../features/hypervisors/dnsmasq/discover.ts';
+import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
+import { isInRanges } from '../../base/net/range.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import { rangesOf } from '../../core/pool/network/ranges.ts';
 import { currentCidrOf, findNetwork, mayAllocate } from './networks.ts';
 import { bindingOf, type SetupSegment } from './record.ts';
 

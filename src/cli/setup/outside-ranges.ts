@@ -1,9 +1,9 @@
 // Records the addresses of existing guests, which often lie outside `--range`. A service before 0.4.0 cannot allocate outside a network's
 // ranges. For such a service, setup gives the network no ranges, and instead puts the addresses that new VMs must not get into pools; see
-// pool/network/ranges.ts.
+// core/pool/network/ranges.ts.
 import type { AllocationRequest, Client } from '../../client/client.ts';
-import { isInRanges } from '../../net/range.ts';
-import { isExistingPool, rangesWithout } from '../../pool/network/ranges.ts';
+import { isInRanges } from '../../base/net/range.ts';
+import { isExistingPool, rangesWithout } from '../../core/pool/network/ranges.ts';
 
 interface InNetwork {
   /** The CIDR of the network. */

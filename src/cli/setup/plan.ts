@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
-import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
+import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE } from '../../features/hypervisors/agent/settings.ts';
 import { type Network, Unreachable } from '../../client/client.ts';
-import type { DhcpOffer } from '../../dnsmasq/discover.ts';
-import { PoolError } from '../../errors.ts';
-import { formatRange, parseRange } from '../../net/range.ts';
+import type { DhcpOffer } from '../../features/hypervisors/dnsmasq/discover.ts';
+import { PoolError } from '../../base/errors.ts';
+import { formatRange, parseRange } from '../../base/net/range.ts';
 import { flagError, type Input } from '../parse/input.ts';
 import { adoptionSteps } from './addresses.ts';
 import type { Adoption } from './adoption/adoption.ts';

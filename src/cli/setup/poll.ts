@@ -1,4 +1,4 @@
-import { sleep } from '../../timing/retry.ts';
+import { sleep } from '../../base/timing/retry.ts';
 
 const POLL_MS = 200;
 

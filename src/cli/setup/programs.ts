@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { type ProgramResult, runProgram } from '../../linux/program.ts';
+import { type ProgramResult, runProgram } from '../../base/linux/program.ts';
 import { setupRefusal } from './steps.ts';
 
 const PACKAGES = {

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Binding } from '../../agent/settings.ts';
+import type { Binding } from '../../features/hypervisors/agent/settings.ts';
 import type { NetworkRequest } from '../../api/schemas/networks.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { readSettingsText } from '../../config/input-file.ts';
-import { PoolError } from '../../errors.ts';
-import { dnsName } from '../../net/host-name.ts';
+import { PoolError } from '../../base/errors.ts';
+import { dnsName } from '../../base/net/host-name.ts';
 import { jsonText, readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSetupFile } from './files.ts';
 import { setupRefusal, type SetupStep } from './steps.ts';
 

@@ -1,8 +1,8 @@
 // A new network takes the guests of a bridge over from the router's DHCP server. They should keep what that server has told them.
 import type { Network, NetworkRequest } from '../../client/client.ts';
-import type { DhcpOffer } from '../../dnsmasq/discover.ts';
-import { dnsName } from '../../net/host-name.ts';
-import { isInRanges } from '../../net/range.ts';
+import type { DhcpOffer } from '../../features/hypervisors/dnsmasq/discover.ts';
+import { dnsName } from '../../base/net/host-name.ts';
+import { isInRanges } from '../../base/net/range.ts';
 import { readTextIfExists } from './files.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
 import type { SetupSegment } from './record.ts';

@@ -9,9 +9,9 @@
  * other hosts.
  */
 
-import { hypervisorOf } from '../../agent/settings.ts';
+import { hypervisorOf } from '../../features/hypervisors/agent/settings.ts';
 import { ApiError } from '../../client/errors.ts';
-import { ProviderError } from '../../provider-error.ts';
+import { ProviderError } from '../../base/provider-error.ts';
 import type { Context } from '../command.ts';
 import { Adoption } from './adoption/adoption.ts';
 import { seLinuxChanges } from './confinement.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { parseArgs, parseEnv } from 'node:util';
 import type { Config } from '../../config/config.ts';
 import { loadConfig } from '../../config/load.ts';
-import { packageVersion } from '../../process/version.ts';
+import { packageVersion } from '../../base/process/version.ts';
 import { serveFlags } from '../flags/serve-flags.ts';
 import { readTextIfExists } from './files.ts';
 import type { Programs } from './programs.ts';
@@ -46,7 +46,7 @@ export async function planDataCopy(
     return { steps: [], notes: [note] };
   }
   if (!hasJournal(folder)) return { steps: [], notes: [] };
-  const { offline } = await import('../../compose/offline.ts');
+  const { offline } = await import('../../server/wiring/offline.ts');
   const { version, newest } = await offline.format(folder);
   if (version === newest) return { steps: [], notes: [] };
   if (version > newest)

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { readyNodes } from '../../agent/failover.ts';
-import { forgetNodes, knownServers } from '../../agent/nodes.ts';
+import { readyNodes } from '../../features/hypervisors/agent/failover.ts';
+import { forgetNodes, knownServers } from '../../features/hypervisors/agent/nodes.ts';
 import {
   type AgentSettings,
   DEFAULT_SETTINGS_FILE,
@@ -10,7 +10,7 @@ import {
   serversOf,
   splitServers,
   withDefaults,
-} from '../../agent/settings.ts';
+} from '../../features/hypervisors/agent/settings.ts';
 import { ApiError, Client, type Network, Unreachable } from '../../client/client.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';

@@ -1,4 +1,4 @@
-import { PoolError } from '../../errors.ts';
+import { PoolError } from '../../base/errors.ts';
 
 /** One change. A plan has only the steps that are still needed, so a repeated setup continues where the last one stopped. */
 export interface SetupStep {

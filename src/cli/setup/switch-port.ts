@@ -1,7 +1,7 @@
 // Handles the internal ports of Open vSwitch. To the kernel, such a port looks like a bridge, but no VM's configuration refers to it.
-import type { Binding } from '../../agent/settings.ts';
+import type { Binding } from '../../features/hypervisors/agent/settings.ts';
 import { flagError } from '../parse/input.ts';
-import type { HostInterface } from '../../linux/links.ts';
+import type { HostInterface } from '../../base/linux/links.ts';
 import type { Programs } from './programs.ts';
 
 /** The VLAN of an internal port. @returns undefined for any other link @throws PoolError if the port has no tag */

@@ -1,5 +1,5 @@
 // Finds out whether a unit can run its ippool. A unit has another PATH than the user's shell, and perhaps fewer rights.
-import { oldestNode, packageVersion } from '../../process/version.ts';
+import { oldestNode, packageVersion } from '../../base/process/version.ts';
 import { LOCAL, PACKAGE } from './installation.ts';
 import type { Programs } from './programs.ts';
 import { setupRefusal } from './steps.ts';

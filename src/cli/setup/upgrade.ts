@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { DEFAULT_SETTINGS_FILE, readSettings } from '../../agent/settings.ts';
+import { DEFAULT_SETTINGS_FILE, readSettings } from '../../features/hypervisors/agent/settings.ts';
 import { agentUnit } from './agent.ts';
 import { checksumMoveSteps, checksumSteps, checksumUnit } from './checksums.ts';
 import { dnsmasqUnit } from './dnsmasq.ts';

@@ -2,7 +2,7 @@
 import { ATTENTION_SEVERITIES } from '../../client/attention.ts';
 import { remedyText } from '../../base/remedy.ts';
 import { ApiError } from '../../client/client.ts';
-import { sleep } from '../../timing/retry.ts';
+import { sleep } from '../../base/timing/retry.ts';
 import type { Context } from '../command.ts';
 import { localAgent } from '../connect/agent-target.ts';
 import { targetOf } from '../connect/target.ts';

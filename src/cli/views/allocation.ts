@@ -1,6 +1,6 @@
 import type { LastSeen } from '../../api/schemas/sightings.ts';
 import type { NetworkAllocation } from '../../client/client.ts';
-import { formatAddress, parseAddress } from '../../net/address.ts';
+import { formatAddress, parseAddress } from '../../base/net/address.ts';
 import { metadataFacts, nameFacts } from '../flags/metadata.ts';
 import { shortAge } from '../output/age.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';

@@ -1,7 +1,7 @@
 // The list of `ippool list --free`.
 import type { WithheldCause } from '../../api/values/withheld.ts';
 import type { Client, Network } from '../../client/client.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { readableCount } from '../output/count.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
 

@@ -2,10 +2,10 @@
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Chain } from '../../api/schemas/why.ts';
 import { ApiError, type Client, type Vm } from '../../client/client.ts';
-import { PoolError } from '../../errors.ts';
-import { parseAddress } from '../../net/address.ts';
-import { nearestHostName } from '../../net/host-name.ts';
-import { parseMac } from '../../net/mac.ts';
+import { PoolError } from '../../base/errors.ts';
+import { parseAddress } from '../../base/net/address.ts';
+import { nearestHostName } from '../../base/net/host-name.ts';
+import { parseMac } from '../../base/net/mac.ts';
 import type { Diagnosis } from '../doctor/diagnosis.ts';
 import type { VmProbe } from '../doctor/vm-probes.ts';
 import { formerVmIdOf, livingNamesakeOf, shownVmIdOf } from '../find/find-vm.ts';

@@ -1,5 +1,5 @@
 // What `ippool why` shows on a VM's host while the service is unreachable.
-import type { LocalVmFacts } from '../../agent/vm-facts.ts';
+import type { LocalVmFacts } from '../../features/hypervisors/agent/vm-facts.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { wrap } from '../help/wrap.ts';
 import type { Output } from '../output/output.ts';

@@ -1,5 +1,5 @@
-import { ALL_ROLES } from '../../access/roles.ts';
-import { isPermitted, type Permission } from '../../access/permissions.ts';
+import { ALL_ROLES } from '../../core/access/roles.ts';
+import { isPermitted, type Permission } from '../../core/access/permissions.ts';
 
 /** Common tasks, each with the permission that it requires. */
 const TASKS: readonly (readonly [string, Permission])[] = [

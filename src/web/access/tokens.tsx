@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { TOKEN_ROLES } from '../../access/roles.ts';
+import { TOKEN_ROLES } from '../../core/access/roles.ts';
 import type { Token } from '../../client/client.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import type { PageProps } from '../page.ts';

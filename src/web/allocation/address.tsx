@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { setAsideOf, termsOf } from '../../base/set-aside.ts';
 import { ApiError, type NetworkAllocation } from '../../client/client.ts';
-import { lengthAdvice, parseCidr } from '../../net/cidr.ts';
+import { lengthAdvice, parseCidr } from '../../base/net/cidr.ts';
 import { useSettled } from '../allocations/dry-run.tsx';
 import { SetAsideOffer } from '../allocations/set-aside.tsx';
 import { useLoaded } from '../live.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
-import { userLabelsOf } from '../../marks.ts';
+import { userLabelsOf } from '../../core/own-labels.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { formatAllocation } from '../allocations/addresses.ts';
 import { type LabelChange, LABELS_SETTING, labelsAfter, labelsIn } from '../settings/label-change.tsx';

@@ -7,8 +7,8 @@ import {
   type ImportResult,
   type Network,
 } from '../../client/client.ts';
-import { formatAddress } from '../../net/address.ts';
-import { parseRange } from '../../net/range.ts';
+import { formatAddress } from '../../base/net/address.ts';
+import { parseRange } from '../../base/net/range.ts';
 import { plural } from '../../base/plural.ts';
 import { type SetAside, setAsideOf, termsOf } from '../../base/set-aside.ts';
 import { type Loaded, useLoaded } from '../live.ts';

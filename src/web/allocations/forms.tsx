@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { AllocationChange, Client, NetworkAllocation } from '../../client/client.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
-import { userLabelsOf } from '../../marks.ts';
+import { userLabelsOf } from '../../core/own-labels.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, Field, formatLabels, LocalTime } from '../parts.tsx';
 import { labelsAfter, useLabelChange } from '../settings/label-change.tsx';

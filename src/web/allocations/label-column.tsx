@@ -1,6 +1,6 @@
 import { formatMetadata } from '../../api/metadata/metadata-text.ts';
 import type { NetworkAllocation } from '../../client/client.ts';
-import { userLabelsOf } from '../../marks.ts';
+import { userLabelsOf } from '../../core/own-labels.ts';
 import type { TableColumn } from '../table/column.ts';
 
 /** The column of allocations' labels. Only an export includes ippool's own marks. */

@@ -6,7 +6,7 @@
 
 import { useState } from 'preact/hooks';
 import type { NetworkAllocation } from '../../client/client.ts';
-import { parseAddress } from '../../net/address.ts';
+import { parseAddress } from '../../base/net/address.ts';
 import { Age } from '../age.tsx';
 import type { PageProps } from '../page.ts';
 import { LocalTime } from '../parts.tsx';

@@ -1,7 +1,7 @@
 import type { Client, NetworkAllocation, Page } from '../../client/client.ts';
-import { parseAddress } from '../../net/address.ts';
-import { parseMac } from '../../net/mac.ts';
-import { parseRange } from '../../net/range.ts';
+import { parseAddress } from '../../base/net/address.ts';
+import { parseMac } from '../../base/net/mac.ts';
+import { parseRange } from '../../base/net/range.ts';
 import { idsMatching } from '../networks/matching.ts';
 import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { formatAllocation } from './addresses.ts';

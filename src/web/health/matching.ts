@@ -1,6 +1,6 @@
 import type { Client, Finding } from '../../client/client.ts';
-import { isPlaced } from '../../net/placement.ts';
-import { parseRange, type Range } from '../../net/range.ts';
+import { isPlaced } from '../../base/net/placement.ts';
+import { parseRange, type Range } from '../../base/net/range.ts';
 import { networksMatching } from '../networks/matching.ts';
 
 type Filters = Readonly<Record<string, string>>;

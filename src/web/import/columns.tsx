@@ -1,8 +1,8 @@
 import { useMemo } from 'preact/hooks';
-import { labelFieldFor } from '../../importer/label-columns.ts';
-import { MAPPABLE_FIELDS } from '../../importer/layout.ts';
-import { type ColumnChoice, columnNameOf, IGNORE, isChoiceOf } from '../../input/columns.ts';
-import type { InputRow } from '../../input/table.ts';
+import { labelFieldFor } from '../../importer/columns/label-columns.ts';
+import { MAPPABLE_FIELDS } from '../../importer/columns/layout.ts';
+import { type ColumnChoice, columnNameOf, IGNORE, isChoiceOf } from '../../importer/formats/columns.ts';
+import type { InputRow } from '../../importer/formats/table.ts';
 import type { Understood } from './preview.ts';
 import { fieldTitleOf } from './wording.ts';
 

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
-import type { FileRows } from '../../importer/file-rows.ts';
-import { describeMissing } from '../../importer/missing-networks.ts';
+import type { FileRows } from '../../importer/rows/file-rows.ts';
+import { describeMissing } from '../../importer/checks/missing-networks.ts';
 import { Field } from '../parts.tsx';
 
 interface MissingNetworksProps {

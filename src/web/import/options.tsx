@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks';
-import { chosenSheets } from '../../importer/tables.ts';
-import { isChoiceOf } from '../../input/columns.ts';
-import { DATE_ORDERS } from '../../input/date.ts';
-import type { InputTable } from '../../input/table.ts';
+import { chosenSheets } from '../../importer/rows/tables.ts';
+import { isChoiceOf } from '../../importer/formats/columns.ts';
+import { DATE_ORDERS } from '../../importer/formats/date.ts';
+import type { InputTable } from '../../importer/formats/table.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { Check, Dropdown, Field } from '../parts.tsx';
 import { Folded } from '../settings/setting-field.tsx';

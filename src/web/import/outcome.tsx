@@ -1,8 +1,8 @@
-import { describePlace, type FileRows, type RowListName } from '../../importer/file-rows.ts';
-import { withoutRepeats } from '../../importer/missing-networks.ts';
-import type { ImportOutcome } from '../../importer/outcome.ts';
-import type { RowNote } from '../../importer/totals.ts';
-import { isObject } from '../../input/json.ts';
+import { describePlace, type FileRows, type RowListName } from '../../importer/rows/file-rows.ts';
+import { withoutRepeats } from '../../importer/checks/missing-networks.ts';
+import type { ImportOutcome } from '../../importer/requests/outcome.ts';
+import type { RowNote } from '../../importer/requests/totals.ts';
+import { isObject } from '../../base/input/json.ts';
 import { amount } from '../parts.tsx';
 import { fieldTitleOf, reworded } from './wording.ts';
 

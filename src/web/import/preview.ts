@@ -1,5 +1,5 @@
-import { type ReadChoices, validated } from '../../importer/choices.ts';
-import type { FileRows } from '../../importer/file-rows.ts';
+import { type ReadChoices, validated } from '../../importer/columns/choices.ts';
+import type { FileRows } from '../../importer/rows/file-rows.ts';
 import { readImportFile } from '../../importer/import-file.ts';
 import { checkRows, importRows } from '../../importer/import-rows.ts';
 import {
@@ -8,16 +8,16 @@ import {
   type ImportStop,
   runImport,
   withReservationsOpen,
-} from '../../importer/import-run.ts';
-import type { TableLayout } from '../../importer/layout.ts';
-import { describeStop } from '../../importer/outcome.ts';
-import { exportPartsOf } from '../../importer/parts.ts';
-import { contentOf, type FileContent } from '../../importer/tables.ts';
-import type { Totals } from '../../importer/totals.ts';
-import type { Warn } from '../../input/decode.ts';
-import { fileError } from '../../input/file-error.ts';
-import { FILE_BYTES, MIB } from '../../input/limits.ts';
-import type { InputRow, InputTable } from '../../input/table.ts';
+} from '../../importer/requests/import-run.ts';
+import type { TableLayout } from '../../importer/columns/layout.ts';
+import { describeStop } from '../../importer/requests/outcome.ts';
+import { exportPartsOf } from '../../importer/requests/parts.ts';
+import { contentOf, type FileContent } from '../../importer/rows/tables.ts';
+import type { Totals } from '../../importer/requests/totals.ts';
+import type { Warn } from '../../base/input/decode.ts';
+import { fileError } from '../../base/input/file-error.ts';
+import { FILE_BYTES, MIB } from '../../base/input/limits.ts';
+import type { InputRow, InputTable } from '../../importer/formats/table.ts';
 import { fieldTitleOf } from './wording.ts';
 
 export interface ImportChoices extends ReadChoices {

@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
-import { describeNothing, importOutcomeOf, importSentenceOf } from '../../importer/outcome.ts';
-import { chosenSheets } from '../../importer/tables.ts';
-import type { Totals } from '../../importer/totals.ts';
+import { describeNothing, importOutcomeOf, importSentenceOf } from '../../importer/requests/outcome.ts';
+import { chosenSheets } from '../../importer/rows/tables.ts';
+import type { Totals } from '../../importer/requests/totals.ts';
 import { Check, CommandLine, counted, Pending } from '../parts.tsx';
 import { consoleUrlOf } from '../root.ts';
 import { linkTo } from '../route.ts';

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
-import type { PossibleRouter } from '../../importer/file-rows.ts';
-import { allocationOfRouter } from '../../importer/gateways.ts';
+import type { PossibleRouter } from '../../importer/rows/file-rows.ts';
+import { allocationOfRouter } from '../../importer/checks/gateways.ts';
 import { allocationNameOf } from '../allocations/name.tsx';
 import { useLoaded } from '../live.ts';
 import { reserveForRouter } from '../network/gateway.ts';

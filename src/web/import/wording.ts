@@ -1,5 +1,5 @@
-import { labelKeyOf } from '../../importer/label-columns.ts';
-import { IGNORE } from '../../input/columns.ts';
+import { labelKeyOf } from '../../importer/columns/label-columns.ts';
+import { IGNORE } from '../../importer/formats/columns.ts';
 import { NETWORK_FORM_SETTINGS } from '../settings/network-settings.ts';
 import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 

@@ -1,5 +1,5 @@
 import type { AuditEntry, NetworkMap } from '../../client/client.ts';
-import { parseRange } from '../../net/range.ts';
+import { parseRange } from '../../base/net/range.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../base/time-units.ts';
 import { MapPart } from './part.ts';
 

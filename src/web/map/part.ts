@@ -1,6 +1,6 @@
 import type { NetworkMap } from '../../client/client.ts';
-import { formatAddress } from '../../net/address.ts';
-import { parseRange, type Range } from '../../net/range.ts';
+import { formatAddress } from '../../base/net/address.ts';
+import { parseRange, type Range } from '../../base/net/range.ts';
 import { gridOf, type MapGrid, turnIn } from './grid.ts';
 
 /** A part with up to this many addresses (a /22) is always drawn in rows, which at that size are easier to read than a Hilbert curve. */

@@ -1,4 +1,4 @@
-import type { Permission } from '../../access/permissions.ts';
+import type { Permission } from '../../core/access/permissions.ts';
 import type { PaletteEntry } from '../palette/entries.ts';
 import { linkTo } from '../route.ts';
 import type { ConsoleSession } from '../session.ts';

@@ -1,7 +1,7 @@
 import { useContext } from 'preact/hooks';
 import { growthNotes } from '../../api/wording/growth-text.ts';
 import type { Network } from '../../client/client.ts';
-import { parseCidr } from '../../net/cidr.ts';
+import { parseCidr } from '../../base/net/cidr.ts';
 import { useLoaded } from '../live.ts';
 import { StoreContext } from '../store.ts';
 

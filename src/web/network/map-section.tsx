@@ -1,8 +1,8 @@
 import { useMemo } from 'preact/hooks';
 import type { AuditEntry, Network, NetworkMap } from '../../client/client.ts';
-import { formatAddress } from '../../net/address.ts';
-import { parseRange } from '../../net/range.ts';
-import { subnetsOf } from '../../net/subnets.ts';
+import { formatAddress } from '../../base/net/address.ts';
+import { parseRange } from '../../base/net/range.ts';
+import { subnetsOf } from '../../base/net/subnets.ts';
 import { AddressMap } from '../map/address-map.tsx';
 import { byLastChange } from '../map/last-changes.ts';
 import type { PageProps } from '../page.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
-import { parseRange } from '../../net/range.ts';
+import { parseRange } from '../../base/net/range.ts';
 import { normalizeRange } from '../allocations/addresses.ts';
 import { Allocate } from '../allocations/allocate.tsx';
 import { useLoaded } from '../live.ts';

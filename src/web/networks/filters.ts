@@ -1,4 +1,4 @@
-import { parseAddress } from '../../net/address.ts';
+import { parseAddress } from '../../base/net/address.ts';
 import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 
 /** The filters of the tree and of the table. The service applies them, so the browser does not have to load all networks. */

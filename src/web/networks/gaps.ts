@@ -1,7 +1,7 @@
 import type { ListedNetwork } from '../../client/client.ts';
-import { BITS } from '../../net/address.ts';
-import { type Cidr, formatCidr, lastAddress, sizeOf } from '../../net/cidr.ts';
-import { parseRange, type Range } from '../../net/range.ts';
+import { BITS } from '../../base/net/address.ts';
+import { type Cidr, formatCidr, lastAddress, sizeOf } from '../../base/net/cidr.ts';
+import { parseRange, type Range } from '../../base/net/range.ts';
 
 /** The usual prefix length of a network, by family. */
 const USUAL_LENGTH = { 4: 24, 6: 64 } as const;

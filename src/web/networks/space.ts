@@ -1,5 +1,5 @@
 import type { ListedNetwork } from '../../client/client.ts';
-import { parseRange } from '../../net/range.ts';
+import { parseRange } from '../../base/net/range.ts';
 
 /** The occupied share of a container, and the start and end of each occupied part. All values are percentages of the container. */
 export interface OccupiedSpace {

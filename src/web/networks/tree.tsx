@@ -1,6 +1,6 @@
 import type { ListedNetwork } from '../../client/client.ts';
-import { formatCidr } from '../../net/cidr.ts';
-import { formatRange } from '../../net/range.ts';
+import { formatCidr } from '../../base/net/cidr.ts';
+import { formatRange } from '../../base/net/range.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { freeAmount, fullness, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';

@@ -1,5 +1,5 @@
 import type { SearchResult } from '../../client/client.ts';
-import { parseAddress } from '../../net/address.ts';
+import { parseAddress } from '../../base/net/address.ts';
 import { linkTo } from '../route.ts';
 import { readableId } from '../vms/vm-link.tsx';
 

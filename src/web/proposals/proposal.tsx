@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Permission } from '../../access/permissions.ts';
+import type { Permission } from '../../core/access/permissions.ts';
 import type { Proposal } from '../../client/client.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { useLoaded } from '../live.ts';

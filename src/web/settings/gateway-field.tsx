@@ -1,5 +1,5 @@
-import { formatAddress } from '../../net/address.ts';
-import { type Cidr, firstHost, lastHost } from '../../net/cidr.ts';
+import { formatAddress } from '../../base/net/address.ts';
+import { type Cidr, firstHost, lastHost } from '../../base/net/cidr.ts';
 import { Dropdown, Field } from '../parts.tsx';
 
 const CHOICES = { first: 'First address', last: 'Last address', other: 'This address', none: 'No gateway' } as const;

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { userLabelsOf } from '../../marks.ts';
+import { userLabelsOf } from '../../core/own-labels.ts';
 import { Check } from '../parts.tsx';
 import { type FormSetting, updateBodyOf } from './setting.ts';
 import { SettingField } from './setting-field.tsx';

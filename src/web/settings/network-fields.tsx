@@ -1,6 +1,6 @@
 import { useContext, useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
-import { parseCidr, sizeOf } from '../../net/cidr.ts';
+import { parseCidr, sizeOf } from '../../base/net/cidr.ts';
 import { GrowthSteps } from '../network/growth.tsx';
 import { useSubnet } from '../networks/subnet-fields.tsx';
 import { Check } from '../parts.tsx';

@@ -1,6 +1,6 @@
 import type { Page } from '../../client/client.ts';
-import { isPlaced } from '../../net/placement.ts';
-import { parseRange } from '../../net/range.ts';
+import { isPlaced } from '../../base/net/placement.ts';
+import { parseRange } from '../../base/net/range.ts';
 
 /** A named value that can be read from each row, for searching, sorting, and exporting. */
 export interface Valued<Row> {

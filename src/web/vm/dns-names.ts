@@ -1,5 +1,5 @@
 import type { Vm } from '../../client/client.ts';
-import { DnsDomains } from '../../net/host-name.ts';
+import { DnsDomains } from '../../base/net/host-name.ts';
 
 /** Returns the DNS names of a VM, each with its addresses. Ranges of addresses get no names. */
 export function dnsNamesOf({ hostname: ofVm, aliases: aliasesOfVm, nics }: Vm): Map<string, string[]> {

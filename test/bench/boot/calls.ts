@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { domainXml, interfaceXml, macOf, portXml, uuidOf } from '../../agent/libvirt/xml.ts';
+import { domainXml, interfaceXml, macOf, portXml, uuidOf } from '../../features/hypervisors/agent/libvirt/xml.ts';
 
 export const HOOK = fileURLToPath(new URL('../../../config/libvirt/hook.sh', import.meta.url));
 

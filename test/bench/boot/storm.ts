@@ -1,7 +1,7 @@
 // Usage: storm.ts FIRST COUNT. Starts that many VMs at once from the guests' side of the bridge, and prints a Storm as JSON.
 import { execFile } from 'node:child_process';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { macOf } from '../../agent/libvirt/xml.ts';
+import { macOf } from '../../features/hypervisors/agent/libvirt/xml.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 import { HOOK, inputOf } from './calls.ts';
 import { DhcpClient } from './dhcp-client.ts';

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { hookSettings } from '../../../src/agent/hooks/hook-settings.ts';
-import { Host, missingHost } from '../../dnsmasq/host.ts';
+import { hookSettings } from '../../../src/features/hypervisors/agent/hooks/hook-settings.ts';
+import { Host, missingHost } from '../../features/hypervisors/dnsmasq/host.ts';
 import { quoted } from '../../support/programs/machine.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';

@@ -1,6 +1,6 @@
-import { ClusterState } from '../../../src/migration/cluster-state.ts';
-import { EtcdClient } from '../../../src/store/etcd/client.ts';
-import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
+import { ClusterState } from '../../../src/server/migration/cluster-state.ts';
+import { EtcdClient } from '../../../src/features/cluster/etcd/client.ts';
+import { EtcdEngine } from '../../../src/features/cluster/etcd/engine.ts';
 import type { Etcd } from '../../support/programs/etcd.ts';
 import { heldEvents } from '../restart/full-start.ts';
 

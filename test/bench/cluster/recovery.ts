@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { EtcdClient } from '../../../src/store/etcd/client.ts';
-import { MemberCalls } from '../../../src/etcd-member/member-calls.ts';
+import { EtcdClient } from '../../../src/features/cluster/etcd/client.ts';
+import { MemberCalls } from '../../../src/features/cluster/etcd-member/member-calls.ts';
 import type { Etcd } from '../../support/programs/etcd.ts';
 import type { EtcdMember } from '../../support/programs/etcd-member.ts';
 import { eventually, until } from '../../support/until.ts';

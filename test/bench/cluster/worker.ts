@@ -1,19 +1,19 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import pg from 'pg';
-import { TokenTable } from '../../../src/access/token-table.ts';
-import { firstHost, parseCidr } from '../../../src/net/cidr.ts';
-import { PoolError } from '../../../src/errors.ts';
-import { AddressSpace } from '../../../src/pool/address-space.ts';
-import { isPoolEvent } from '../../../src/pool/reducer.ts';
-import { SearchOrigin } from '../../../src/service/core/search-origin.ts';
-import { Clock } from '../../../src/service/core/clock.ts';
-import { useCases } from '../../../src/service/use-cases.ts';
-import { EtcdClient } from '../../../src/store/etcd/client.ts';
-import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
-import { thisProcess } from '../../../src/process/process-identity.ts';
-import { LogStore } from '../../../src/store/replicated/store.ts';
+import { TokenTable } from '../../../src/core/access/token-table.ts';
+import { firstHost, parseCidr } from '../../../src/base/net/cidr.ts';
+import { PoolError } from '../../../src/base/errors.ts';
+import { AddressSpace } from '../../../src/core/pool/address-space.ts';
+import { isPoolEvent } from '../../../src/core/pool/reducer.ts';
+import { SearchOrigin } from '../../../src/core/engine/search-origin.ts';
+import { Clock } from '../../../src/core/engine/clock.ts';
+import { useCases } from '../../../src/server/use-cases.ts';
+import { EtcdClient } from '../../../src/features/cluster/etcd/client.ts';
+import { EtcdEngine } from '../../../src/features/cluster/etcd/engine.ts';
+import { thisProcess } from '../../../src/base/process/process-identity.ts';
+import { LogStore } from '../../../src/features/cluster/log/store.ts';
 import { reducersOf } from '../../support/reducers.ts';
-import { Applier } from '../../../src/service/core/applier.ts';
+import { Applier } from '../../../src/core/engine/applier.ts';
 import { feedOf } from '../../support/feed.ts';
 
 // A process of the cluster benchmark: writes to etcd directly, or as a node without its HTTP server.

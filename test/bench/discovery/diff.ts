@@ -1,10 +1,10 @@
-import { diff } from '../../../src/drift/diff/diff.ts';
-import { Observed } from '../../../src/drift/observed/observed.ts';
-import { FAKE } from '../../../src/provider/fake/type.ts';
-import { DesiredPool } from '../../../src/service/cloud/drift/desired.ts';
-import { ORIGIN, World } from '../../drift/diff/world.ts';
-import { testContext } from '../../provider/context.ts';
-import { readSite } from '../../provider/reading.ts';
+import { diff } from '../../../src/features/clouds/drift/diff/diff.ts';
+import { Observed } from '../../../src/core/observed/observed.ts';
+import { FAKE } from '../../../src/features/clouds/provider/fake/type.ts';
+import { DesiredPool } from '../../../src/features/clouds/service/drift/desired.ts';
+import { ORIGIN, World } from '../../features/clouds/drift/diff/world.ts';
+import { testContext } from '../../features/clouds/provider/context.ts';
+import { readSite } from '../../features/clouds/provider/reading.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 import { siteOf } from './syncs.ts';
 

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { roundTrip } from '../../../src/dnsmasq/datagrams.ts';
+import { roundTrip } from '../../../src/features/hypervisors/dnsmasq/datagrams.ts';
 import type { Site } from './site.ts';
 
 /** Each tick adds one VM, and sends {@link QUERIES_PER_TICK} queries. */

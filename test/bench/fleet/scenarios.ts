@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { sleep } from '../../../src/timing/retry.ts';
+import { sleep } from '../../../src/base/timing/retry.ts';
 import { cpuMicroseconds, peakMiB } from '../machine.ts';
 import type { Site } from './site.ts';
 

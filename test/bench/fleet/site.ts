@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { ServedNames } from '../../../src/agent/names.ts';
+import { ServedNames } from '../../../src/features/hypervisors/agent/names.ts';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { until } from '../../support/until.ts';

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { Agent, type IncomingMessage, request } from 'node:http';
-import { reconnectPauseMs } from '../../../src/agent/follower.ts';
-import { backoffMs, sleep } from '../../../src/timing/retry.ts';
+import { reconnectPauseMs } from '../../../src/features/hypervisors/agent/follower.ts';
+import { backoffMs, sleep } from '../../../src/base/timing/retry.ts';
 
 const REPORT_MS = 30_000;
 const COMPLETE = '"complete":true}';

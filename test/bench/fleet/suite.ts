@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { sleep } from '../../../src/timing/retry.ts';
+import { sleep } from '../../../src/base/timing/retry.ts';
 import type { Options } from '../options.ts';
 import { Servers } from '../servers.ts';
 import { formatNumber, formatSpread, spreadOf } from '../spread.ts';

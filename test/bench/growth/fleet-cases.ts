@@ -1,7 +1,7 @@
 // The cases whose costs must not grow with the number of hosts.
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { HostReported } from '../../../src/system/hosts/events.ts';
+import type { HostReported } from '../../../src/features/hypervisors/host-state/events.ts';
 import { requestOf, SCOPE } from '../../support/service.ts';
 import { addVm, costOf, ipOf, type Site, tenfold } from './cases.ts';
 

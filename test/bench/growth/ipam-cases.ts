@@ -1,7 +1,7 @@
 // The cases whose costs must not grow with the number of networks, reservations, or discovered resources.
 import assert from 'node:assert/strict';
-import { formatAddress } from '../../../src/net/address.ts';
-import type { PoolEvent } from '../../../src/pool/events/events.ts';
+import { formatAddress } from '../../../src/base/net/address.ts';
+import type { PoolEvent } from '../../../src/core/pool/events/events.ts';
 import { NOW } from '../../support/app.ts';
 import { SCOPE } from '../../support/service.ts';
 import { costOf, ipOf, type Site, tenfold } from './cases.ts';

@@ -1,11 +1,11 @@
 import { randomBytes, randomUUID } from 'node:crypto';
-import { PoolError } from '../../../src/errors.ts';
-import { deriveMac } from '../../../src/net/mac.ts';
-import type { PoolEvent } from '../../../src/pool/events/events.ts';
-import { STORE_MS } from '../../../src/service/hosts/status.ts';
-import type { DomainEvent } from '../../../src/store/reducers.ts';
-import type { Store } from '../../../src/store/store.ts';
-import type { HostReported } from '../../../src/system/hosts/events.ts';
+import { PoolError } from '../../../src/base/errors.ts';
+import { deriveMac } from '../../../src/base/net/mac.ts';
+import type { PoolEvent } from '../../../src/core/pool/events/events.ts';
+import { STORE_MS } from '../../../src/features/hypervisors/hosts/status.ts';
+import type { DomainEvent } from '../../../src/core/store/reducers.ts';
+import type { Store } from '../../../src/core/store/store.ts';
+import type { HostReported } from '../../../src/features/hypervisors/host-state/events.ts';
 import { DAY_MS } from '../../../src/base/time-units.ts';
 
 export const NETWORK = 'net-0123abcd';

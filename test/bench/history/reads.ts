@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { AddressSpace } from '../../../src/pool/address-space.ts';
+import { AddressSpace } from '../../../src/core/pool/address-space.ts';
 import { DAY_MS } from '../../../src/base/time-units.ts';
 import { createTestApp } from '../../support/app.ts';
 import { reducersOf } from '../../support/reducers.ts';

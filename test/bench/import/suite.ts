@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ippool, startService } from '../../cli/in-process.ts';
-import { workbookOf } from '../../input/workbook.ts';
+import { workbookOf } from '../../importer/formats/workbook.ts';
 import type { Options } from '../options.ts';
 import { Servers } from '../servers.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatAddress } from '../../../src/net/address.ts';
+import { formatAddress } from '../../../src/base/net/address.ts';
 import { list } from './calls.ts';
 
 /** Writes a program `ip` that prints a neighbor table from a file, for the provider `neighbor`. */

@@ -1,6 +1,6 @@
 import { MAX_KNOWN } from '../../../src/api/schemas/hosts.ts';
-import { formatAddress } from '../../../src/net/address.ts';
-import { JOB_NAMES } from '../../../src/service/reports/jobs.ts';
+import { formatAddress } from '../../../src/base/net/address.ts';
+import { JOB_NAMES } from '../../../src/features/ipam/reports/jobs.ts';
 import type { Door } from '../connection.ts';
 import { type Part, untilResponse } from './calls.ts';
 import { CLUSTER_ONLY, type Fixture, type PathValues, type Sample, type Samples } from './sample.ts';

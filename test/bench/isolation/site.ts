@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { formatAddress } from '../../../src/net/address.ts';
-import type { PoolEvent } from '../../../src/pool/events/events.ts';
-import { JournalLog } from '../../../src/store/journal/log.ts';
-import type { SystemEvent } from '../../../src/system/events.ts';
-import { MAX_FAILED } from '../../../src/system/state.ts';
+import { formatAddress } from '../../../src/base/net/address.ts';
+import type { PoolEvent } from '../../../src/core/pool/events/events.ts';
+import { JournalLog } from '../../../src/core/store/journal/log.ts';
+import type { SystemEvent } from '../../../src/core/installation/events.ts';
+import { MAX_FAILED } from '../../../src/core/installation/state.ts';
 import { Door } from '../connection.ts';
 import type { OwnServer, Servers } from '../servers.ts';
 import { startIssuer, startReceiver } from './loopback.ts';

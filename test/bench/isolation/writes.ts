@@ -1,9 +1,9 @@
 import { BULK_LIMIT, CARVE_LIMIT, MAX_NAMES, PLAN_LIMIT } from '../../../src/api/values/limits.ts';
 import { IMPORT_LIMIT, IMPORT_NETWORKS } from '../../../src/api/schemas/imports.ts';
 import { MAX_SIGHTINGS } from '../../../src/api/schemas/sightings.ts';
-import { formatAddress } from '../../../src/net/address.ts';
-import { parseCidr } from '../../../src/net/cidr.ts';
-import { deriveMac } from '../../../src/net/mac.ts';
+import { formatAddress } from '../../../src/base/net/address.ts';
+import { parseCidr } from '../../../src/base/net/cidr.ts';
+import { deriveMac } from '../../../src/base/net/mac.ts';
 import type { Door } from '../connection.ts';
 import { call, list, type Part, untilResponse } from './calls.ts';
 import { startReceiver } from './loopback.ts';

@@ -1,6 +1,6 @@
-import { ClusterState } from '../../../src/migration/cluster-state.ts';
-import { Servers } from '../../../src/store/postgres/connection.ts';
-import { PostgresEngine } from '../../../src/store/postgres/engine.ts';
+import { ClusterState } from '../../../src/server/migration/cluster-state.ts';
+import { Servers } from '../../../src/features/cluster/postgres/connection.ts';
+import { PostgresEngine } from '../../../src/features/cluster/postgres/engine.ts';
 import type { Postgres } from '../../support/programs/postgres.ts';
 import { HttpLoad } from '../cluster/http-load.ts';
 import { startNodeOn, stopNodes } from '../cluster/nodes.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { deriveMac } from '../../../src/net/mac.ts';
+import { deriveMac } from '../../../src/base/net/mac.ts';
 import { makeNode, reconciled } from '../../proxmox/node.ts';
 import { type Hypervisor, missingHypervisor } from '../../support/programs/hypervisor.ts';
 import { until } from '../../support/until.ts';

@@ -1,8 +1,8 @@
 import { cpSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { journalName } from '../../../src/store/journal/folder.ts';
-import { JournalLog } from '../../../src/store/journal/log.ts';
-import type { PoolEvent } from '../../../src/pool/events/events.ts';
+import { journalName } from '../../../src/core/store/journal/folder.ts';
+import { JournalLog } from '../../../src/core/store/journal/log.ts';
+import type { PoolEvent } from '../../../src/core/pool/events/events.ts';
 import type { Options } from '../options.ts';
 import { measureLoad } from '../sample.ts';
 import type { Servers } from '../servers.ts';

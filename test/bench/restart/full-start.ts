@@ -1,8 +1,8 @@
 import { cpSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { formatAddress } from '../../../src/net/address.ts';
-import type { IpAllocated, PoolEvent } from '../../../src/pool/events/events.ts';
-import { createDataFolder } from '../../../src/store/journal/create.ts';
+import { formatAddress } from '../../../src/base/net/address.ts';
+import type { IpAllocated, PoolEvent } from '../../../src/core/pool/events/events.ts';
+import { createDataFolder } from '../../../src/core/store/journal/create.ts';
 import { cpuMicroseconds, peakMiB, residentMiB } from '../machine.ts';
 import type { Options } from '../options.ts';
 import type { Plot } from '../plot/plot.ts';

@@ -1,7 +1,7 @@
-import { makeOffsets } from '../../../src/collections/make-offsets.ts';
-import type { Offsets } from '../../../src/collections/offsets.ts';
-import type { Span } from '../../../src/collections/span.ts';
-import { pickOne, pickRun, STRATEGY_NAMES, strategyNamed } from '../../../src/pool/space/strategy.ts';
+import { makeOffsets } from '../../../src/base/collections/make-offsets.ts';
+import type { Offsets } from '../../../src/base/collections/offsets.ts';
+import type { Span } from '../../../src/base/collections/span.ts';
+import { pickOne, pickRun, STRATEGY_NAMES, strategyNamed } from '../../../src/core/pool/space/strategy.ts';
 import type { Options } from '../options.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
 import type { Table } from '../table.ts';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
-import { REPEAT_MS } from '../../../src/agent/wire/ledger.ts';
-import { ROUND_MS } from '../../../src/agent/wire/observer.ts';
+import { REPEAT_MS } from '../../../src/features/hypervisors/agent/wire/ledger.ts';
+import { ROUND_MS } from '../../../src/features/hypervisors/agent/wire/observer.ts';
 import { type Device, MAX_SIGHTINGS } from '../../../src/api/schemas/sightings.ts';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
-import { SEEN_MS } from '../../../src/drift/observed/reading.ts';
-import { formatAddress } from '../../../src/net/address.ts';
-import { deriveMac } from '../../../src/net/mac.ts';
+import { SEEN_MS } from '../../../src/core/observed/reading.ts';
+import { formatAddress } from '../../../src/base/net/address.ts';
+import { deriveMac } from '../../../src/base/net/mac.ts';
 import { type OwnServer, Servers } from '../servers.ts';
 import { formatNumber, formatSpread, spreadOf } from '../spread.ts';
 import type { Suite } from '../suite.ts';

@@ -7,8 +7,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { promisify } from 'node:util';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
-import { defaultPidFile } from '../../../src/dnsmasq/process.ts';
-import { interfaceXml, macOf, uuidOf } from '../../agent/libvirt/xml.ts';
+import { defaultPidFile } from '../../../src/features/hypervisors/dnsmasq/process.ts';
+import { interfaceXml, macOf, uuidOf } from '../../features/hypervisors/agent/libvirt/xml.ts';
 import { eventually, until } from '../../support/until.ts';
 import { DhcpClient } from '../boot/dhcp-client.ts';
 import { residentMiB } from '../machine.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { eventually, until } from '../../support/until.ts';
-import { SECRET, startReceiver } from '../../webhooks/receiver.ts';
+import { SECRET, startReceiver } from '../../server/webhooks/receiver.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
 import { runCli } from '../../support/cli.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fixture } from '../../input/samples.ts';
-import { workbookOf } from '../../input/workbook.ts';
+import { fixture } from '../../importer/formats/samples.ts';
+import { workbookOf } from '../../importer/formats/workbook.ts';
 import { startSite } from './site.ts';
 
 describe('ippool import of a subnet plan', () => {

@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { escapeFormula, unescapeFormula } from '../../../src/api/values/csv-cell.ts';
 import { csvWriter } from '../../../src/cli/exchange/csv.ts';
-import { readCsv } from '../../../src/input/csv.ts';
-import { linesOfItems } from '../../../src/input/json.ts';
+import { readCsv } from '../../../src/importer/formats/csv.ts';
+import { linesOfItems } from '../../../src/base/input/json.ts';
 
 describe('guarded', () => {
   it('escaping keeps a spreadsheet from running a cell as a formula, and is reversible', () => {

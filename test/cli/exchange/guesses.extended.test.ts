@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
-import { fixture } from '../../input/samples.ts';
+import { fixture } from '../../importer/formats/samples.ts';
 import { startSite } from './site.ts';
 
 const [A, B, C] = ['10.0.1.50', '10.0.1.51', '10.0.1.52'];

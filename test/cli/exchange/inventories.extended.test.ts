@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { LeaseFileEntry } from '../../../src/cli/observe/lease.ts';
 import { fileClues, lastLeaseNotes } from '../../../src/cli/setup/adoption/evidence.ts';
-import { fixture } from '../../input/samples.ts';
-import { workbookOf } from '../../input/workbook.ts';
+import { fixture } from '../../importer/formats/samples.ts';
+import { workbookOf } from '../../importer/formats/workbook.ts';
 import { ippool } from '../in-process.ts';
 import { startSite } from './site.ts';
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { strToU8, zipSync } from 'fflate';
-import { fixture } from '../../input/samples.ts';
-import { workbookOf } from '../../input/workbook.ts';
+import { fixture } from '../../importer/formats/samples.ts';
+import { workbookOf } from '../../importer/formats/workbook.ts';
 import { startSite } from './site.ts';
 
 const MAC = '52:54:00:00:00:01';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { workbookOf } from '../../input/workbook.ts';
+import { workbookOf } from '../../importer/formats/workbook.ts';
 import { startSite } from './site.ts';
 
 describe('ippool import of columns that other programs use differently', () => {

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { getHeapStatistics } from 'node:v8';
 import { readPlan } from '../../../src/cli/input/plan-file.ts';
 import { loadConfig } from '../../../src/config/load.ts';
-import { CONFIGURATIONS, SAVED } from '../../input/samples.ts';
+import { CONFIGURATIONS, SAVED } from '../../importer/formats/samples.ts';
 import { startSite } from './site.ts';
 
 describe('ippool reconcile --live', () => {

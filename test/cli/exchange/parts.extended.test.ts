@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ExportRecord, ListName } from '../../../src/importer/export-records.ts';
-import { exportPartsOf, type ImportPart } from '../../../src/importer/parts.ts';
+import type { ExportRecord, ListName } from '../../../src/importer/rows/export-records.ts';
+import { exportPartsOf, type ImportPart } from '../../../src/importer/requests/parts.ts';
 
 function* records(list: ListName, count: number, make: (index: number) => object): Generator<ExportRecord> {
   for (let index = 0; index < count; index++) yield { list, line: index + 2, value: make(index) };

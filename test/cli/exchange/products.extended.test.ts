@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { CONFIGURATIONS, SAVED } from '../../input/samples.ts';
+import { CONFIGURATIONS, SAVED } from '../../importer/formats/samples.ts';
 import { startSite } from './site.ts';
 
 describe('ippool import of NetBox', () => {

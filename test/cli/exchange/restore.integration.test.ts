@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { exportOf } from '../../service/round-trip/round-trip.ts';
-import { randomState } from '../../service/round-trip/random-state.ts';
+import { exportOf } from '../../server/round-trip/round-trip.ts';
+import { randomState } from '../../server/round-trip/random-state.ts';
 import { ippool } from '../in-process.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-restore-'));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { reworded } from '../../../src/web/import/wording.ts';
-import { workbookOf } from '../../input/workbook.ts';
+import { workbookOf } from '../../importer/formats/workbook.ts';
 import { startSite } from './site.ts';
 
 const table = (...rows: string[]) =>

@@ -1,6 +1,8 @@
 /** The destructive advice that other tests follow, such as advice that needs Proxmox's files, a cloud, a policy, or a data folder. */
 export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
-  'test/agent/proxmox/takeovers.integration.test.ts': ['agent/proxmox/takeovers.ts: host declare-dead'],
+  'test/features/hypervisors/agent/proxmox/takeovers.integration.test.ts': [
+    'features/hypervisors/agent/proxmox/takeovers.ts: host declare-dead',
+  ],
   'test/cli/first-guesses.test.ts': [
     'cli/advice/router-address.ts: release',
     'cli/commands/release.ts: release',
@@ -9,19 +11,19 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
     'cli/commands/vm.ts: vm delete',
   ],
   'test/cli/journal-repair.integration.test.ts': [
-    'store/journal/codec/format.ts: journal repair',
-    'store/journal/folder.ts: journal repair',
-    'store/journal/repair.ts: journal repair',
+    'core/store/journal/codec/format.ts: journal repair',
+    'core/store/journal/folder.ts: journal repair',
+    'core/store/journal/repair.ts: journal repair',
   ],
   'test/cli/vm-changes.test.ts': ['cli/actions/declare-by-name.ts: vm set'],
-  'test/cli/vm.test.ts': ['guest/guest.ts: vm set'],
-  'test/libvirt/pins.integration.test.ts': ['dnsmasq/static-hosts.ts: vm set'],
-  'test/service/cloud/realization/deletion.extended.test.ts': [
-    'service/cloud/proposals/subnet-change.ts: network decommission',
-    'service/cloud/realization/guard.ts: network decommission',
+  'test/cli/vm.test.ts': ['features/hypervisors/guest/guest.ts: vm set'],
+  'test/libvirt/pins.integration.test.ts': ['features/hypervisors/dnsmasq/static-hosts.ts: vm set'],
+  'test/features/clouds/service/realization/deletion.extended.test.ts': [
+    'features/clouds/service/proposals/subnet-change.ts: network decommission',
+    'features/clouds/service/realization/guard.ts: network decommission',
   ],
-  'test/service/cloud/proposals/destructions.extended.test.ts': [
-    'service/transfer/restore-networks.ts: network delete',
+  'test/features/clouds/service/proposals/destructions.extended.test.ts': [
+    'features/ipam/transfer/restore-networks.ts: network delete',
   ],
 };
 

@@ -1,6 +1,6 @@
 // The situations in which a message advises a command that can release, move, or delete.
 import { parseJoinSecret } from '../../../src/api/joining/join-secret.ts';
-import { newSecret } from '../../../src/http/secret.ts';
+import { newSecret } from '../../../src/server/http/secret.ts';
 import { adoptionSteps } from '../../../src/cli/setup/addresses.ts';
 import type { SetupSegment } from '../../../src/cli/setup/record.ts';
 import { checkService } from '../../../src/cli/doctor/service.ts';
@@ -10,11 +10,11 @@ import type { Service } from '../../../src/cli/setup/service.ts';
 import { planHostRemoval, planRevocation, requireUnusedName } from '../../../src/cli/setup/host-registration.ts';
 import type { Client } from '../../../src/client/client.ts';
 import type { MemberSettings } from '../../../src/config/member-settings.ts';
-import { lostDataError } from '../../../src/etcd-member/lost-data.ts';
-import type { Member } from '../../../src/store/membership.ts';
-import { disputeFor } from '../../../src/pool/reservation/disputes.ts';
+import { lostDataError } from '../../../src/features/cluster/etcd-member/lost-data.ts';
+import type { Member } from '../../../src/features/cluster/membership.ts';
+import { disputeFor } from '../../../src/core/pool/reservation/disputes.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/base/time-units.ts';
-import { machineOf, macOf } from '../../service/hosts/site.ts';
+import { machineOf, macOf } from '../../features/hypervisors/hosts/site.ts';
 import { member } from '../../support/fake-membership.ts';
 import type { BusySite } from './site.ts';
 
@@ -85,7 +85,7 @@ async function joining(
 const MOVES: readonly Situation[] = [
   {
     title: 'a VM has no host',
-    advice: ['service/why/placement.ts: vm move'],
+    advice: ['features/hypervisors/why/placement.ts: vm move'],
     make: async (site) => {
       const { run } = site;
       await run(`vm set vm1 ${NICS}`);
@@ -96,7 +96,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: "a VM's host is misspelled",
-    advice: ['service/why/placement.ts: vm move'],
+    advice: ['features/hypervisors/why/placement.ts: vm move'],
     make: async (site) => {
       const { run } = site;
       await run(`vm set vm1 ${NICS} --host HV1.example.org`);
@@ -107,7 +107,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: "a VM's host is dead",
-    advice: ['service/why/placement.ts: vm move'],
+    advice: ['features/hypervisors/why/placement.ts: vm move'],
     make: async (site) => {
       const { hv1, run } = site;
       await hv1.boot();
@@ -119,7 +119,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: 'check finds a misspelled host',
-    advice: ['health-checks/unknown-hosts.ts: vm move'],
+    advice: ['features/checks/unknown-hosts.ts: vm move'],
     make: async (site) => {
       const { run } = site;
       await run(`vm set vm1 ${NICS} --host HV1`);
@@ -139,7 +139,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: 'a VM still runs on its former host',
-    advice: ['service/why/conflicts.ts: vm move'],
+    advice: ['features/hypervisors/why/conflicts.ts: vm move'],
     make: async (site) => {
       const { hv1, run } = site;
       await hv1.boot();
@@ -151,7 +151,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: 'a guest starts on one host but is recorded on another',
-    advice: ['service/hosts/linking.ts: vm move'],
+    advice: ['features/hypervisors/hosts/linking.ts: vm move'],
     make: async ({ hv1, hv2, run }) => {
       await run(`vm set vm1 ${NICS} --host hv2`);
       return refusalOf(async () => {
@@ -163,7 +163,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: 'a host may not start a VM that is recorded on a host without an agent',
-    advice: ['service/hosts/situation.ts: vm move'],
+    advice: ['features/hypervisors/hosts/situation.ts: vm move'],
     make: async ({ hv1, run }) => {
       await run(`vm set vm1 ${NICS} --host old`);
       return refusalOf(hv1.boot);
@@ -172,7 +172,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: 'two hosts register a VM after a restore',
-    advice: ['service/hosts/recovery-terms.ts: vm move'],
+    advice: ['features/hypervisors/hosts/recovery-terms.ts: vm move'],
     make: async ({ vrf, office, hv1, hv2, restore }) => {
       restore();
       const request = { reason: 'recover' as const, nics: [{ mac: macOf(1), vrf, networks: [office], ips: [IP] }] };
@@ -193,7 +193,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: "reconcile is given another host's VM",
-    advice: ['service/allocations/reclaim-doubts.ts: vm move'],
+    advice: ['core/allocations/reclaim-doubts.ts: vm move'],
     make: async ({ vrf, run, printedBy, write }) => {
       await run(`vm set vm1 ${NICS} --host old`);
       write('FILE', 'vm1');
@@ -204,7 +204,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: 'a host that was declared dead still runs a VM',
-    advice: ['agent/reconciler.ts: vm move'],
+    advice: ['features/hypervisors/agent/reconciler.ts: vm move'],
     make: async ({ hv1, run, startAgent }) => {
       const hv4 = await startAgent();
       await hv4.boot(1);
@@ -218,7 +218,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: "another host's VM was started by force",
-    advice: ['agent/forced/reporter.ts: vm move'],
+    advice: ['features/hypervisors/agent/forced/reporter.ts: vm move'],
     make: async ({ app, hv1, startAgent }) => {
       const hv4 = await startAgent();
       await hv4.boot(1);
@@ -238,7 +238,7 @@ const MOVES: readonly Situation[] = [
 const REPLACEMENTS: readonly Situation[] = [
   {
     title: 'a VM has another address than its reserved one',
-    advice: ['service/allocations/reservation-warning.ts: vm set'],
+    advice: ['core/allocations/reservation-warning.ts: vm set'],
     make: async ({ run }) => {
       await run(`vm set vm1 ${NICS} --nic eth2,network=office`);
       return once(await run(`reservation add ${FREE} -n office --vm vm1 --nic eth0`));
@@ -247,7 +247,7 @@ const REPLACEMENTS: readonly Situation[] = [
   },
   {
     title: 'a reservation is outside the ranges',
-    advice: ['service/allocations/reservation-warning.ts: vm set'],
+    advice: ['core/allocations/reservation-warning.ts: vm set'],
     make: async ({ run }) => {
       return once(await run('reservation add 10.1.0.50 -n office --vm vm1'));
     },
@@ -255,7 +255,7 @@ const REPLACEMENTS: readonly Situation[] = [
   },
   {
     title: 'a VM is refused its preferred address',
-    advice: ['pool/decide/choice/wish.ts: vm set'],
+    advice: ['core/pool/decide/choice/wish.ts: vm set'],
     make: async ({ admin, office, run }) => {
       await run('network update office --sticky 1h');
       await run(`allocate -n office --vm old --ip ${FREE}`);
@@ -268,7 +268,7 @@ const REPLACEMENTS: readonly Situation[] = [
   },
   {
     title: 'the router has given a guest another address',
-    advice: ['service/hosts/other-leases.ts: vm set'],
+    advice: ['features/hypervisors/hosts/other-leases.ts: vm set'],
     make: async (site) => {
       const { vrf, hv1, run } = site;
       await run(`vm set vm1 ${NICS.replace('office', 'office,ip=10.1.0.50')} --nic eth2,network=office --host hv1`);
@@ -282,7 +282,7 @@ const REPLACEMENTS: readonly Situation[] = [
   },
   {
     title: 'a guest uses its former address',
-    advice: ['service/why/other-address.ts: vm set'],
+    advice: ['features/hypervisors/why/other-address.ts: vm set'],
     make: async (site) => {
       const { vrf, hv1, run } = site;
       await run(`allocate -n office --vm vm1 --nic eth0 --ip ${FREE}`);
@@ -295,7 +295,7 @@ const REPLACEMENTS: readonly Situation[] = [
   },
   {
     title: "an address allocated under a guest's name should replace the guest's current address",
-    advice: ['service/why/namesakes.ts: vm delete', 'service/why/namesakes.ts: vm set'],
+    advice: ['features/hypervisors/why/namesakes.ts: vm delete', 'features/hypervisors/why/namesakes.ts: vm set'],
     make: async (site) => {
       const { hv1, run } = site;
       await hv1.boot(UUID);
@@ -306,7 +306,7 @@ const REPLACEMENTS: readonly Situation[] = [
   },
   {
     title: "an address allocated under a guest's name should become the guest's second address",
-    advice: ['service/why/namesakes.ts: allocation claim'],
+    advice: ['features/hypervisors/why/namesakes.ts: allocation claim'],
     make: async (site) => {
       const { hv1, run } = site;
       await hv1.boot(UUID);
@@ -326,10 +326,7 @@ const REPLACEMENTS: readonly Situation[] = [
   },
   {
     title: "an ownerless address is allocated with a VM's MAC",
-    advice: [
-      'service/allocations/new-allocation.ts: release',
-      'service/allocations/new-allocation.ts: allocation claim',
-    ],
+    advice: ['core/allocations/new-allocation.ts: release', 'core/allocations/new-allocation.ts: allocation claim'],
     make: async ({ run }) => {
       await run(`allocate -n office --ip ${FREE} --mac ${macOf(1)}`);
       return once(await run(`vm set vm1 ${NICS}`));
@@ -353,7 +350,7 @@ const RELEASES: readonly Situation[] = [
   })),
   {
     title: 'a VM without a host has leaked',
-    advice: ['service/why/leak.ts: release'],
+    advice: ['features/hypervisors/why/leak.ts: release'],
     make: async (site) => {
       const { run, write } = site;
       await run(`vm set vm1 ${NICS}`);
@@ -365,7 +362,7 @@ const RELEASES: readonly Situation[] = [
   },
   {
     title: "a host's VM has leaked",
-    advice: ['service/why/leak.ts: reconcile'],
+    advice: ['features/hypervisors/why/leak.ts: reconcile'],
     confirmation: '--apply',
     make: async (site) => {
       const { app, run, write } = site;
@@ -380,7 +377,7 @@ const RELEASES: readonly Situation[] = [
   },
   {
     title: "the MAC of a guest's new NIC is recorded for another VM",
-    advice: ['service/hosts/linking.ts: release'],
+    advice: ['features/hypervisors/hosts/linking.ts: release'],
     make: async ({ vrf, office, hv1, run }) => {
       await hv1.boot(UUID);
       await run(`vm set entered --nic a,network=office,ip=${FREE},mac=${macOf(3)} --nic b,network=storage`);
@@ -400,7 +397,7 @@ const RELEASES: readonly Situation[] = [
   },
   {
     title: 'an import gives a MAC a second address',
-    advice: ['importer/former-addresses.ts: release'],
+    advice: ['importer/checks/former-addresses.ts: release'],
     make: async ({ vrf, run, printedBy, write }) => {
       await run(`allocate -n office --mac ${macOf(1)} --hostname printer`);
       write('sheet.csv', `Name,IP Address,MAC,VRF\nprinter,${FREE},${macOf(1)},${vrf}`);
@@ -410,7 +407,7 @@ const RELEASES: readonly Situation[] = [
   },
   {
     title: "a running guest's address has gone to another VM",
-    advice: ['agent/reconciler.ts: release'],
+    advice: ['features/hypervisors/agent/reconciler.ts: release'],
     make: async ({ run, startAgent }) => {
       const hv4 = await startAgent();
       await hv4.boot(1);
@@ -425,7 +422,7 @@ const RELEASES: readonly Situation[] = [
   },
   {
     title: 'a backup has brought back a deleted VM',
-    advice: ['agent/commands.ts: vm delete'],
+    advice: ['features/hypervisors/agent/commands.ts: vm delete'],
     make: async ({ admin, vrf, office, restore, startAgent }) => {
       const hv4 = await startAgent({ hasHypervisor: true });
       await hv4.caughtUp();
@@ -446,7 +443,7 @@ const RELEASES: readonly Situation[] = [
   },
   {
     title: 'an allocation has no lease',
-    advice: ['health-checks/allocations.ts: allocation renew'],
+    advice: ['features/checks/allocations.ts: allocation renew'],
     make: async (site) => {
       const { run } = site;
       await run(`vm set vm1 ${NICS}`);
@@ -469,7 +466,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: "a deleted VM's previous address is still reserved",
-    advice: ['health-checks/former-addresses.ts: reservation delete'],
+    advice: ['features/checks/former-addresses.ts: reservation delete'],
     make: async (site) => {
       const { run } = site;
       await run(`vm set vm1 ${NICS}`);
@@ -481,7 +478,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'a reservation is unused',
-    advice: ['health-checks/networks.ts: reservation delete'],
+    advice: ['features/checks/networks.ts: reservation delete'],
     make: async (site) => {
       const { app, run } = site;
       await run(`reservation add ${FREE} -n twin`);
@@ -493,7 +490,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'two VMs have claimed the same address',
-    advice: ['pool/reservation/disputes.ts: reservation delete'],
+    advice: ['core/pool/reservation/disputes.ts: reservation delete'],
     make: async (site) => {
       const { app, vrf, office, run } = site;
       await run(`vm set vm1 ${NICS}`);
@@ -508,7 +505,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'a container is empty',
-    advice: ['health-checks/containers.ts: network delete'],
+    advice: ['features/checks/containers.ts: network delete'],
     make: async (site) => {
       const { app, admin, vrf } = site;
       await admin.networks.add({ kind: 'container', cidr: '10.6.0.0/16', name: 'spare', vrf });
@@ -519,7 +516,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'a network has long been deprecated',
-    advice: ['health-checks/networks.ts: network delete'],
+    advice: ['features/checks/networks.ts: network delete'],
     make: async (site) => {
       const { app, vrf, run } = site;
       await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
@@ -531,7 +528,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'a network to be deleted has allocations',
-    advice: ['pool/decide/network.ts: network update', 'pool/decide/network.ts: network delete'],
+    advice: ['core/pool/decide/network.ts: network update', 'core/pool/decide/network.ts: network delete'],
     make: async ({ admin, vrf, run }) => {
       await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
       await run(`vm set vm1 ${NICS} --nic eth2,network=old`);
@@ -541,7 +538,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'a network to be decommissioned is not realized',
-    advice: ['service/cloud/realization/decide-change.ts: network delete'],
+    advice: ['features/clouds/service/realization/decide-change.ts: network delete'],
     make: async ({ vrf, run, printedBy }) => {
       await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
       return printedBy('network decommission old');
@@ -550,7 +547,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'a network update tries to change the VRF',
-    advice: ['pool/decide/network.ts: network move'],
+    advice: ['core/pool/decide/network.ts: network move'],
     make: async ({ admin, vrf, run }) => {
       await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
       return refusalOf(() => admin.networks.update('old', { vrf: 'green' }));
@@ -560,7 +557,7 @@ const DELETIONS: readonly Situation[] = [
   },
   {
     title: 'an earlier renumbering is in the way',
-    advice: ['plan/renumbering/decide.ts: renumber delete'],
+    advice: ['features/ipam/plan/decide-renumbering.ts: renumber delete'],
     make: async ({ app, vrf, run, printedBy }) => {
       await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
       for (const n of [7, 8]) await run(`network add 10.${n}.0.0/24 --name new${n} --vrf ${vrf}`);
@@ -612,19 +609,19 @@ const HOSTS: readonly Situation[] = [
   },
   {
     title: "a new machine joins under an existing host's name",
-    advice: ['service/hosts/joins.ts: host replace'],
+    advice: ['features/hypervisors/hosts/joins.ts: host replace'],
     make: (site) => joining(site, ['dmi:99999999']),
     changes: [],
   },
   {
     title: "a machine without hardware IDs joins under an existing host's name",
-    advice: ['service/hosts/joins.ts: host declare-dead'],
+    advice: ['features/hypervisors/hosts/joins.ts: host declare-dead'],
     make: (site) => joining(site, []),
     changes: ['hv1'],
   },
   {
     title: '"ippool why" finds a host offline',
-    advice: ['service/why/delivery.ts: host declare-dead'],
+    advice: ['features/hypervisors/why/delivery.ts: host declare-dead'],
     make: async (site) => {
       const { app, hv1 } = site;
       await hv1.boot();
@@ -656,7 +653,7 @@ const HOSTS: readonly Situation[] = [
   },
   {
     title: 'an operator has accepted new hardware',
-    advice: ['agent/hooks/start-gate.ts: host replace'],
+    advice: ['features/hypervisors/agent/hooks/start-gate.ts: host replace'],
     make: async ({ app, startAgent }) => {
       const former = await startAgent({ machine: ['dmi:0000000a'] });
       await former.stop();
@@ -669,7 +666,7 @@ const HOSTS: readonly Situation[] = [
   },
   {
     title: "a new machine is refused for using an existing host's name",
-    advice: ['service/hosts/identity.ts: host replace'],
+    advice: ['features/hypervisors/hosts/identity.ts: host replace'],
     make: async ({ app, hv1, agentOf }) => {
       await hv1.boot();
       app.pass(HOUR_MS);
@@ -680,7 +677,7 @@ const HOSTS: readonly Situation[] = [
   },
   {
     title: 'host show finds a refused machine',
-    advice: ['service/hosts/identity.ts: host replace'],
+    advice: ['features/hypervisors/hosts/identity.ts: host replace'],
     make: async ({ app, hv1, printedBy, agentOf }) => {
       await hv1.boot();
       app.pass(HOUR_MS);
@@ -731,7 +728,7 @@ const NODES: readonly Situation[] = [
     {
       ...LOST_NODE,
       title: `${name} is invited after n3 was lost`,
-      advice: ['service/cluster/invitations.ts: cluster remove-node'],
+      advice: ['features/cluster/members/invitations.ts: cluster remove-node'],
       make: ({ invite }) => Promise.resolve(refusalOf(() => invite(name))),
     },
     {
@@ -744,7 +741,7 @@ const NODES: readonly Situation[] = [
   {
     ...LOST_NODE,
     title: 'a node has lost its data',
-    advice: ['etcd-member/lost-data.ts: cluster remove-node'],
+    advice: ['features/cluster/etcd-member/lost-data.ts: cluster remove-node'],
     make: () => {
       const settings = { file: { node_id: 'n3', tls_auto: true, data_dir: 'data' } } as MemberSettings;
       return Promise.resolve(once(lostDataError(settings).message));

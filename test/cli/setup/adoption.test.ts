@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { adoptedSegment, usedAddresses } from '../../../src/cli/setup/libvirt/adoption.ts';
-import { parseNetworkXml } from '../../../src/linux/libvirt/definition.ts';
+import { parseNetworkXml } from '../../../src/base/linux/libvirt/definition.ts';
 
 const mac = (number: number) => `52:54:00:00:00:0${number}`;
 const xmlOf = (outer: string, dhcp = '') => `<network><name>lab</name><bridge name="virbr1"/>${outer}

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Input } from '../../../src/cli/parse/input.ts';
 import { bridgeSegment } from '../../../src/cli/setup/bridge.ts';
-import { parseCidr } from '../../../src/net/cidr.ts';
+import { parseCidr } from '../../../src/base/net/cidr.ts';
 
 const PUBLIC = {
   ...{ kind: 'network', cidr: '203.0.113.0/24', vrf: 'default', ranges: ['203.0.113.7'] },

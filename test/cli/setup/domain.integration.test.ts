@@ -14,8 +14,8 @@ import { newXml } from '../../../src/cli/setup/libvirt/network-xml.ts';
 import { newNetworkSegment } from '../../../src/cli/setup/libvirt/new-network.ts';
 import { resolvedNotes } from '../../../src/cli/setup/libvirt/resolved.ts';
 import { bindingOf } from '../../../src/cli/setup/record.ts';
-import { optionLines } from '../../../src/dnsmasq/options.ts';
-import { parseCidr } from '../../../src/net/cidr.ts';
+import { optionLines } from '../../../src/features/hypervisors/dnsmasq/options.ts';
+import { parseCidr } from '../../../src/base/net/cidr.ts';
 
 const bridge = (domain?: string, more = {}) => ({
   ...{ bridge: 'br0', is_local: false, vrf: 'default', created: [] },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { networkFactsOf, unboundXml } from '../../../src/cli/setup/libvirt/network-xml.ts';
 import type { SetupSegment } from '../../../src/cli/setup/record.ts';
-import { parseNetworkXml } from '../../../src/linux/libvirt/definition.ts';
+import { parseNetworkXml } from '../../../src/base/linux/libvirt/definition.ts';
 
 const host = (mac: number, ip: number) => `<host mac="52:54:00:00:00:0${mac}" ip="10.0.0.${ip}"/>`;
 const range = (start: number, end: number) => `<range start="10.0.0.${start}" end="10.0.0.${end}"/>`;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Nftables } from '../../../src/agent/filter/nftables.ts';
+import { Nftables } from '../../../src/features/hypervisors/agent/filter/nftables.ts';
 import { Input } from '../../../src/cli/parse/input.ts';
 import { inherit, inheritsAllGuests } from '../../../src/cli/setup/join/inherit.ts';
 

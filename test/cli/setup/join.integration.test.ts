@@ -12,8 +12,8 @@ import { formatJoinSecret, type JoinSecret, parseJoinSecret } from '../../../src
 import { Input } from '../../../src/cli/parse/input.ts';
 import { readJoinSecret } from '../../../src/cli/setup/join/flags.ts';
 import { HostJoin } from '../../../src/cli/setup/join/join.ts';
-import { Cluster } from '../../../src/service/cluster/cluster.ts';
-import { startLan } from '../../agent/service.ts';
+import { Cluster } from '../../../src/features/cluster/members/cluster.ts';
+import { startLan } from '../../features/hypervisors/agent/service.ts';
 import { freePort } from '../../config-files/hook-run.ts';
 import { FakeMembership, UNPROBED } from '../../support/fake-membership.ts';
 import { cached } from '../../support/programs/cache.ts';

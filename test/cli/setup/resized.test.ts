@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { networkSetupSteps } from '../../../src/cli/setup/networks.ts';
-import { startLan } from '../../agent/service.ts';
+import { startLan } from '../../features/hypervisors/agent/service.ts';
 
 it('setup makes a new network keep released addresses for their VMs for seven days, and leaves an existing network alone', async (t) => {
   const { admin } = await startLan(t);

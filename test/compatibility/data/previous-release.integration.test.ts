@@ -8,7 +8,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Client } from '../../../src/client/client.ts';
 import { ippool } from '../../cli/in-process.ts';
-import { machineOf, macOf, nicOf } from '../../service/hosts/site.ts';
+import { machineOf, macOf, nicOf } from '../../features/hypervisors/hosts/site.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { cached } from '../../support/programs/cache.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
@@ -25,7 +25,7 @@ const WITH_CURRENT_FORMATS = ['b32a0571', '14017d7e', '159e2ed3'];
 const WITH_FENCED_GROUPS = ['82748a21', ...WITH_CURRENT_FORMATS];
 
 const mainOf = (commit: string) => join(cached(`release-${commit}`), 'dist/main.js');
-const fixture = (name: string) => fileURLToPath(new URL(`../../store/${name}`, import.meta.url));
+const fixture = (name: string) => fileURLToPath(new URL(`../../core/store/${name}`, import.meta.url));
 
 function folder(t: TestContext): string {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-previous-'));

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { ippool } from '../../cli/in-process.ts';
-import { Site } from '../../store/etcd/site.ts';
+import { Site } from '../../features/cluster/etcd/site.ts';
 import { etcdBinary, missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { freePorts } from '../../support/programs/etcd.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';

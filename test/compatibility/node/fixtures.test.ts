@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { formatNodeSecret, parseNodeSecret } from '../../../src/api/joining/join-secret.ts';
 import { readClusterFile } from '../../../src/config/cluster-file.ts';
-import { isSealedBy, type SealedKey, unsealKey } from '../../../src/process/sealed-key.ts';
+import { isSealedBy, type SealedKey, unsealKey } from '../../../src/base/process/sealed-key.ts';
 
 const pathOf = (name: string) => join(import.meta.dirname, 'fixture-v1', name);
 const read = (name: string) => readFileSync(pathOf(name), 'utf8').trim();

@@ -6,18 +6,31 @@ import { pathToFileURL } from 'node:url';
 import { bundle } from '../../support/bundle.ts';
 import { type Server, startServer } from '../../support/server.ts';
 
-/** The modules that the surface comes from, each with its paths below `src/`: first the current one, then that of earlier releases. */
+/** The modules that the surface comes from, below `src/`. */
 const SOURCES = {
-  cli: ['cli/cli.ts'],
-  command: ['cli/command.ts'],
-  commands: ['cli/commands.ts'],
-  exit: ['cli/exit.ts'],
-  serveFlags: ['cli/flags/serve-flags.ts', 'cli/serve-flags.ts'],
-  clientErrors: ['client/errors.ts'],
-  load: ['config/load.ts', 'config.ts'],
-  settings: ['config/settings.ts', 'settings.ts'],
-  httpErrors: ['http/errors.ts'],
+  cli: 'cli/cli.ts',
+  command: 'cli/command.ts',
+  commands: 'cli/commands.ts',
+  exit: 'cli/exit.ts',
+  serveFlags: 'cli/flags/serve-flags.ts',
+  clientErrors: 'client/errors.ts',
+  load: 'config/load.ts',
+  settings: 'config/settings.ts',
+  httpErrors: 'server/http/errors.ts',
 };
+
+/** How paths below `src/` begin today, and how they begin in some earlier release. */
+const MOVED = [
+  ['api/joining/', 'api/'],
+  ['cli/flags/', 'cli/'],
+  ['config/load.ts', 'config.ts'],
+  ['config/', ''],
+  ['core/installation/', 'system/'],
+  ['core/', ''],
+  ['features/hypervisors/', ''],
+  ['server/wiring/', 'compose/'],
+  ['server/', ''],
+] as const;
 
 const bundles = new Map<string, Promise<string>>();
 
@@ -31,7 +44,7 @@ export async function importSource<Module>(root: string, name: keyof typeof SOUR
 async function bundleSources(root: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-sources-'));
   process.on('exit', () => rmSync(folder, { recursive: true }));
-  const entries = Object.entries(SOURCES).map(([name, paths]) => [name, findSource(root, paths)] as const);
+  const entries = Object.entries(SOURCES).map(([name, path]) => [name, findSource(root, path)] as const);
   await bundle(Object.fromEntries(entries), folder);
   // A release runs with its own packages.
   rmSync(join(folder, 'node_modules'), { force: true });
@@ -44,14 +57,15 @@ export function importExport<Module>(root: string, name: string): Promise<Module
   return import(pathToFileURL(createRequire(join(root, 'package.json')).resolve(name)).href) as Promise<Module>;
 }
 
-/** Whether a checkout has a file or a folder below `src/`. */
+/** Whether a checkout has a file or a folder, which is given by its current path below `src/`. */
 export function hasSource(root: string, path: string): boolean {
-  return existsSync(join(root, 'src', path));
+  return existsSync(findSource(root, path));
 }
 
-/** The first of these files below `src/` that a checkout has. */
-export function findSource(root: string, paths: readonly string[]): string {
-  return join(root, 'src', paths.find((path) => hasSource(root, path)) ?? paths.join(' or '));
+/** Where a checkout has a file or a folder, which is given by its current path below `src/`. */
+export function findSource(root: string, path: string): string {
+  const earlier = MOVED.flatMap(([now, then]) => (path.startsWith(now) ? path.replace(now, then) : []));
+  return [path, ...earlier].map((each) => join(root, 'src', each)).find(existsSync) ?? join(root, 'src', path);
 }
 
 /** Runs the built server of a checkout until `use` has finished. */

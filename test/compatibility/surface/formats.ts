@@ -1,6 +1,6 @@
 // What a checkout stores: the numbers of its formats, and the fields of its events and files.
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname } from 'node:path';
 import { build } from 'esbuild';
 import type TypeScript from 'typescript';
 import { findSource, hasSource } from './checkout.ts';
@@ -24,8 +24,11 @@ const LITERAL = 'JSON.stringify';
  */
 const FILES = {
   'agent state': {
-    versions: 'agent/state-files.ts',
-    content: { 'agent/record.ts': ['VmRecord'], 'agent/state-folder.ts': ['SavedNetworks', 'Owner'] },
+    versions: 'features/hypervisors/agent/state-files.ts',
+    content: {
+      'features/hypervisors/agent/record.ts': ['VmRecord'],
+      'features/hypervisors/agent/state-folder.ts': ['SavedNetworks', 'Owner'],
+    },
   },
   'setup.json': { versions: 'cli/setup/record.ts', content: { 'cli/setup/record.ts': ['SetupRecord'] } },
   'login.json': { versions: 'cli/connect/login.ts', content: { 'cli/connect/login.ts': ['Login'] } },
@@ -37,11 +40,17 @@ const LATER_FILES = {
     content: { 'client/nodes-file.ts': [LITERAL], 'client/known-nodes.ts': ['KnownNode'] },
   },
   'succession.json': {
-    versions: 'succession/file.ts',
-    content: { 'succession/file.ts': [LITERAL, 'SuccessionFile'], 'system/events.ts': ['Recovery'] },
+    versions: 'server/succession/file.ts',
+    content: { 'server/succession/file.ts': [LITERAL, 'SuccessionFile'], 'core/installation/events.ts': ['Recovery'] },
   },
-  'succession proof': { versions: 'succession/proof.ts', content: { 'succession/proof.ts': ['SuccessionStatement'] } },
-  'successor.json': { versions: 'agent/successor.ts', content: { 'agent/successor.ts': [LITERAL] } },
+  'succession proof': {
+    versions: 'server/succession/proof.ts',
+    content: { 'server/succession/proof.ts': ['SuccessionStatement'] },
+  },
+  'successor.json': {
+    versions: 'features/hypervisors/agent/successor.ts',
+    content: { 'features/hypervisors/agent/successor.ts': [LITERAL] },
+  },
   'cluster.json': { versions: 'config/cluster-file.ts', content: { 'config/cluster-file.ts': ['ClusterFile'] } },
   secrets: {
     versions: 'api/joining/join-secret.ts',
@@ -50,41 +59,41 @@ const LATER_FILES = {
 };
 /** Version 0.5.0 has added this file to the agent's state folder. */
 const LOST_FILE = {
-  'lost.json': { versions: 'agent/state-files.ts', content: { 'agent/state-folder.ts': ['LostAddress'] } },
+  'lost.json': {
+    versions: 'features/hypervisors/agent/state-files.ts',
+    content: { 'features/hypervisors/agent/state-folder.ts': ['LostAddress'] },
+  },
 };
 /** The current names of interfaces that had another name in earlier releases. The recorded fields keep the earlier name. */
 const RENAMED: Readonly<Record<string, string>> = { Owner: 'CacheOwner', Login: 'LoginDetails' };
-/** The paths that moved files have in earlier releases. */
-const MOVED: Readonly<Record<string, string>> = { 'api/joining/join-secret.ts': 'api/join-secret.ts' };
 
 /** Empty for a release without the table of formats. */
 export async function formatsOf(root: string): Promise<Partial<Formats>> {
-  if (!hasSource(root, 'store/formats.ts')) return {};
+  if (!hasSource(root, 'core/store/formats.ts')) return {};
   const tables = await tablesOf(root);
   const kinds: Record<string, { versions: string; content: Record<string, string[]> }> = {
     ...FILES,
     ...('subnets' in tables.rows && LATER_FILES),
-    ...(hasSource(root, 'agent/lost-addresses.ts') && LOST_FILE),
+    ...(hasSource(root, 'features/hypervisors/agent/lost-addresses.ts') && LOST_FILE),
   };
-  const fileOf = (path: string) => findSource(root, [path, MOVED[path] ?? path]);
   const files = Object.entries(kinds).map(([name, { versions, content }]) => {
     const fields = Object.entries(content).flatMap(([path, names]) =>
       names.flatMap((each) => {
-        const file = fileOf(path);
+        const file = findSource(root, path);
         return each === LITERAL ? literalFieldsOf(file) : fieldsOf(file, each);
       }),
     );
-    return [name, { version: versionOf(fileOf(versions)), fields }] as const;
+    return [name, { version: versionOf(findSource(root, versions)), fields }] as const;
   });
   return { ...tables, files: Object.fromEntries(files) };
 }
 
 /** The module does not export its table, so this compiles a copy that does. */
 async function tablesOf(root: string): Promise<Pick<Formats, 'rows' | 'events'>> {
-  const resolveDir = join(root, 'src/compose');
-  const source = readFileSync(join(resolveDir, 'stored-fields.ts'), 'utf8');
+  const file = findSource(root, 'server/wiring/stored-fields.ts');
+  const source = readFileSync(file, 'utf8');
   const contents = `${source}\nexport default { rows: FORMATS, events: EVENTS };`;
-  const stdin = { contents, resolveDir, loader: 'ts' } as const;
+  const stdin = { contents, resolveDir: dirname(file), loader: 'ts' } as const;
   const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', write: false });
   const url = `data:text/javascript,${encodeURIComponent(outputFiles.map(({ text }) => text).join(''))}`;
   return ((await import(url)) as { default: Formats }).default;

@@ -20,7 +20,11 @@ process.chdir(folder);
 try {
   const surface = await withServer(
     serverRoot,
-    ['--data', 'data', ...(hasSource(serverRoot, 'integration') ? ['--ovn', '--webhook-allow', '127.0.0.1'] : [])],
+    [
+      '--data',
+      'data',
+      ...(hasSource(serverRoot, 'server/integration') ? ['--ovn', '--webhook-allow', '127.0.0.1'] : []),
+    ],
     async ({ url }) => {
       const document = (await (await fetch(`${url}/api/v1/openapi.json`)).json()) as OpenApi;
       const routes = await routesOf(serverRoot, url, document);

@@ -48,8 +48,8 @@ export async function routesOf(root: string, url: string, document: OpenApi) {
   return {
     methods: await methodsOf(url, document),
     ...(await probe(url, PROBES)),
-    ...(hasSource(root, 'integration') && (await probe(url, OVN_PROBES))),
-    ...(hasSource(root, 'oidc') && (await loginRoutesOf(root, url))),
+    ...(hasSource(root, 'server/integration') && (await probe(url, OVN_PROBES))),
+    ...(hasSource(root, 'server/oidc') && (await loginRoutesOf(root, url))),
   };
 }
 
@@ -65,7 +65,7 @@ async function methodsOf(url: string, { paths }: OpenApi) {
   return methods;
 }
 
-/** @param issuer a URL at which no OpenID provider is found, so that signing in ends early; test/oidc covers the rest */
+/** @param issuer a URL at which no OpenID provider is found, so that signing in ends early; test/server/oidc covers the rest */
 function loginRoutesOf(root: string, issuer: string) {
   const secret = 'a-token-for-the-compatibility-test-0123456789';
   writeFileSync('admin-token', secret, { mode: 0o600 });

@@ -4,7 +4,7 @@ import type * as CommandsModule from '../../../src/cli/commands.ts';
 import type * as ExitModule from '../../../src/cli/exit.ts';
 import type * as ClientErrorsModule from '../../../src/client/errors.ts';
 import type * as SettingsModule from '../../../src/config/settings.ts';
-import type * as HttpErrorsModule from '../../../src/http/errors.ts';
+import type * as HttpErrorsModule from '../../../src/server/http/errors.ts';
 import { importSource } from './checkout.ts';
 
 /** Every command by its words. An alias has an entry of its own, so that it may become the main name. */

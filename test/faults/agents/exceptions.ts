@@ -34,7 +34,7 @@ import { enteredIdOf, type Vm } from './profile.ts';
 import type { Grant, Hold } from './service/ledger.ts';
 import type { Site, Spot } from './site.ts';
 
-/** As in src/agent/libvirt/missing.ts; milliseconds. */
+/** As in src/features/hypervisors/agent/libvirt/missing.ts; milliseconds. */
 const GRACE_MS = 600_000;
 
 /** Longer than a slow pass over the domains; milliseconds. */

@@ -1,4 +1,4 @@
-import type { IpAllocated } from '../../../src/pool/events/events.ts';
+import type { IpAllocated } from '../../../src/core/pool/events/events.ts';
 import type { Grant } from './service/ledger.ts';
 import type { Site } from './site.ts';
 

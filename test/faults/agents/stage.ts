@@ -1,4 +1,4 @@
-import { type Process, VirtualTime } from '../../store/replicated/simulation/virtual-time.ts';
+import { type Process, VirtualTime } from '../../features/cluster/log/simulation/virtual-time.ts';
 import { Random } from '../random.ts';
 
 export type { Process };

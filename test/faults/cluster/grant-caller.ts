@@ -1,4 +1,4 @@
-import { parseAddress } from '../../../src/net/address.ts';
+import { parseAddress } from '../../../src/base/net/address.ts';
 import { REFUSED } from './caller.ts';
 import type { Asked, Grant, GrantRecorder, Tenure, Told } from './grants.ts';
 import { Http, NoResponse, NotSent } from './http.ts';

@@ -1,5 +1,5 @@
-import { formatAddress } from '../../../src/net/address.ts';
-import { parseCidr } from '../../../src/net/cidr.ts';
+import { formatAddress } from '../../../src/base/net/address.ts';
+import { parseCidr } from '../../../src/base/net/cidr.ts';
 import { Random } from '../random.ts';
 import type { Json } from './node.ts';
 import type { Feature, Profile } from './profile.ts';

@@ -1,8 +1,8 @@
 import { Server } from 'node:http';
 import inject, { type DispatchFunc } from 'light-my-request';
-import { start } from '../../../src/compose/compose.ts';
+import { start } from '../../../src/server/wiring/compose.ts';
 import { type Config, OFFLINE } from '../../../src/config/config.ts';
-import type { PoolError } from '../../../src/errors.ts';
+import type { PoolError } from '../../../src/base/errors.ts';
 import { RAISED_LIMITS } from '../../support/limit.ts';
 import { Patches } from './patches.ts';
 

@@ -1,4 +1,4 @@
-import { THRESHOLDS, type Thresholds } from '../../../src/service/core/thresholds.ts';
+import { THRESHOLDS, type Thresholds } from '../../../src/core/engine/thresholds.ts';
 import { Random } from '../random.ts';
 
 export const UUID = '3f2b8c1e-7a4d-4e9b-b1c6-5d0e9f8a7b6c';

@@ -1,7 +1,7 @@
 import type { Config } from '../../../src/config/config.ts';
-import { PoolError } from '../../../src/errors.ts';
-import { within } from '../../../src/timing/retry.ts';
-import { TimeSlicer } from '../../../src/timing/time-slicer.ts';
+import { PoolError } from '../../../src/base/errors.ts';
+import { within } from '../../../src/base/timing/retry.ts';
+import { TimeSlicer } from '../../../src/base/timing/time-slicer.ts';
 import { Random } from '../random.ts';
 import { checkAnswers, checkGate, checkVerify } from './checks/answers.ts';
 import { checkGrowth } from './checks/growth.ts';

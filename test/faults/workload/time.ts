@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import timers from 'node:timers/promises';
-import { PROVIDER_TYPES } from '../../../src/provider/types.ts';
-import { WebhookSender } from '../../../src/webhooks/sender.ts';
+import { PROVIDER_TYPES } from '../../../src/features/clouds/provider/types.ts';
+import { WebhookSender } from '../../../src/server/webhooks/sender.ts';
 import type { Random } from '../random.ts';
 import type { Patches } from './patches.ts';
 import type { Profile } from './profile.ts';

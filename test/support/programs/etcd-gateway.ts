@@ -22,7 +22,7 @@ interface GatewayResponse {
   readonly [field: string]: unknown;
 }
 
-/** The JSON gateway of one member. Independent of src/store/etcd/, which the tests that use it check. */
+/** The JSON gateway of one member. Independent of src/features/cluster/etcd/, which the tests that use it check. */
 export class EtcdGateway {
   readonly #url: string;
   readonly #timeout: number;

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { setEnvironment } from '../../provider/environment.ts';
+import { setEnvironment } from '../../features/clouds/provider/environment.ts';
 import { cached } from './cache.ts';
 import { Machine, missingMachine } from './machine.ts';
 import { missingProgram } from './tools.ts';

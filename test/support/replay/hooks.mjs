@@ -1,9 +1,9 @@
 // Rewrites one expression while the server's code is loaded, so that the product needs no entry point for tests: the journal that
-// compose/stores.ts creates is passed to `globalThis.newObservedJournal`.
+// server/wiring/stores.ts creates is passed to `globalThis.newObservedJournal`.
 import { promises as files } from 'node:fs';
 import module from 'node:module';
 
-const SOURCE = new URL('../../../src/compose/stores.ts', import.meta.url).href;
+const SOURCE = new URL('../../../src/server/wiring/stores.ts', import.meta.url).href;
 const DIST = new URL('../../../dist/', import.meta.url).href;
 /** In earlier versions, synchronous hooks are missing or do not work together with tsx. */
 export const HAS_SYNC_HOOKS = process.versions.node.localeCompare('24.12', 'en', { numeric: true }) >= 0;

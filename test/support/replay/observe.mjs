@@ -1,9 +1,9 @@
 // This file is JavaScript because the compiled server loads it too, without tsx.
 
 /**
- * @typedef {import('../../../src/store/journal/journal.ts').Journal} Journal
- * @typedef {import('../../../src/store/journal/journal.ts').JournalOptions} JournalOptions
- * @typedef {import('../../../src/store/reducers.ts').Reducers} Reducers
+ * @typedef {import('../../../src/core/store/journal/journal.ts').Journal} Journal
+ * @typedef {import('../../../src/core/store/journal/journal.ts').JournalOptions} JournalOptions
+ * @typedef {import('../../../src/core/store/reducers.ts').Reducers} Reducers
  *
  * @typedef {object} OpenJournal
  * @property {string} dir

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { open } from '../../../src/library/open.ts';
-import { seal } from '../../../src/store/journal/codec/format.ts';
+import { seal } from '../../../src/core/store/journal/codec/format.ts';
 import { type Server, startServer } from '../server.ts';
 import { assertAllReplay } from './replay.ts';
 

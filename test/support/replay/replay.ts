@@ -82,8 +82,8 @@ async function replay(
   until: string | undefined,
 ): Promise<{ position: string; lines: string[] }> {
   // These modules take a while to load, and most servers of the tests have no journal.
-  const { allReducers } = await import('../../../src/compose/reducers.ts');
-  const { Journal } = await import('../../../src/store/journal/journal.ts');
+  const { allReducers } = await import('../../../src/server/wiring/reducers.ts');
+  const { Journal } = await import('../../../src/core/store/journal/journal.ts');
   const reducers = allReducers();
   const journal = new Journal({
     dir,

@@ -1,4 +1,4 @@
-import type { Resource, ResourceKind } from '../../../drift/resource.ts';
+import type { Resource, ResourceKind } from '../../../core/observed/resource.ts';
 import type { Command } from '../../command.ts';
 import { choicesOf, MAP_FLAG } from '../../exchange/read-flags.ts';
 import { EXIT_REFUSED } from '../../exit.ts';
@@ -79,6 +79,6 @@ async function fromProvider(name: string, type: string, input: Input, env: NodeJ
   if (input.operands.length > 0)
     throw flagError('type', 'cannot be combined with files: report them separately, with another --name');
   if (input.flags.map !== undefined) throw flagError('map', 'has no effect with --type');
-  const { readProvider } = await import('../../../compose/local-provider.ts');
+  const { readProvider } = await import('../../../server/wiring/local-provider.ts');
   return readProvider(name, type, readSetFlags(input), { secrets: input.text('secrets'), environment: env });
 }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client, Sync } from '../../../client/client.ts';
-import { PoolError } from '../../../errors.ts';
+import { PoolError } from '../../../base/errors.ts';
 import { minuteOf } from '../../views/allocation.ts';
 import type { Command } from '../../command.ts';
 import type { Output } from '../../output/output.ts';

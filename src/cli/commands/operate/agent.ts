@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { resolve } from 'node:path';
-import type { AgentSettings } from '../../../agent/settings.ts';
+import type { AgentSettings } from '../../../features/hypervisors/agent/settings.ts';
 import type { Device } from '../../../api/schemas/sightings.ts';
 import { setIn } from '../../../config/environment.ts';
-import { PoolError } from '../../../errors.ts';
+import { PoolError } from '../../../base/errors.ts';
 import { type Command, type Context, SERVERS_FLAG } from '../../command.ts';
 import type { ListLayout } from '../../output/table.ts';
 import { stopProcess } from '../../process/stop.ts';
@@ -54,7 +54,10 @@ export const agent: Command = {
   isLocal: true,
   run: async (context) => {
     const { env } = context;
-    const [settings, { startAgent }] = await Promise.all([settingsOf(context), import('../../../compose/agent.ts')]);
+    const [settings, { startAgent }] = await Promise.all([
+      settingsOf(context),
+      import('../../../server/wiring/agent.ts'),
+    ]);
     // SIGUSR1 would open the inspector of Node.js, through which any local user could run code.
     for (const signal of ['SIGHUP', 'SIGUSR1']) process.on(signal, () => undefined);
     const running = await startAgent(settings, {
@@ -102,8 +105,8 @@ export const sweep: Command = {
     const { input, env, out } = context;
     const [settings, { clientOf }, { sweepServed }] = await Promise.all([
       settingsOf(context),
-      import('../../../agent/connect.ts'),
-      import('../../../agent/wire/host-sweep.ts'),
+      import('../../../features/hypervisors/agent/connect.ts'),
+      import('../../../features/hypervisors/agent/wire/host-sweep.ts'),
     ]);
     const client = clientOf(settings, settings.token_file === undefined ? setIn(env, 'IPPOOL_TOKEN') : undefined);
     await out.list(await sweepServed(client, settings, input.operands), DEVICES);
@@ -118,7 +121,7 @@ export const sweep: Command = {
 /** Reads the agent's settings. Flags take precedence over the file, and the file over environment variables. */
 async function settingsOf({ input, env }: Context): Promise<AgentSettings> {
   const { checkSettings, DEFAULT_SETTINGS_FILE, readAgentSettingsFile, withDefaults } =
-    await import('../../../agent/settings.ts');
+    await import('../../../features/hypervisors/agent/settings.ts');
   const pathOf = (flag: string) => {
     const text = input.text(flag);
     return text === undefined ? undefined : resolve(text);

@@ -1,4 +1,4 @@
-import { PoolError } from '../../../errors.ts';
+import { PoolError } from '../../../base/errors.ts';
 import type { WrittenBackup } from '../../backup/write.ts';
 import { readBackupLines } from '../../backup/source.ts';
 import type { Command, Context } from '../../command.ts';

@@ -1,5 +1,5 @@
 import { NODE_NAME, NODE_NAME_RULE } from '../../../api/joining/join-secret.ts';
-import { PoolError } from '../../../errors.ts';
+import { PoolError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { Command } from '../../command.ts';
 

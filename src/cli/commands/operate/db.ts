@@ -1,5 +1,5 @@
-import type * as Parts from '../../../compose/postgres-node.ts';
-import { PoolError } from '../../../errors.ts';
+import type * as Parts from '../../../server/wiring/postgres-node.ts';
+import { PoolError } from '../../../base/errors.ts';
 import type { Command, Context } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
 import { defined } from '../../parse/input.ts';
@@ -20,7 +20,7 @@ type Work = (parts: typeof Parts, ...schema: Parameters<Parameters<typeof Parts.
 async function runOn({ input, out, env }: Context, work: Work = () => Promise.resolve()): Promise<number> {
   const [{ loadConfig }, parts] = await Promise.all([
     import('../../../config/load.ts'),
-    import('../../../compose/postgres-node.ts'),
+    import('../../../server/wiring/postgres-node.ts'),
   ]);
   const names = ['postgres', 'postgres-schema'] as const;
   const config = loadConfig(defined(Object.fromEntries(names.map((name) => [name, input.text(name)]))), undefined, env);

@@ -14,7 +14,7 @@ export const journalVerify: Command = {
   examples: ['journal verify ippool-data'],
   isLocal: true,
   run: async ({ input: { operand: dir = '' }, out }) => {
-    const { offline } = await import('../../../compose/offline.ts');
+    const { offline } = await import('../../../server/wiring/offline.ts');
     const { findings, files, records, counts } = await offline.verify(dir);
     for (const { file, offset, rule, what, damage } of findings) {
       await out.line(`${damage ? 'DAMAGE' : 'note  '}  ${file} at byte ${offset}  [${rule}]  ${what}`);
@@ -44,7 +44,7 @@ export const journalRepair: Command = {
   isLocal: true,
   run: async ({ input, out }) => {
     const { operand: dir = '' } = input;
-    const { offline } = await import('../../../compose/offline.ts');
+    const { offline } = await import('../../../server/wiring/offline.ts');
     const { done, lost, notes } = await offline.repair(dir, input.on('accept-loss'), Date.now());
     for (const line of lost) await out.line(`LOST  ${line}`);
     for (const line of notes) await out.line(`note  ${line}`);
@@ -72,7 +72,7 @@ export const journalSetTime: Command = {
   isLocal: true,
   run: async ({ input, out }) => {
     const { operand: dir = '' } = input;
-    const { offline, FIRST_SET } = await import('../../../compose/offline.ts');
+    const { offline, FIRST_SET } = await import('../../../server/wiring/offline.ts');
     const now = Date.now();
     const time = Date.parse(input.time('to', 'past') ?? new Date(now).toISOString());
     if (time < FIRST_SET)
@@ -105,7 +105,7 @@ export const journalExport: Command = {
   examples: ['journal export ippool-data > ippool.json'],
   isLocal: true,
   run: async ({ input: { operand: dir = '' }, out }) => {
-    const { offline } = await import('../../../compose/offline.ts');
+    const { offline } = await import('../../../server/wiring/offline.ts');
     // Write the export in pieces, because a large state does not fit into one string.
     for (const text of await offline.export(dir, Date.now())) await out.write(text);
     return 0;

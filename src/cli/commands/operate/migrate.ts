@@ -1,5 +1,5 @@
-import { PoolError } from '../../../errors.ts';
-import type { ClusterState } from '../../../migration/cluster-state.ts';
+import { PoolError } from '../../../base/errors.ts';
+import type { ClusterState } from '../../../server/migration/cluster-state.ts';
 import type { Command } from '../../command.ts';
 import {
   databaseConfigOf,
@@ -43,7 +43,7 @@ export const migrate: Command = {
     const [from, to] = [placeOf(input, 'from'), placeOf(input, 'to')];
     if (from?.kind === to?.kind || !from || !to) throw locationsError();
     const [{ emptyReducers, withClusterSource, withClusterState }, { toCluster, fromCluster, betweenClusters }] =
-      await Promise.all([import('../../../compose/offline.ts'), import('../../../migration/migrate.ts')]);
+      await Promise.all([import('../../../server/wiring/offline.ts'), import('../../../server/migration/migrate.ts')]);
     const registry = emptyReducers();
     const clusterAt = async <T>(place: DataLocation, work: (cluster: ClusterState) => Promise<T>): Promise<T> =>
       withClusterState(await databaseConfigOf(context, place), work);
@@ -78,7 +78,7 @@ export const migrateStatus: Command = {
   examples: ['migrate status ippool-data'],
   isLocal: true,
   run: async ({ input: { operand: dir = '' }, out }) => {
-    const { offline } = await import('../../../compose/offline.ts');
+    const { offline } = await import('../../../server/wiring/offline.ts');
     const { version, newest } = await offline.format(dir);
     const next = version < newest ? `, and writes version ${newest} from its next start on` : '';
     await out.value({ folder: dir, version, newest }, `Folder ${dir}`, [

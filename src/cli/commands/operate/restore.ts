@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { PoolError } from '../../../errors.ts';
+import { PoolError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { DATABASES } from '../../backup/source.ts';
 import type { Command } from '../../command.ts';
@@ -72,8 +72,8 @@ export const restore: Command = {
       { disarm, loadBackup, restoreCluster, restoreFolder },
       { withFile },
     ] = await Promise.all([
-      import('../../../compose/offline.ts'),
-      import('../../../migration/restore.ts'),
+      import('../../../server/wiring/offline.ts'),
+      import('../../../server/migration/restore.ts'),
       import('../../backup/open.ts'),
     ]);
     if (place && place.kind !== 'folder' && input.on('replace')) {

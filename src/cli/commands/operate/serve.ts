@@ -1,5 +1,5 @@
 import { SERVE_SETTINGS } from '../../../config/settings.ts';
-import type { Cidr } from '../../../net/cidr.ts';
+import type { Cidr } from '../../../base/net/cidr.ts';
 import { type Command, type Context, USUAL_GROUP } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
 

@@ -1,4 +1,4 @@
-import { FILTER_MODES } from '../../../agent/filter/modes.ts';
+import { FILTER_MODES } from '../../../features/hypervisors/agent/filter/modes.ts';
 import { type Command, CONNECTION_FLAGS, SERVERS_FLAG } from '../../command.ts';
 import { defined, flagError, type Input } from '../../parse/input.ts';
 

@@ -1,10 +1,10 @@
 // Finds the addresses and interfaces with which the firewall of a binding is tested.
-import type { AgentStatus } from '../../../agent/status.ts';
-import { isIn } from '../../../dnsmasq/datagrams.ts';
-import { readOwnAddresses } from '../../../linux/own-addresses.ts';
-import { formatAddress } from '../../../net/address.ts';
-import { contains, firstHost, lastHost, parseCidr } from '../../../net/cidr.ts';
-import { below, rootOf } from '../../../linux/libvirt/definition.ts';
+import type { AgentStatus } from '../../../features/hypervisors/agent/status.ts';
+import { isIn } from '../../../features/hypervisors/dnsmasq/datagrams.ts';
+import { readOwnAddresses } from '../../../base/linux/own-addresses.ts';
+import { formatAddress } from '../../../base/net/address.ts';
+import { contains, firstHost, lastHost, parseCidr } from '../../../base/net/cidr.ts';
+import { below, rootOf } from '../../../base/linux/libvirt/definition.ts';
 import { Libvirtd } from '../../setup/libvirt/libvirtd.ts';
 import type { Programs } from '../../setup/programs.ts';
 import { type Diagnosis, unknown } from '../diagnosis.ts';

@@ -1,6 +1,6 @@
 // Says what this host's firewall does to the guests of a bridge.
-import { restartLibvirtCommand } from '../../../agent/commands.ts';
-import { enclosingNetwork, formatCidr } from '../../../net/cidr.ts';
+import { restartLibvirtCommand } from '../../../features/hypervisors/agent/commands.ts';
+import { enclosingNetwork, formatCidr } from '../../../base/net/cidr.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { Programs } from '../../setup/programs.ts';
 import { dnsRule, firewallAdvice, isProxmoxFirewall } from '../../setup/proxmox/firewall.ts';

@@ -6,7 +6,7 @@
  *                  ├─ bridge [copy of the host] uplink ─── [outside]
  *     [neighbor] ──┘
  */
-import { waitWhile } from '../../../timing/retry.ts';
+import { waitWhile } from '../../../base/timing/retry.ts';
 import { readTextIfExists } from '../../setup/files.ts';
 import type { Programs } from '../../setup/programs.ts';
 import { Namespace } from '../namespace.ts';

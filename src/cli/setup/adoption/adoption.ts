@@ -5,15 +5,15 @@
  * turns the others into steps, and report.ts shows them to the user.
  */
 
-import type { Binding } from '../../../agent/settings.ts';
-import { isInRanges } from '../../../net/range.ts';
+import type { Binding } from '../../../features/hypervisors/agent/settings.ts';
+import { isInRanges } from '../../../base/net/range.ts';
 import type { Context } from '../../command.ts';
 import { confirm } from '../../input/confirm.ts';
 import { printable } from '../../output/printable.ts';
 import type { LeaseFileEntry } from '../../observe/lease.ts';
 import { flagError } from '../../parse/input.ts';
 import type { Hypervisor } from '../hypervisor.ts';
-import { readRecentNeighbors } from '../../../linux/neighbors.ts';
+import { readRecentNeighbors } from '../../../base/linux/neighbors.ts';
 import type { Programs } from '../programs.ts';
 import { bindingLabelOf, type SetupSegment } from '../record.ts';
 import { setupRefusal, type StepPlan } from '../steps.ts';

@@ -5,7 +5,7 @@ import type { SetupStep } from '../steps.ts';
 import { adoptedVmIdOf } from './conflicts.ts';
 import type { Clue } from './evidence.ts';
 import type { NicFinding } from './findings.ts';
-import { setupRequestFor } from '../../../pool/reservation/reservation-kind.ts';
+import { setupRequestFor } from '../../../core/pool/reservation/reservation-kind.ts';
 import type { AdoptionSite, AdoptionSubnet } from './subnet.ts';
 
 /** Applies `--range` to a network that has no ranges yet. */

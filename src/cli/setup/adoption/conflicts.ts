@@ -1,9 +1,9 @@
-import { parseAddress } from '../../../net/address.ts';
-import { firstHost, lastHost, parseCidr } from '../../../net/cidr.ts';
-import { isInRanges } from '../../../net/range.ts';
+import { parseAddress } from '../../../base/net/address.ts';
+import { firstHost, lastHost, parseCidr } from '../../../base/net/cidr.ts';
+import { isInRanges } from '../../../base/net/range.ts';
 import type { Clue } from './evidence.ts';
 import { isNamedAfter, type NicFinding } from './findings.ts';
-import { reservationKindOf } from '../../../pool/reservation/reservation-kind.ts';
+import { reservationKindOf } from '../../../core/pool/reservation/reservation-kind.ts';
 
 type Found = NicFinding & { readonly ip: string };
 

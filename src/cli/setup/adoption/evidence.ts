@@ -1,5 +1,5 @@
-import { parseMac } from '../../../net/mac.ts';
-import { canonicalAddress } from '../../../net/canonical.ts';
+import { parseMac } from '../../../base/net/mac.ts';
+import { canonicalAddress } from '../../../base/net/canonical.ts';
 import type { Warn } from '../../input/file.ts';
 import { readFiles } from '../../observe/files.ts';
 import type { LeaseFileEntry } from '../../observe/lease.ts';

@@ -1,5 +1,5 @@
 import type { NetworkAllocation } from '../../../client/client.ts';
-import { isInRanges } from '../../../net/range.ts';
+import { isInRanges } from '../../../base/net/range.ts';
 import type { Clue, EvidenceSource, ExistingVm } from './evidence.ts';
 import { rankEvidence } from './ranking.ts';
 import type { AdoptionSubnet } from './subnet.ts';

@@ -1,5 +1,5 @@
-import { sweepSubnet } from '../../../agent/wire/sweep.ts';
-import { type Cidr, formatCidr, parseCidr } from '../../../net/cidr.ts';
+import { sweepSubnet } from '../../../features/hypervisors/agent/wire/sweep.ts';
+import { type Cidr, formatCidr, parseCidr } from '../../../base/net/cidr.ts';
 import type { SetupSegment } from '../record.ts';
 import { setupRefusal } from '../steps.ts';
 

@@ -1,4 +1,4 @@
-import { PoolError } from '../../../errors.ts';
+import { PoolError } from '../../../base/errors.ts';
 import { plural } from '../../../base/plural.ts';
 import type { Output } from '../../output/output.ts';
 import { printTable } from '../../output/print-table.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readMachine } from '../../../agent/machine.ts';
-import { DEFAULT_SETTINGS_FILE, readSettings, splitServers } from '../../../agent/settings.ts';
+import { readMachine } from '../../../features/hypervisors/agent/machine.ts';
+import { DEFAULT_SETTINGS_FILE, readSettings, splitServers } from '../../../features/hypervisors/agent/settings.ts';
 import { isJoinUrl, type JoinSecret, parseJoinSecret, parseNodeSecret } from '../../../api/joining/join-secret.ts';
 import { setIn } from '../../../config/environment.ts';
 import { shellWord } from '../../../base/shell-quote.ts';

@@ -1,6 +1,6 @@
 // A host that joins is set up like the other hosts of its networks, unless a flag says otherwise. Segments that its agent already
 // serves keep their settings.
-import type { AgentSettings } from '../../../agent/settings.ts';
+import type { AgentSettings } from '../../../features/hypervisors/agent/settings.ts';
 import type { HostSettings } from '../../../api/schemas/hosts.ts';
 import type { OtherHosts } from '../../../api/schemas/joining.ts';
 import type { Network } from '../../../client/client.ts';

@@ -2,8 +2,8 @@ import type { JoinSecret } from '../../../api/joining/join-secret.ts';
 import type { OtherHosts } from '../../../api/schemas/joining.ts';
 import { ApiError, Client, type Network } from '../../../client/client.ts';
 import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
-import { packageVersion } from '../../../process/version.ts';
-import { DEFAULT_VRF } from '../../../net/vrf.ts';
+import { packageVersion } from '../../../base/process/version.ts';
+import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { findNetwork, STICKY_DAYS, withCurrentCidrs } from '../networks.ts';
 import { bindingLabelOf, type SetupSegment } from '../record.ts';
@@ -26,7 +26,7 @@ interface ThisHost {
 }
 
 /**
- * The new host's side of joining; see access/decide-join.ts.
+ * The new host's side of joining; see core/access/decide-join.ts.
  *
  * A claim sends two new secrets: one for the host's token, and one that replaces the join secret. Both are derived from a random key
  * on this machine, which the claiming step saves first. So this machine, and no other, can repeat a failed setup, even if a response

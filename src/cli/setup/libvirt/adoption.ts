@@ -1,8 +1,8 @@
-import { isInRanges } from '../../../net/range.ts';
-import { setupRequestFor } from '../../../pool/reservation/reservation-kind.ts';
-import { canonicalAddress } from '../../../net/canonical.ts';
-import { type LibvirtDhcpHost, parseNetworkXml } from '../../../linux/libvirt/definition.ts';
-import { parseStatusFile } from '../../../linux/libvirt/leases.ts';
+import { isInRanges } from '../../../base/net/range.ts';
+import { setupRequestFor } from '../../../core/pool/reservation/reservation-kind.ts';
+import { canonicalAddress } from '../../../base/net/canonical.ts';
+import { type LibvirtDhcpHost, parseNetworkXml } from '../../../base/linux/libvirt/definition.ts';
+import { parseStatusFile } from '../../../base/linux/libvirt/leases.ts';
 import { DAY_SECONDS } from '../../../base/time-units.ts';
 import type { UsedAddress } from '../addresses.ts';
 import { type Clue, neighborClues } from '../adoption/evidence.ts';

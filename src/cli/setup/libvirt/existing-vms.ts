@@ -1,4 +1,4 @@
-import { isTagging, parseNetworkXml } from '../../../linux/libvirt/definition.ts';
+import { isTagging, parseNetworkXml } from '../../../base/linux/libvirt/definition.ts';
 import { type ExistingVm, guestAgentClues } from '../adoption/evidence.ts';
 import type { SetupSegment } from '../record.ts';
 import type { Libvirtd } from './libvirtd.ts';

@@ -1,9 +1,9 @@
 // Restores the original DHCP settings of an adopted libvirt network, even if its definition has been edited since.
 import { XmlElement } from '@rgrove/parse-xml';
-import { formatAddress, parseAddress } from '../../../net/address.ts';
-import { firstHost, lastAddress, parseCidr } from '../../../net/cidr.ts';
-import { isInRanges } from '../../../net/range.ts';
-import { below, prefixesOf } from '../../../linux/libvirt/definition.ts';
+import { formatAddress, parseAddress } from '../../../base/net/address.ts';
+import { firstHost, lastAddress, parseCidr } from '../../../base/net/cidr.ts';
+import { isInRanges } from '../../../base/net/range.ts';
+import { below, prefixesOf } from '../../../base/linux/libvirt/definition.ts';
 
 /** libvirt refuses two `<host>` entries that have the same value in one of these attributes. */
 const HOST_KEYS = ['ip', 'mac', 'id', 'name'] as const;

@@ -1,7 +1,11 @@
 import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
-import type { AgentSettings } from '../../../agent/settings.ts';
+import {
+  HOOK_SETTINGS_PATH,
+  hookSettings,
+  installedHookSettings,
+} from '../../../features/hypervisors/agent/hooks/hook-settings.ts';
+import type { AgentSettings } from '../../../features/hypervisors/agent/settings.ts';
 import { restoreSeLinuxLabels } from '../confinement.ts';
 import {
   isRunnable,

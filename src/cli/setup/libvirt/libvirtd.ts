@@ -1,5 +1,5 @@
-import { type DomainDefinition, parseDomain, parseNetworkXml } from '../../../linux/libvirt/definition.ts';
-import { Virsh } from '../../../linux/libvirt/virsh.ts';
+import { type DomainDefinition, parseDomain, parseNetworkXml } from '../../../base/linux/libvirt/definition.ts';
+import { Virsh } from '../../../base/linux/libvirt/virsh.ts';
 import type { GuestAgentAddress } from '../adoption/evidence.ts';
 import { PROGRAM_TIMEOUT_MS, type Programs } from '../programs.ts';
 

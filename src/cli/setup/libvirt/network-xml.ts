@@ -4,9 +4,9 @@
 // ippool.conf, which has the static ranges.
 import { join } from 'node:path';
 import { parseXml, XmlElement, XmlText } from '@rgrove/parse-xml';
-import { formatAddress } from '../../../net/address.ts';
-import { firstHost, parseCidr } from '../../../net/cidr.ts';
-import { below, escape } from '../../../linux/libvirt/definition.ts';
+import { formatAddress } from '../../../base/net/address.ts';
+import { firstHost, parseCidr } from '../../../base/net/cidr.ts';
+import { below, escape } from '../../../base/linux/libvirt/definition.ts';
 import { bindingOf, type SetupSegment } from '../record.ts';
 import { restoreDhcp } from './former-dhcp.ts';
 

@@ -1,4 +1,4 @@
-import { formatCidr, parseCidr } from '../../../net/cidr.ts';
+import { formatCidr, parseCidr } from '../../../base/net/cidr.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { guestSettings } from '../bridge.ts';
 import { doCidrsOverlap, type NewSegment } from '../networks.ts';

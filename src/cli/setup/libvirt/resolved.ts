@@ -2,8 +2,8 @@
 // network stops, and the bridge may have a DNS server only while it has a carrier. So config/libvirt/hook.sh renews the settings
 // whenever a network or a guest starts or stops, from a file that setup writes for the network.
 import { join } from 'node:path';
-import { formatAddress } from '../../../net/address.ts';
-import { firstHost, parseCidr } from '../../../net/cidr.ts';
+import { formatAddress } from '../../../base/net/address.ts';
+import { firstHost, parseCidr } from '../../../base/net/cidr.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSteps } from '../files.ts';
 import type { Programs } from '../programs.ts';

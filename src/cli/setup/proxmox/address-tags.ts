@@ -1,7 +1,7 @@
-// Turns the address tags of a node on and off. agent/proxmox/tag-writer.ts writes them.
-import { type ProxmoxCluster, ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
-import { tagsOf, type VmConfig } from '../../../agent/proxmox/config.ts';
-import { isAddressTag, setAddressTags, writesTags } from '../../../agent/proxmox/tags.ts';
+// Turns the address tags of a node on and off. features/hypervisors/agent/proxmox/tag-writer.ts writes them.
+import { type ProxmoxCluster, ProxmoxFiles } from '../../../features/hypervisors/agent/proxmox/cluster.ts';
+import { tagsOf, type VmConfig } from '../../../features/hypervisors/agent/proxmox/config.ts';
+import { isAddressTag, setAddressTags, writesTags } from '../../../features/hypervisors/agent/proxmox/tags.ts';
 import type { Programs } from '../programs.ts';
 import { planOf, type SetupStep, type StepPlan } from '../steps.ts';
 

@@ -1,8 +1,12 @@
 // Before version 0.4.0, the agent did not serve a NIC that reaches a binding's VLAN by another name, such as an SDN vnet. Such a guest
 // got its address from somewhere else, and an upgrade must not change that address.
-import { ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
-import { boundNics, guestLabelOf, isIgnored, isTemplate } from '../../../agent/proxmox/config.ts';
-import { DEFAULT_SETTINGS_FILE, readAgentSettingsFile, withDefaults } from '../../../agent/settings.ts';
+import { ProxmoxFiles } from '../../../features/hypervisors/agent/proxmox/cluster.ts';
+import { boundNics, guestLabelOf, isIgnored, isTemplate } from '../../../features/hypervisors/agent/proxmox/config.ts';
+import {
+  DEFAULT_SETTINGS_FILE,
+  readAgentSettingsFile,
+  withDefaults,
+} from '../../../features/hypervisors/agent/settings.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { readAgentStatus } from '../agent-status.ts';
 import { jsonText, writeSteps } from '../files.ts';

@@ -1,4 +1,4 @@
-import type { Process } from '../../../agent/proxmox/cluster.ts';
+import type { Process } from '../../../features/hypervisors/agent/proxmox/cluster.ts';
 import {
   boundNics,
   guestNameOf,
@@ -6,9 +6,9 @@ import {
   isIgnored,
   isTemplate,
   type VmConfig,
-} from '../../../agent/proxmox/config.ts';
-import type { Vlans } from '../../../agent/proxmox/vlans.ts';
-import { isObject } from '../../../input/json.ts';
+} from '../../../features/hypervisors/agent/proxmox/config.ts';
+import type { Vlans } from '../../../features/hypervisors/agent/proxmox/vlans.ts';
+import { isObject } from '../../../base/input/json.ts';
 import { type Clue, type ExistingVm, type GuestAgentAddress, guestAgentClues } from '../adoption/evidence.ts';
 import type { Programs } from '../programs.ts';
 import { bindingOf, type SetupSegment } from '../record.ts';

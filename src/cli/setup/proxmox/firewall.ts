@@ -1,5 +1,5 @@
 // Proxmox's firewall drops all traffic that a node's rules do not accept. DHCPfwd, DHCPv6, and DNS are macros of pve-firewall(8).
-import { parseCidr } from '../../../net/cidr.ts';
+import { parseCidr } from '../../../base/net/cidr.ts';
 
 /**
  * Returns the rules that let guests reach dnsmasq. The DHCP rules have no source, because a first request comes from 0.0.0.0.

@@ -1,6 +1,6 @@
-import { type Vlan, vlanInName } from '../../../agent/proxmox/vlans.ts';
+import { type Vlan, vlanInName } from '../../../features/hypervisors/agent/proxmox/vlans.ts';
 import { flagError } from '../../parse/input.ts';
-import type { HostInterface } from '../../../linux/links.ts';
+import type { HostInterface } from '../../../base/linux/links.ts';
 
 /**
  * Returns the bridge and the VLAN tag that the link `wanted` is connected to. The link is either that VLAN's interface, or a bridge that

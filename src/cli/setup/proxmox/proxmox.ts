@@ -1,16 +1,30 @@
 import { isDeepStrictEqual } from 'node:util';
-import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
-import { type Process, type ProxmoxCluster, ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
-import { boundNics, HOOKSCRIPT, IGNORE_TAG, isIgnored, type VmConfig } from '../../../agent/proxmox/config.ts';
-import { sharedFolderOf } from '../../../agent/proxmox/shared-files.ts';
-import { vlanInName, type Vlans } from '../../../agent/proxmox/vlans.ts';
-import type { AgentSettings } from '../../../agent/settings.ts';
+import {
+  HOOK_SETTINGS_PATH,
+  hookSettings,
+  installedHookSettings,
+} from '../../../features/hypervisors/agent/hooks/hook-settings.ts';
+import {
+  type Process,
+  type ProxmoxCluster,
+  ProxmoxFiles,
+} from '../../../features/hypervisors/agent/proxmox/cluster.ts';
+import {
+  boundNics,
+  HOOKSCRIPT,
+  IGNORE_TAG,
+  isIgnored,
+  type VmConfig,
+} from '../../../features/hypervisors/agent/proxmox/config.ts';
+import { sharedFolderOf } from '../../../features/hypervisors/agent/proxmox/shared-files.ts';
+import { vlanInName, type Vlans } from '../../../features/hypervisors/agent/proxmox/vlans.ts';
+import type { AgentSettings } from '../../../features/hypervisors/agent/settings.ts';
 import type { Network } from '../../../client/client.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { bridgeNotes, bridgeSegment } from '../bridge.ts';
 import { isWritten, removeSteps, writeSetupFile, writeSteps } from '../files.ts';
 import type { Hypervisor } from '../hypervisor.ts';
-import { readHostInterfaces, readRoutes } from '../../../linux/links.ts';
+import { readHostInterfaces, readRoutes } from '../../../base/linux/links.ts';
 import type { NewSegment } from '../networks.ts';
 import type { Programs } from '../programs.ts';
 import { bindingLabelOf, bindingOf, type SetupSegment } from '../record.ts';

@@ -1,6 +1,11 @@
 // Keeps the agent of this machine connected while its service changes.
 import { existsSync, rmSync } from 'node:fs';
-import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings, serversOf } from '../../../agent/settings.ts';
+import {
+  type AgentSettings,
+  DEFAULT_SETTINGS_FILE,
+  readSettings,
+  serversOf,
+} from '../../../features/hypervisors/agent/settings.ts';
 import { defined } from '../../parse/input.ts';
 import { agentUnit, connectionStep, hasOldSettings, restartRunningAgent } from '../agent.ts';
 import { jsonText, readTextIfExists, writeSetupFile } from '../files.ts';

@@ -1,6 +1,6 @@
 // Plans `ippool setup server`. The steps create the tokens before the service listens for other hosts, so it is never open to everyone.
 import { X509Certificate } from 'node:crypto';
-import { serversOf } from '../../../agent/settings.ts';
+import { serversOf } from '../../../features/hypervisors/agent/settings.ts';
 import { parseTlsNames, TLS_NAMES_RULE } from '../../../config/auto-tls.ts';
 import type { Config } from '../../../config/config.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../../../config/config.ts';
-import { readOwnAddresses } from '../../../linux/own-addresses.ts';
+import { readOwnAddresses } from '../../../base/linux/own-addresses.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';
 import { readTextIfExists } from '../files.ts';
 import { SERVICE_ENV_FILE, serviceUnit } from '../local-service.ts';

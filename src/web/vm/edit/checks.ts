@@ -1,8 +1,8 @@
 // Checks that refuse a save if it would do something other than what the dialog shows.
 import type { DeclaredVm } from '../../../api/schemas/vms.ts';
 import type { Vm } from '../../../client/client.ts';
-import { parseAddress } from '../../../net/address.ts';
-import { contains, parseCidr } from '../../../net/cidr.ts';
+import { parseAddress } from '../../../base/net/address.ts';
+import { contains, parseCidr } from '../../../base/net/cidr.ts';
 import { removedIn, replacedIn, type VmDraft } from './draft.ts';
 
 /**

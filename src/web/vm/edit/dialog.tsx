@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, Vm } from '../../../client/client.ts';
-import { dnsName } from '../../../net/host-name.ts';
+import { dnsName } from '../../../base/net/host-name.ts';
 import { useCurl } from '../../curl.ts';
 import { useHosts } from '../../hypervisors/use-hosts.ts';
 import { useLoaded } from '../../live.ts';

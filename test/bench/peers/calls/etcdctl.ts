@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { EtcdClient } from '../../../../src/store/etcd/client.ts';
+import { EtcdClient } from '../../../../src/features/cluster/etcd/client.ts';
 import { cached } from '../../../support/programs/cache.ts';
 import { startEtcd } from '../../../support/programs/etcd.ts';
 import { quoted } from '../../../support/programs/machine.ts';

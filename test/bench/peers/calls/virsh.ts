@@ -1,6 +1,6 @@
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Libvirtd, networkXml } from '../../../provider/libvirt/libvirtd.ts';
+import { Libvirtd, networkXml } from '../../../features/clouds/provider/libvirt/libvirtd.ts';
 import { missingChroot } from '../../../support/programs/chroot.ts';
 import { quoted } from '../../../support/programs/machine.ts';
 import { childrenOf, cpuOfFamily } from '../family.ts';

@@ -1,5 +1,5 @@
-import type { FilterTable } from '../../../../src/agent/filter/nftables.ts';
-import { isWrong, type PortUse, type Rules } from '../../../../src/agent/filter/rules.ts';
+import type { FilterTable } from '../../../../src/features/hypervisors/agent/filter/nftables.ts';
+import { isWrong, type PortUse, type Rules } from '../../../../src/features/hypervisors/agent/filter/rules.ts';
 import type { Machine } from '../host/machine.ts';
 import type { Qemu } from '../libvirt/domain.ts';
 import type { Nic } from '../profile.ts';

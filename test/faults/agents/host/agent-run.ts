@@ -1,7 +1,7 @@
-import { Agent } from '../../../../src/agent/agent.ts';
-import type { Routes } from '../../../../src/agent/hooks/socket.ts';
-import { connectLibvirt } from '../../../../src/agent/libvirt/libvirt.ts';
-import { type Binding, withDefaults } from '../../../../src/agent/settings.ts';
+import { Agent } from '../../../../src/features/hypervisors/agent/agent.ts';
+import type { Routes } from '../../../../src/features/hypervisors/agent/hooks/socket.ts';
+import { connectLibvirt } from '../../../../src/features/hypervisors/agent/libvirt/libvirt.ts';
+import { type Binding, withDefaults } from '../../../../src/features/hypervisors/agent/settings.ts';
 import { Client } from '../../../../src/client/client.ts';
 import { queriesOf } from '../libvirt/queries.ts';
 import type { Network } from '../profile.ts';

@@ -1,7 +1,11 @@
-import type { VmRecord } from '../../../../src/agent/record.ts';
-import type { AgentFolder, CacheOwner, SavedNetworks } from '../../../../src/agent/state-folder.ts';
-import { asOutdated } from '../../../../src/agent/transitions.ts';
-import { PoolError } from '../../../../src/errors.ts';
+import type { VmRecord } from '../../../../src/features/hypervisors/agent/record.ts';
+import type {
+  AgentFolder,
+  CacheOwner,
+  SavedNetworks,
+} from '../../../../src/features/hypervisors/agent/state-folder.ts';
+import { asOutdated } from '../../../../src/features/hypervisors/agent/transitions.ts';
+import { PoolError } from '../../../../src/base/errors.ts';
 
 /** The state folder of an agent. */
 export class Cache {

@@ -1,6 +1,6 @@
-import type { SegmentDnsmasq } from '../../../../src/agent/segment.ts';
-import type { DnsmasqEntry } from '../../../../src/dnsmasq/entry.ts';
-import { type Cidr, formatCidr } from '../../../../src/net/cidr.ts';
+import type { SegmentDnsmasq } from '../../../../src/features/hypervisors/agent/segment.ts';
+import type { DnsmasqEntry } from '../../../../src/features/hypervisors/dnsmasq/entry.ts';
+import { type Cidr, formatCidr } from '../../../../src/base/net/cidr.ts';
 import type { Process, Stage } from '../stage.ts';
 
 /** The dnsmasq of one host in one network. It serves what an agent has synced last, also after a reboot. */
@@ -30,7 +30,7 @@ export class Dnsmasq {
     this.#leases.set(ip, { mac, expiry: String(Math.floor(endsAt / 1000)) });
   }
 
-  /** What an agent gets instead of src/dnsmasq/dnsmasq.ts. */
+  /** What an agent gets instead of src/features/hypervisors/dnsmasq/dnsmasq.ts. */
   openFor(process: Process): SegmentDnsmasq {
     const wanted = new Map<string, DnsmasqEntry>();
     let cidrs: readonly Cidr[] = [];

@@ -1,5 +1,5 @@
-import type { DomainDefinition } from '../../../../src/linux/libvirt/definition.ts';
-import { withTicket } from '../../../../src/linux/libvirt/ticket.ts';
+import type { DomainDefinition } from '../../../../src/base/linux/libvirt/definition.ts';
+import { withTicket } from '../../../../src/base/linux/libvirt/ticket.ts';
 import type { Guest } from '../guest.ts';
 import type { Nic, Vm } from '../profile.ts';
 

@@ -1,4 +1,4 @@
-import type { LibvirtEventListener } from '../../../../src/agent/libvirt/events.ts';
+import type { LibvirtEventListener } from '../../../../src/features/hypervisors/agent/libvirt/events.ts';
 import { entryAt, type Guest } from '../guest.ts';
 import { runHook, runReleaseHook, runStartedHook } from '../host/hook.ts';
 import type { Machine } from '../host/machine.ts';

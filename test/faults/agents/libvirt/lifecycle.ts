@@ -1,4 +1,4 @@
-// The jobs of libvirt on one host. The order of their hooks is described in src/agent/libvirt/hook-calls.ts. Each returns its outcome.
+// The jobs of libvirt on one host. The order of their hooks is described in src/features/hypervisors/agent/libvirt/hook-calls.ts. Each returns its outcome.
 import { Guest } from '../guest.ts';
 import type { Nic } from '../profile.ts';
 import { type Domain, domainXml, type Image, portXml, type Qemu, type Snapshot } from './domain.ts';

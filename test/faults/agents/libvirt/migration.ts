@@ -1,4 +1,4 @@
-import { ticketIn } from '../../../../src/linux/libvirt/ticket.ts';
+import { ticketIn } from '../../../../src/base/linux/libvirt/ticket.ts';
 import type { Stage } from '../stage.ts';
 import { type Domain, domainXml } from './domain.ts';
 import { type Daemon, job } from './libvirt.ts';

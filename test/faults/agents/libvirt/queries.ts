@@ -1,4 +1,4 @@
-import type { LibvirtDomains } from '../../../../src/agent/libvirt/domains.ts';
+import type { LibvirtDomains } from '../../../../src/features/hypervisors/agent/libvirt/domains.ts';
 import type { Process } from '../stage.ts';
 import { definitionOf, type Domain } from './domain.ts';
 import type { Libvirt } from './libvirt.ts';

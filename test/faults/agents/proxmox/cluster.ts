@@ -1,4 +1,4 @@
-import { idFromMac } from '../../../../src/agent/proxmox/identity.ts';
+import { idFromMac } from '../../../../src/features/hypervisors/agent/proxmox/identity.ts';
 import { Client } from '../../../../src/client/client.ts';
 import { SERVER } from '../host/agent-run.ts';
 import { UUID_PREFIX } from '../profile.ts';

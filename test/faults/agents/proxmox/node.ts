@@ -1,10 +1,10 @@
-import { Agent } from '../../../../src/agent/agent.ts';
-import type { ProxmoxFiles } from '../../../../src/agent/proxmox/cluster.ts';
-import { HOOKSCRIPT, parseConfig, type VmConfig } from '../../../../src/agent/proxmox/config.ts';
-import { ProxmoxHookCalls } from '../../../../src/agent/proxmox/hook-calls.ts';
-import { ProxmoxReconciler } from '../../../../src/agent/proxmox/reconciler.ts';
-import { Vlans } from '../../../../src/agent/proxmox/vlans.ts';
-import { withDefaults } from '../../../../src/agent/settings.ts';
+import { Agent } from '../../../../src/features/hypervisors/agent/agent.ts';
+import type { ProxmoxFiles } from '../../../../src/features/hypervisors/agent/proxmox/cluster.ts';
+import { HOOKSCRIPT, parseConfig, type VmConfig } from '../../../../src/features/hypervisors/agent/proxmox/config.ts';
+import { ProxmoxHookCalls } from '../../../../src/features/hypervisors/agent/proxmox/hook-calls.ts';
+import { ProxmoxReconciler } from '../../../../src/features/hypervisors/agent/proxmox/reconciler.ts';
+import { Vlans } from '../../../../src/features/hypervisors/agent/proxmox/vlans.ts';
+import { withDefaults } from '../../../../src/features/hypervisors/agent/settings.ts';
 import { Client } from '../../../../src/client/client.ts';
 import { SERVER } from '../host/agent-run.ts';
 import { Cache } from '../host/cache.ts';

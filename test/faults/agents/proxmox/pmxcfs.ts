@@ -35,7 +35,7 @@ export class Replica {
     this.#stage.note('detail', `/etc/pve: ${path} is ${text === undefined ? 'removed' : 'written'}`);
   }
 
-  /** What an agent gets instead of src/agent/proxmox/shared-files.ts. */
+  /** What an agent gets instead of src/features/hypervisors/agent/proxmox/shared-files.ts. */
   sharedFor(process: Process) {
     const slowly = async <T>(work: () => T) => {
       await this.#stage.wait(this.#stage.between(1, 10), process);

@@ -6,7 +6,7 @@ import { enteredIdOf, type Nic, type Vm } from '../profile.ts';
 import type { Ledger } from '../service/ledger.ts';
 import type { Site, Spot } from '../site.ts';
 
-/** As in src/agent/libvirt/hook-calls.ts; milliseconds. */
+/** As in src/features/hypervisors/agent/libvirt/hook-calls.ts; milliseconds. */
 const ANNOUNCEMENT_MS = 30_000;
 
 /** What a host was told when the service last let a VM start there. */

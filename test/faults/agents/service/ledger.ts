@@ -1,10 +1,10 @@
-import { reducersWithStates } from '../../../../src/compose/reducers.ts';
-import { secretDigestOf } from '../../../../src/http/secret.ts';
-import { AddressSpace } from '../../../../src/pool/address-space.ts';
-import type { PoolEvent } from '../../../../src/pool/events/events.ts';
-import { reservingHostOf } from '../../../../src/pool/reservation/reservation.ts';
-import { heldIn } from '../../../../src/service/holds/held-addresses.ts';
-import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
+import { reducersWithStates } from '../../../../src/server/wiring/reducers.ts';
+import { secretDigestOf } from '../../../../src/server/http/secret.ts';
+import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
+import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
+import { reservingHostOf } from '../../../../src/core/pool/reservation/reservation.ts';
+import { heldIn } from '../../../../src/features/hypervisors/holds/held-addresses.ts';
+import type { DomainEvent, Reducers } from '../../../../src/core/store/reducers.ts';
 import { type Stage, START } from '../stage.ts';
 
 export interface Grant {

@@ -16,7 +16,7 @@ const FOREIGN_ANSWERS = [
   [200, '{}'],
 ] as const;
 
-/** As in src/agent/connect.ts; milliseconds. */
+/** As in src/features/hypervisors/agent/connect.ts; milliseconds. */
 const TIMEOUT_MS = 15_000;
 
 /** The client's end of one request. */

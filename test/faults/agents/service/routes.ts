@@ -1,8 +1,8 @@
 import type { DispatchFunc } from 'light-my-request';
 import type { Fetch } from '../../../../src/client/client.ts';
-import { fetchOf } from '../../../../src/compose/in-process.ts';
-import { type AppOptions, createApp } from '../../../../src/http/app.ts';
-import { IgnoredNames } from '../../../../src/http/ignored-names.ts';
+import { fetchOf } from '../../../../src/server/wiring/in-process.ts';
+import { type AppOptions, createApp } from '../../../../src/server/http/app.ts';
+import { IgnoredNames } from '../../../../src/server/http/ignored-names.ts';
 
 /** What the routes need of one run of the service. */
 export type Backend = Required<Pick<AppOptions, 'useCases' | 'health' | 'identify' | 'log'>>;

@@ -1,4 +1,4 @@
-import { contains, parseCidr } from '../../../../src/net/cidr.ts';
+import { contains, parseCidr } from '../../../../src/base/net/cidr.ts';
 import type { Failure } from '../failure.ts';
 import type { Json } from '../node.ts';
 

@@ -1,5 +1,5 @@
-import { parseAddress } from '../../../../src/net/address.ts';
-import { contains, parseCidr } from '../../../../src/net/cidr.ts';
+import { parseAddress } from '../../../../src/base/net/address.ts';
+import { contains, parseCidr } from '../../../../src/base/net/cidr.ts';
 import type { Failure } from '../failure.ts';
 import type { Json } from '../node.ts';
 

@@ -1,6 +1,6 @@
-import { AddressSpace } from '../../../../src/pool/address-space.ts';
-import type { Network } from '../../../../src/pool/network/network.ts';
-import { isPoolEvent } from '../../../../src/pool/reducer.ts';
+import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
+import type { Network } from '../../../../src/core/pool/network/network.ts';
+import { isPoolEvent } from '../../../../src/core/pool/reducer.ts';
 import type { Failure } from '../failure.ts';
 import type { Stored } from './stored.ts';
 

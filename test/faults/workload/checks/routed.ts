@@ -1,5 +1,5 @@
-import { AddressSpace } from '../../../../src/pool/address-space.ts';
-import { isPoolEvent } from '../../../../src/pool/reducer.ts';
+import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
+import { isPoolEvent } from '../../../../src/core/pool/reducer.ts';
 import type { Failure } from '../failure.ts';
 import type { Stored } from './stored.ts';
 

@@ -1,7 +1,7 @@
-import { allReducers } from '../../../../src/compose/reducers.ts';
-import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
-import { unitOf } from '../../../../src/store/replicated/record.ts';
-import { isAdmissible, SegmentChanges } from '../../../../src/store/replicated/rule.ts';
+import { allReducers } from '../../../../src/server/wiring/reducers.ts';
+import type { DomainEvent, Reducers } from '../../../../src/core/store/reducers.ts';
+import { unitOf } from '../../../../src/features/cluster/log/record.ts';
+import { isAdmissible, SegmentChanges } from '../../../../src/features/cluster/log/rule.ts';
 import type { Failure } from '../failure.ts';
 import type { Json, Node } from '../node.ts';
 

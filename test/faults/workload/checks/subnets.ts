@@ -1,4 +1,4 @@
-import { enclosingNetwork, overlaps } from '../../../../src/net/cidr.ts';
+import { enclosingNetwork, overlaps } from '../../../../src/base/net/cidr.ts';
 import type { Failure } from '../failure.ts';
 import type { Json } from '../node.ts';
 import { Ledger, type Tenure } from './ledger.ts';

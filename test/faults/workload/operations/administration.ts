@@ -1,5 +1,5 @@
-import { csrfTokenOf } from '../../../../src/http/session.ts';
-import { JOB_NAMES } from '../../../../src/service/reports/jobs.ts';
+import { csrfTokenOf } from '../../../../src/server/http/session.ts';
+import { JOB_NAMES } from '../../../../src/features/ipam/reports/jobs.ts';
 import type { Draw } from '../draw.ts';
 import { secretOf } from '../node.ts';
 import { api, type Operation, other } from './operation.ts';

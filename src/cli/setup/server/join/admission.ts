@@ -1,7 +1,7 @@
 import { ApiError, type Client, type ClusterStatus } from '../../../../client/client.ts';
 import type { MemberSettings } from '../../../../config/member-settings.ts';
-import { MemberProcess } from '../../../../etcd-member/process.ts';
-import { retry } from '../../../../timing/retry.ts';
+import { MemberProcess } from '../../../../features/cluster/etcd-member/process.ts';
+import { retry } from '../../../../base/timing/retry.ts';
 import type { SetupStep } from '../../steps.ts';
 import { portOf } from '../node/peer-address.ts';
 

@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import type { NodeSecret } from '../../../../api/joining/join-secret.ts';
 import { ApiError, Client, type ClusterStatus } from '../../../../client/client.ts';
 import { nodeFetch } from '../../../../client/node-fetch.ts';
-import { unsealKey } from '../../../../process/sealed-key.ts';
+import { unsealKey } from '../../../../base/process/sealed-key.ts';
 import { readTextIfExists, writeSetupFile } from '../../files.ts';
 import { locate } from '../../join/locate.ts';
 import { isAccepted, MachineKey } from '../../join/machine-key.ts';
@@ -20,7 +20,7 @@ interface ThisMachine {
 }
 
 /**
- * The new node's side of an invitation; see access/decide-invitation.ts. The secret of the node's admin token is derived from a key on
+ * The new node's side of an invitation; see core/access/decide-invitation.ts. The secret of the node's admin token is derived from a key on
  * this machine, so only this machine can repeat a failed setup.
  */
 export class Invitation {

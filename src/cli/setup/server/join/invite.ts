@@ -6,7 +6,7 @@ import { formatNodeSecret } from '../../../../api/joining/join-secret.ts';
 import type { NewInvitation } from '../../../../api/schemas/invitations.ts';
 import type { Client } from '../../../../client/client.ts';
 import { CA_CERTIFICATE, CA_KEY } from '../../../../config/auto-tls.ts';
-import { sealKey } from '../../../../process/sealed-key.ts';
+import { sealKey } from '../../../../base/process/sealed-key.ts';
 import { Programs } from '../../programs.ts';
 import { setupRefusal } from '../../steps.ts';
 import { hasSystemd } from '../../systemd.ts';

@@ -6,7 +6,7 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readMachine } from '../../../../agent/machine.ts';
+import { readMachine } from '../../../../features/hypervisors/agent/machine.ts';
 import type { ClusterStatus } from '../../../../client/client.ts';
 import { BACKUP_FOLDER } from '../../../backup/series.ts';
 import type { Context } from '../../../command.ts';

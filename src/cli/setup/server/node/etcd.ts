@@ -1,5 +1,5 @@
 // The distribution's etcd, which the service of a node runs as a child process.
-import { runProgram } from '../../../../linux/program.ts';
+import { runProgram } from '../../../../base/linux/program.ts';
 import { PROGRAM_TIMEOUT_MS, type Programs } from '../../programs.ts';
 import { setupRefusal } from '../../steps.ts';
 import type { ServiceSettings } from '../settings.ts';

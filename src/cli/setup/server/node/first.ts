@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { moveAside } from '../../../../compose/offline.ts';
+import { moveAside } from '../../../../server/wiring/offline.ts';
 import { nodeIdOf } from '../../../../config/cluster-file.ts';
 import { flagError, type Input } from '../../../parse/input.ts';
 import type { Programs } from '../../programs.ts';

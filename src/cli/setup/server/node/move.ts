@@ -8,12 +8,12 @@ import {
   withClusterState,
   withLoneMember,
   withNewMember,
-} from '../../../../compose/offline.ts';
+} from '../../../../server/wiring/offline.ts';
 import type { Config } from '../../../../config/config.ts';
 import type { MemberSettings } from '../../../../config/member-settings.ts';
-import { packageVersion } from '../../../../process/version.ts';
-import { backupCluster, backupFolder, type OfflineBackup, type Receive } from '../../../../migration/backup.ts';
-import { type LoadedBackup, restoreCluster, restoreFolder } from '../../../../migration/restore.ts';
+import { packageVersion } from '../../../../base/process/version.ts';
+import { backupCluster, backupFolder, type OfflineBackup, type Receive } from '../../../../server/migration/backup.ts';
+import { type LoadedBackup, restoreCluster, restoreFolder } from '../../../../server/migration/restore.ts';
 import { writeBackup } from '../../../backup/write.ts';
 import { giveToService } from '../ownership.ts';
 

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { createServer, isIP, isIPv6 } from 'node:net';
 import { memberClientAddress, parseHostPort } from '../../../../config/cluster-file.ts';
-import { readOwnAddresses } from '../../../../linux/own-addresses.ts';
-import { type HostInterface, readDefaultLink, readHostInterfaces } from '../../../../linux/links.ts';
+import { readOwnAddresses } from '../../../../base/linux/own-addresses.ts';
+import { type HostInterface, readDefaultLink, readHostInterfaces } from '../../../../base/linux/links.ts';
 import { flagError, type Input } from '../../../parse/input.ts';
 import { listenerOn } from '../../listener.ts';
 import type { Programs } from '../../programs.ts';

@@ -1,7 +1,7 @@
 // systemd counts a node as started while it still waits for the other nodes, so setup asks the node itself.
-import { readyNodes } from '../../../../agent/failover.ts';
+import { readyNodes } from '../../../../features/hypervisors/agent/failover.ts';
 import { nodeFetch } from '../../../../client/node-fetch.ts';
-import { sleep } from '../../../../timing/retry.ts';
+import { sleep } from '../../../../base/timing/retry.ts';
 import { serviceUnit } from '../../local-service.ts';
 import type { Programs } from '../../programs.ts';
 import type { SetupStep } from '../../steps.ts';

@@ -1,6 +1,6 @@
 // `ippool setup server --undo` on a node. cluster.json is removed last, so that a repeated undo continues here.
-import { knownServers } from '../../../../agent/nodes.ts';
-import { serversOf } from '../../../../agent/settings.ts';
+import { knownServers } from '../../../../features/hypervisors/agent/nodes.ts';
+import { serversOf } from '../../../../features/hypervisors/agent/settings.ts';
 import { Client, type ClusterStatus } from '../../../../client/client.ts';
 import { nodeFetch } from '../../../../client/node-fetch.ts';
 import { BACKUP_FOLDER } from '../../../backup/series.ts';

@@ -1,8 +1,8 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { type SiteFacts, siteFactsOf } from '../../../../compose/backup-facts.ts';
-import { emptyReducers } from '../../../../compose/offline.ts';
-import { loadBackup, type LoadedBackup } from '../../../../migration/restore.ts';
+import { type SiteFacts, siteFactsOf } from '../../../../server/wiring/backup-facts.ts';
+import { emptyReducers } from '../../../../server/wiring/offline.ts';
+import { loadBackup, type LoadedBackup } from '../../../../server/migration/restore.ts';
 import { plural } from '../../../../base/plural.ts';
 import { BACKUP_FOLDER, isFolder, seriesIn } from '../../../backup/series.ts';
 import { shortAge } from '../../../output/age.ts';

@@ -1,10 +1,10 @@
 // Looks for the service that a recovery is about to replace.
-import { knownServers } from '../../../../agent/nodes.ts';
-import { type AgentSettings, serversOf } from '../../../../agent/settings.ts';
+import { knownServers } from '../../../../features/hypervisors/agent/nodes.ts';
+import { type AgentSettings, serversOf } from '../../../../features/hypervisors/agent/settings.ts';
 import { RETIRE_COMMAND } from '../../../../api/values/succession.ts';
 import { type ClientTls, nodeFetch } from '../../../../client/node-fetch.ts';
-import { readSuccession } from '../../../../succession/file.ts';
-import { formerUrls } from '../../../../succession/recover.ts';
+import { readSuccession } from '../../../../server/succession/file.ts';
+import { formerUrls } from '../../../../server/succession/recover.ts';
 import { readTextIfExists } from '../../files.ts';
 import { setupRefusal } from '../../steps.ts';
 import { isThisService, serviceUrlOf, urlHostnameOf } from '../endpoint.ts';

@@ -7,14 +7,14 @@
 
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { forgetNodes } from '../../../../agent/nodes.ts';
-import { DEFAULT_SETTINGS_FILE } from '../../../../agent/settings.ts';
+import { forgetNodes } from '../../../../features/hypervisors/agent/nodes.ts';
+import { DEFAULT_SETTINGS_FILE } from '../../../../features/hypervisors/agent/settings.ts';
 import { RETIRE_COMMAND } from '../../../../api/values/succession.ts';
-import { offline } from '../../../../compose/offline.ts';
+import { offline } from '../../../../server/wiring/offline.ts';
 import { clusterBackend } from '../../../../config/cluster-backend.ts';
-import { disarm, restoreFolder } from '../../../../migration/restore.ts';
-import { readSuccession } from '../../../../succession/file.ts';
-import { makeSuccessor } from '../../../../succession/recover.ts';
+import { disarm, restoreFolder } from '../../../../server/migration/restore.ts';
+import { readSuccession } from '../../../../server/succession/file.ts';
+import { makeSuccessor } from '../../../../server/succession/recover.ts';
 import type { Context } from '../../../command.ts';
 import { Input } from '../../../parse/input.ts';
 import { jsonText, readTextIfExists, writeSetupFile } from '../../files.ts';
@@ -103,7 +103,7 @@ async function sourceOf(backup: Backup, goal: Goal, programs: Programs): Promise
 
 /**
  * Makes the new service use the old service's port, unless the user has chosen a port. If the old service returns, it looks for its
- * successor only on that port; see succession/file.ts.
+ * successor only on that port; see server/succession/file.ts.
  */
 function withFormerPort(input: Input, [url]: readonly string[], programs: Programs): Input {
   const port = url === undefined ? 0 : Number(new URL(url).port);

@@ -1,4 +1,4 @@
-import type { AgentSettings } from '../../../../agent/settings.ts';
+import type { AgentSettings } from '../../../../features/hypervisors/agent/settings.ts';
 import type { Context } from '../../../command.ts';
 import type { Programs } from '../../programs.ts';
 import type { Goal } from '../plan.ts';

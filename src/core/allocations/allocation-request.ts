@@ -1,0 +1,179 @@
+import { type AllocationSpec, decideAllocate, leaseOf, macFor } from '../pool/decide/allocate.ts';
+import { isOnHost, type VmHostReport } from '../pool/decide/host.ts';
+export type { VmHostReport };
+import { PoolError } from '../../base/errors.ts';
+import type { Allocation } from '../pool/allocation/allocation.ts';
+import { decideAdopt } from '../pool/decide/adopt.ts';
+import { linkedOwner, ownerForHook } from '../pool/owner/declared-owner.ts';
+import type { Origin, Owner, PoolEvent } from '../pool/events/events.ts';
+import type { Network } from '../pool/network/network.ts';
+import { strategyIn } from '../pool/space/network-pools.ts';
+import type { AddressSpace } from '../pool/address-space.ts';
+import { strategyNamed } from '../pool/space/strategy.ts';
+import { leaseWithin } from '../pool/decide/lease.ts';
+import { decideUpdate } from '../pool/decide/update.ts';
+import type { Decision } from '../engine/decision.ts';
+import type { Forwarding } from './forwarding.ts';
+import { ownerLockKey } from '../engine/inflight.ts';
+import { AllocationIds } from '../pool/allocation/allocation-id.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import { requireReservationAccess, type Scope } from '../engine/scope.ts';
+import { newAllocationOf } from './new-allocation.ts';
+import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
+import { decideWishes } from './wishes.ts';
+import type { Core } from '../engine/core.ts';
+
+/** The outcome of one request in a bulk allocation: its result, or its error. */
+export type AllocationOutcome = AllocationResult | { readonly error: PoolError };
+
+/** @throws PoolError `network_not_found`, `ambiguous_vrf`, `forbidden` */
+export function partOf(forwarding: Forwarding, scope: Scope, request: RequestedAllocation, index: number): RequestPart {
+  if (request.inReservation) requireReservationAccess(scope);
+  const { network, isForwarded } = forwarding.resolve(scope, request);
+  const owner = ownerIn(network, request);
+  const { host } = scope;
+  const own =
+    owner === request.owner && host === undefined ? request : { ...request, owner, report: reportOf(request, host) };
+  return { network, request: own, index, subject: ownerLockKey(network, owner), host, isForwarded };
+}
+
+/**
+ * Resolves the owner of a request. A request that names no address, count, or prefix length may come from a hypervisor's hook, so its owner
+ * is looked up with {@link ownerForHook}, unless the address is floating.
+ */
+function ownerIn(network: Network, { owner, attributes, ip, count, prefixLength }: RequestedAllocation): Owner {
+  if ((ip ?? count ?? prefixLength) !== undefined || attributes.floating) return linkedOwner(network, owner);
+  return ownerForHook(network, owner, attributes.mac === 'auto' ? undefined : (attributes.mac ?? undefined));
+}
+
+/**
+ * Returns the host report of a request. A caller that is limited to a host may only allocate for that host, or hand a VM over to another.
+ *
+ * @throws PoolError `forbidden`
+ */
+function reportOf({ report }: RequestedAllocation, host: string | undefined): VmHostReport | undefined {
+  if (host === undefined) return report;
+  if (report === undefined) return { host };
+  if (report.host === host || report.migrating) return report;
+  const text = `The token can allocate only for the host ${host}: to hand a VM over to ${report.host}, set migrating`;
+  throw new PoolError('forbidden', text, { field: 'host' });
+}
+
+/** @throws PoolError `host_mismatch` if the caller is limited to a host, and the request is for an allocation that is not on that host */
+function refuseOtherHost({ network, request, host }: RequestPart): void {
+  if (host === undefined) return;
+  const current = network.byOwner(request.owner) ?? claimedBy(network, request);
+  if (!current || isOnHost(current.attributes, host)) return;
+  const text = "This VM has an address that this token cannot manage: the VM's current host must hand it over first";
+  throw new PoolError('host_mismatch', text, { field: 'vm_id' });
+}
+
+/** @throws PoolError `host_mismatch` if the VM may be running on a host other than the one that the request reports */
+function refuseTakeOver({ network, request: { owner, report } }: RequestPart): void {
+  const { host, migrating_to } = network.byOwner(owner)?.attributes ?? {};
+  const other = migrating_to ?? host;
+  if (other === undefined || other === report?.host) return;
+  const state = migrating_to === undefined ? 'runs on' : 'is migrating to';
+  const text = `${owner.vm_id} ${state} host ${other}: use another ID, or take the VM over once it has stopped there`;
+  throw new PoolError('host_mismatch', text, { field: 'take_over', vm_id: owner.vm_id, host: other });
+}
+
+/** Returns the granted lease in seconds if it differs from the requested lease, and otherwise undefined. */
+export function limitedTtl(
+  { ttl, expires_at }: Pick<AllocationSpec, 'ttl' | 'expires_at'>,
+  { attributes }: Allocation,
+): number | undefined {
+  const isAsRequested =
+    ttl === undefined ? (expires_at ?? attributes.expires_at) === attributes.expires_at : attributes.ttl === ttl;
+  return isAsRequested ? undefined : attributes.ttl;
+}
+
+/**
+ * Decides a request whose network is resolved: returns the events to commit, and the result for the caller.
+ *
+ * @param mac used for `auto`: the MAC of the same NIC in another network
+ * @throws PoolError as {@link decideAllocate}
+ */
+export function decidePart(
+  core: Core,
+  part: RequestPart,
+  mac: string | undefined,
+  origin: Origin,
+): Decision<AllocationResult> {
+  refuseOtherHost(part);
+  if (part.request.takesOver === false) refuseTakeOver(part);
+  const decision = part.request.wishes
+    ? decideWishes(core, part, origin.at, (each) => decideRequest(core, each, mac, origin))
+    : decideRequest(core, part, mac, origin);
+  const ttl = limitedTtl(part.request, decision.result.allocation);
+  return ttl === undefined ? decision : { ...decision, result: { ...decision.result, limitedTtl: ttl } };
+}
+
+/** As {@link decidePart}, but ignores the request's wishes and the limits of its host. */
+export function decideRequest(
+  core: Core,
+  { network, request }: RequestPart,
+  mac: string | undefined,
+  origin: Origin,
+): Decision<AllocationResult> {
+  const { pool, random, strangers } = core;
+  const strategy = strategyNamed(strategyIn(network, request.pool), random);
+  const isAuto = mac !== undefined && request.attributes.mac === 'auto';
+  const spec = isAuto ? { ...request, attributes: { ...request.attributes, mac } } : request;
+  const claimed = claimedBy(network, request);
+  if (claimed) return decideClaim(pool, { network, allocation: claimed }, spec, origin);
+  const events = decideAllocate(pool, network, spec, strategy, origin, strangers);
+  const [event] = events;
+  if (event?.type === 'ip_allocated') return { events, result: newAllocationOf(core, network, spec, event) };
+  const allocation = network.byOwner(request.owner);
+  if (!allocation) throw new PoolError('internal', 'Nothing was decided for an owner without an allocation');
+  return { events, result: { network, allocation: allocationAfter(allocation, event), created: false } };
+}
+
+/**
+ * Returns the existing allocation that a request takes over: an allocation without a VM that the request claims or names by its ID, or a
+ * floating address that moves to the request's VM.
+ */
+export function claimedBy(
+  network: Network,
+  { claim, attributes, id, ip, owner }: RequestedAllocation,
+): Allocation | undefined {
+  const { floating } = attributes;
+  const isPossible =
+    owner.vm_id === '' ? id !== undefined && owner.key === undefined : claim === true || floating === true;
+  const offset = isPossible && ip !== undefined ? network.offsetOf(ip) : undefined;
+  const allocation = offset === undefined ? undefined : network.byOffset(offset);
+  if (!allocation || allocation.offset !== offset) return undefined;
+  if (floating && allocation.attributes.floating && allocation.nic === owner.nic) return allocation;
+  if (allocation.vm_id !== '' || (owner.vm_id !== '' && !claim)) return undefined;
+  return owner.vm_id !== '' || new AllocationIds().of({ network, allocation }) === id ? allocation : undefined;
+}
+
+function decideClaim(
+  pool: AddressSpace,
+  { network, allocation }: LocatedAllocation,
+  { owner, attributes, report, ...spec }: RequestedAllocation,
+  origin: Origin,
+): Decision<AllocationResult> {
+  const { offset } = allocation;
+  const lease = leaseWithin(network, offset, leaseOf(spec, allocation, origin.at), origin.at, false);
+  const isAuto = attributes.mac === 'auto';
+  const mac = isAuto ? (allocation.attributes.mac ?? macFor(pool, network, offset, { attributes })) : attributes.mac;
+  const changed = { ...attributes, mac, ...lease };
+  const events =
+    owner.vm_id === ''
+      ? decideUpdate(network, allocation, changed, origin)
+      : decideAdopt(
+          network,
+          allocation,
+          { owner, attributes: changed, force: attributes.floating === true, report },
+          origin,
+        );
+  return { events, result: { network, allocation: allocationAfter(allocation, events[0]), created: false } };
+}
+
+/** Returns the state that an allocation has after an event that changes it. */
+export function allocationAfter(allocation: Allocation, event: PoolEvent | undefined): Allocation {
+  if (event?.type === 'ip_updated') return allocation.with(event);
+  return event?.type === 'ip_adopted' ? allocation.with(event, event) : allocation;
+}

@@ -1,0 +1,85 @@
+import { findTwin } from '../renumbering/addresses.ts';
+import { isRenumberingUnderWay } from '../renumbering/events.ts';
+import type { RenumberingTable } from '../renumbering/table.ts';
+import { decideRelease } from '../pool/decide/release.ts';
+import type { Origin, Owner, PoolEvent } from '../pool/events/events.ts';
+import type { Network } from '../pool/network/network.ts';
+import { linkedOwner } from '../pool/owner/declared-owner.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import type { Scope } from '../engine/scope.ts';
+import type { Visibility } from '../engine/visibility.ts';
+
+interface OwnerRequest {
+  /** Id, name, or CIDR. */
+  readonly network: string;
+  readonly vrf?: string | undefined;
+  readonly owner: Owner;
+  readonly ip?: string | undefined;
+}
+
+/**
+ * Lets hooks keep using the name of a network that has been renumbered. A request that names the old network is forwarded to the network in
+ * which the VM has or will get its address, provided that the caller may see that network.
+ */
+export class Forwarding {
+  readonly #renumberings: RenumberingTable;
+  readonly #visibility: Visibility;
+
+  constructor(renumberings: RenumberingTable, visibility: Visibility) {
+    this.#renumberings = renumberings;
+    this.#visibility = visibility;
+  }
+
+  /**
+   * Returns the network that serves an owner's request. A request for a specific address inside the named network is never forwarded.
+   *
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
+  resolve(scope: Scope, { network: text, vrf, owner, ip }: OwnerRequest): { network: Network; isForwarded: boolean } {
+    const named = this.#visibility.resolveNetwork(scope, text, vrf);
+    const stays = !this.#renumberings.all.has(named.id) || (ip !== undefined && named.offsetOf(ip) !== undefined);
+    const network = stays ? named : this.#follow(scope, named, owner);
+    return { network, isForwarded: network !== named };
+  }
+
+  /**
+   * Searches the named network and the networks into which it is renumbered. Returns the network in which the owner has an address, or else
+   * the first network that is not draining.
+   */
+  #follow(scope: Scope, named: Network, owner: Owner): Network {
+    const chain = [named];
+    for (let next = this.#targetOf(scope, named); next && !chain.includes(next); next = this.#targetOf(scope, next))
+      chain.push(next);
+    return this.findCurrent(chain, owner) ?? chain.find(({ settings }) => !settings.drain) ?? named;
+  }
+
+  /**
+   * Returns the first of these networks in which an owner has an address. While a renumbering is under way, the old network takes
+   * precedence over the new one.
+   */
+  findCurrent(networks: readonly Network[], owner: Owner): Network | undefined {
+    const own = networks.filter((network) => network.byOwner(linkedOwner(network, owner)));
+    const old = own.find(({ id }) => {
+      const renumbering = this.#renumberings.all.get(id);
+      return renumbering && isRenumberingUnderWay(renumbering) && renumbering.target === own[0]?.id;
+    });
+    return old ?? own[0];
+  }
+
+  /**
+   * Returns the events that release the new address that a running renumbering has given a VM, if there is one. Call it when the old
+   * address is released because the VM is gone.
+   */
+  decideReleaseNew(scope: Scope, old: LocatedAllocation, origin: Origin): PoolEvent[] {
+    const renumbering = this.#renumberings.all.get(old.network.id);
+    const network = renumbering && isRenumberingUnderWay(renumbering) ? this.#targetOf(scope, old.network) : undefined;
+    const allocation = network && this.#visibility.visible(scope, findTwin(network, old));
+    return network && allocation ? decideRelease(network, allocation, 'released', origin) : [];
+  }
+
+  #targetOf(scope: Scope, { id, vrf }: Network): Network | undefined {
+    const renumbering = this.#renumberings.all.get(id);
+    const target = renumbering && this.#visibility.find(scope, renumbering.target);
+    return target?.vrf === vrf ? target : undefined;
+  }
+}

@@ -1,0 +1,59 @@
+import type { AllocationSpec } from '../pool/decide/allocate.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import type { Network } from '../pool/network/network.ts';
+import type { LockKey } from '../engine/inflight.ts';
+
+/** The optional preferences of a request for one address. As in DHCP, a wish that cannot be granted never makes the request fail. */
+export interface Wishes {
+  /** The preferred address for a new allocation. A network that does not contain this address ignores it without a warning. */
+  readonly ip?: string | undefined;
+  /** The preferred MAC for an allocation that has none: a canonical MAC, or `auto`. */
+  readonly mac?: string | undefined;
+}
+
+/** The MAC for those addresses of a NIC that have none, or the reason why its wish cannot be granted. */
+export interface MacVerdict {
+  readonly mac?: string;
+  readonly refusal?: string;
+}
+
+export interface AllocationResult extends LocatedAllocation {
+  /** The granted lease in seconds. It is set only if the pool does not permit the requested lease. */
+  readonly limitedTtl?: number | undefined;
+  /** Whether this request has created the allocation. */
+  readonly created: boolean;
+  /** Why wishes were not granted, and why the VM did not get an address that was meant for it. */
+  readonly warnings?: readonly string[] | undefined;
+}
+
+/** A network by its id, name or CIDR. */
+export interface NetworkReference {
+  readonly network: string;
+  /** May be omitted if only one VRF has such a network. */
+  readonly vrf?: string | undefined;
+}
+
+/** A request to allocate in a network. */
+export interface RequestedAllocation extends AllocationSpec, NetworkReference {
+  /** Takes over the allocation at `ip` if no VM has it. */
+  readonly claim?: boolean | undefined;
+  /** The id of the allocation at `ip`, which identifies it if it has no owner. */
+  readonly id?: string | undefined;
+  /** If false, the request is refused when the VM's allocation is on a different host than the one that the request reports. */
+  readonly takesOver?: boolean | undefined;
+  readonly wishes?: Wishes | undefined;
+}
+
+/** A request, with the network that serves it: the named network, or the one to which a renumbering forwards the request. */
+export interface RequestPart {
+  readonly network: Network;
+  readonly request: RequestedAllocation;
+  readonly index: number;
+  readonly subject: LockKey | undefined;
+  /** The host that the caller is limited to; see {@link Scope.host}. */
+  readonly host: string | undefined;
+  /** Whether the request names a network that is renumbered into this one. */
+  readonly isForwarded: boolean;
+  /** Set if the wish for a MAC has been decided together with the NIC's other networks. */
+  readonly macVerdict?: MacVerdict | undefined;
+}

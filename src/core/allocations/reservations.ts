@@ -1,0 +1,143 @@
+import type { AddressSpace } from '../pool/address-space.ts';
+import {
+  decideReserve,
+  decideUnreserve,
+  resolveReservation,
+  type ReservationSpec,
+} from '../pool/decide/reservation.ts';
+import { invalid, PoolError } from '../../base/errors.ts';
+import type { ReservationAdded } from '../pool/events/events.ts';
+import type { Network } from '../pool/network/network.ts';
+import { reservationOf } from '../pool/events/event-records.ts';
+import type { Reservation } from '../pool/reservation/reservation.ts';
+import { reservationKindOf } from '../pool/reservation/reservation-kind.ts';
+import { supports } from '../store/formats.ts';
+import { newId } from '../engine/id.ts';
+import { decideIf, type Precondition } from '../engine/precondition.ts';
+import type { Scope } from '../engine/scope.ts';
+import type { Transactions } from '../engine/transactions.ts';
+import type { Visibility } from '../engine/visibility.ts';
+import { reservedWithoutOwner } from './hidden-owners.ts';
+import type { Core } from '../engine/core.ts';
+import type { ReadOnlyStore } from '../store/store.ts';
+import { reservationWarningOf } from './reservation-warning.ts';
+
+export type { Reservation };
+
+/** A new reservation. */
+export interface NewReservation extends ReservationSpec {
+  /** The lifetime in seconds from now, as an alternative to `expires_at`. */
+  readonly ttl?: number | undefined;
+}
+
+/** A reservation with its network. */
+export interface LocatedReservation {
+  readonly network: Network;
+  readonly reservation: Reservation;
+}
+
+/** The use cases of reservations. A network is named by its id, name, or CIDR. */
+export class Reservations {
+  readonly #pool: AddressSpace;
+  readonly #transactions: Transactions;
+  readonly #visibility: Visibility;
+  readonly #store: ReadOnlyStore;
+  readonly #random: () => number;
+
+  constructor({ pool, transactions, visibility, store, random }: Core) {
+    this.#pool = pool;
+    this.#transactions = transactions;
+    this.#visibility = visibility;
+    this.#store = store;
+    this.#random = random;
+  }
+
+  /** The reservations of a network, in the order in which they were made. @throws PoolError `network_not_found`, `ambiguous_vrf` */
+  async list(scope: Scope, text: string, vrf?: string): Promise<LocatedReservation[]> {
+    await this.#transactions.latest(scope);
+    const network = this.#visibility.resolveNetwork(scope, text, vrf);
+    return [...network.reservations.values()].map((each) => ({
+      network,
+      reservation: this.#hidesOwner(scope, each) ? reservedWithoutOwner(each) : each,
+    }));
+  }
+
+  /**
+   * Whether a reservation's owner must be hidden from a caller with a join secret. The reservation itself is checked too, because a hold or
+   * a dispute may be the pool's only record of a VM on another host.
+   */
+  #hidesOwner(scope: Scope, { kind, owner, held_for }: Reservation): boolean {
+    if (!scope.join || !owner) return false;
+    const isElsewhere = kind === 'dispute' || held_for?.includes(scope.join.host) === false;
+    return isElsewhere || this.#visibility.hidesOwner(scope, owner);
+  }
+
+  /** @throws PoolError `reservation_not_found`, and as {@link list} */
+  async get(scope: Scope, text: string, id: string, vrf?: string): Promise<LocatedReservation> {
+    await this.#transactions.latest(scope);
+    return this.#resolve(scope, text, id, vrf);
+  }
+
+  /** Reserves addresses. @throws PoolError as {@link decideReserve} and {@link forOlderNodes} */
+  add(scope: Scope, text: string, { ttl, ...spec }: NewReservation, vrf?: string): Promise<LocatedReservation> {
+    const id = newId('res', this.#random);
+    return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
+      const expires_at = ttl === undefined ? spec.expires_at : origin.at + ttl * 1000;
+      if (expires_at !== undefined && expires_at <= origin.at) {
+        throw new PoolError('invalid_request', 'expires_at is invalid: it must be in the future', {
+          field: 'expires_at',
+        });
+      }
+      const network = this.#visibility.resolveNetwork(scope, text, vrf);
+      const [decided] = decideReserve(network, id, { ...spec, expires_at }, origin);
+      const event = supports(this.#store, 'kinds') ? decided : forOlderNodes(decided);
+      return { events: [event], result: { network, reservation: reservationOf(network, event) } };
+    });
+  }
+
+  /** Returns why a reservation that has just been added will not take effect by itself. */
+  warningOf(scope: Scope, { network, reservation }: LocatedReservation): string | undefined {
+    const all = reservation.owner ? this.#pool.ofVm(reservation.owner.vm_id) : [];
+    const visible = all.filter(
+      (each) =>
+        this.#visibility.canSee(scope, each.network) &&
+        this.#visibility.canSeeAllocation(scope, each.allocation.attributes),
+    );
+    return reservationWarningOf(network, reservation, visible);
+  }
+
+  /** Removes a reservation. @throws PoolError `reservation_not_found`; `address_reserved` for a hold; the precondition's error */
+  remove(
+    scope: Scope,
+    text: string,
+    id: string,
+    vrf?: string,
+    precondition?: Precondition<LocatedReservation>,
+  ): Promise<void> {
+    return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
+      const found = this.#resolve(scope, text, id, vrf);
+      const events = decideIf(precondition?.(found), () => decideUnreserve(found.network, id, 'removed', origin));
+      return { events, result: undefined };
+    });
+  }
+
+  #resolve(scope: Scope, text: string, id: string, vrf: string | undefined): LocatedReservation {
+    const network = this.#visibility.resolveNetwork(scope, text, vrf);
+    return { network, reservation: resolveReservation(network, id) };
+  }
+
+  #idOf(scope: Scope, text: string, vrf: string | undefined): () => string {
+    return () => this.#visibility.resolveNetwork(scope, text, vrf).id;
+  }
+}
+
+/**
+ * Removes the `kind` from the event, because older nodes of a cluster infer the kind from the text of the reason. Refuses a reason that
+ * those nodes would mistake for the reason of a reservation that ippool itself has made.
+ *
+ * @throws PoolError `invalid_request`
+ */
+function forOlderNodes({ kind: _, ...event }: ReservationAdded): ReservationAdded {
+  if (!['hold', 'added_range', 'former_end'].includes(reservationKindOf(event))) return event;
+  throw invalid('reason', "older nodes of this cluster would mistake it for one of ippool's own. Use other words");
+}

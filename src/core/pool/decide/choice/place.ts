@@ -1,0 +1,75 @@
+/*
+ * This folder chooses the addresses of a new allocation, for every API. It implements the tables under "Which address a request gets" in
+ * docs/reference/allocations.md: this file has the order of precedence, and address-state.ts the states of an address.
+ */
+
+import { type Span } from '../../../../base/collections/span.ts';
+import type { Network } from '../../network/network.ts';
+import { type FindObstacle } from '../../space/skipping.ts';
+import { type SearchStrategy } from '../../space/strategy.ts';
+import { demandedAddress } from './demand.ts';
+import { exhaustedError } from './exhausted.ts';
+import { type ChosenOffsets, demandIn, type Need } from './need.ts';
+import { formerAddress, ofFixedMac, previousAddress, reservedAddress } from './own-addresses.ts';
+import { ofPin } from './pinned.ts';
+import { freeAddress, oldestCooling, oldestSticky } from './unused-addresses.ts';
+import { whyNotWished } from './wish.ts';
+
+/** Chooses the addresses for an owner that has none. @throws PoolError `pool_exhausted`, and as {@link demandedAddress} */
+export function findPlace(network: Network, need: Need, strategy: SearchStrategy, now: number): ChosenOffsets {
+  if (need.ip !== undefined) return offsetsFrom(demandedAddress(network, need.ip, need), need);
+  const own =
+    reservedAddress(network, need, now) ??
+    ofFixedMac(network, need) ??
+    ofPin(network, need) ??
+    previousAddress(network, need, now);
+  const usual =
+    placeIfAny(own, need) ??
+    unusedPlace(network, need, strategy) ??
+    placeIfAny(formerAddress(network, need, now), need);
+
+  // A wish that agrees with the usual choice changes nothing. Any other wish yields to a reservation, but not to the rows below it.
+  const { wish } = need;
+  if (wish !== undefined && wish !== usual?.offset && whyNotWished(network, wish, need, now) === undefined)
+    return offsetsFrom(wish, need);
+  if (!usual) throw exhaustedError(network, need, now);
+  return usual;
+}
+
+/**
+ * Chooses addresses at which no unknown device was seen. If none is free, it accepts an address whose sighting is
+ * doubtful, or shows the MAC in the request. It never accepts an address with a credible sighting of another device.
+ */
+function unusedPlace(network: Network, need: Need, strategy: SearchStrategy): ChosenOffsets | undefined {
+  const { strangers, mac } = need;
+  if (!strangers) return unusedAround(network, need, strategy);
+  return (
+    unusedAround(network, need, strategy, (span) => strangers.findSuspected(network, span)) ??
+    unusedAround(network, need, strategy, (span) => strangers.findWithheld(network, span, mac ?? undefined))
+  );
+}
+
+/** Chooses addresses that are free or may be reused, except where `findStranger` finds something. */
+export function unusedAround(
+  network: Network,
+  need: Need,
+  strategy: SearchStrategy,
+  findStranger?: FindObstacle,
+): ChosenOffsets | undefined {
+  const { macChoice, demandedByOthers } = need;
+  const avoid =
+    (macChoice ?? demandedByOthers)
+      ? (span: Span) => macChoice?.findObstacle(span) ?? demandIn(span, need) ?? findStranger?.(span)
+      : findStranger;
+  const free = freeAddress(network, need, strategy, avoid);
+  if (free !== undefined) return { offset: free, last: free + need.size - 1n, requested: false };
+  return placeIfAny(oldestSticky(network, need, strategy, avoid) ?? oldestCooling(network, need, avoid), need);
+}
+
+function placeIfAny(offset: bigint | undefined, need: Need): ChosenOffsets | undefined {
+  return offset === undefined ? undefined : offsetsFrom(offset, need);
+}
+
+function offsetsFrom(offset: bigint, { size }: Need): ChosenOffsets {
+  return { offset, last: offset + size - 1n, requested: true };
+}

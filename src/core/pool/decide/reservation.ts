@@ -1,0 +1,110 @@
+import { formatAddress } from '../../../base/net/address.ts';
+import { lastAddress } from '../../../base/net/cidr.ts';
+import { formatRange, type Range } from '../../../base/net/range.ts';
+import { PoolError } from '../../../base/errors.ts';
+import type { Origin, Owner, PoolEvent, ReservationAdded } from '../events/events.ts';
+import type { Network } from '../network/network.ts';
+import { isReservedFor } from '../reservation/owners.ts';
+import type { Reservation } from '../reservation/reservation.ts';
+import { withKind } from '../reservation/reservation-kind.ts';
+import { isSameVm, storedOwner } from '../owner/normalize.ts';
+
+export interface ReservationSpec {
+  /** The default is `user`. */
+  readonly kind?: 'user' | 'preexisting' | 'previous_gateway';
+  readonly range: Range;
+  readonly reason: string;
+  readonly responsible?: string | undefined;
+  /** The only owner that may get the addresses. If undefined, no owner may get them. */
+  readonly owner: Owner | undefined;
+  /** Milliseconds since 1970, or undefined if the reservation never expires. */
+  readonly expires_at: number | undefined;
+}
+
+/**
+ * Reserves addresses for one owner, or withholds them from all owners. The range must not overlap other reservations, except holds for the
+ * owner's VM and the hypervisors' own addresses.
+ *
+ * @throws PoolError `invalid_address` outside the network; `reservation_overlap`; `address_taken` if an address is allocated to another
+ * owner
+ */
+export function decideReserve(network: Network, id: string, spec: ReservationSpec, origin: Origin): [ReservationAdded] {
+  const { kind = 'user', range, reason, responsible, expires_at } = spec;
+  const owner = spec.owner && storedOwner(network, spec.owner);
+  const { cidr } = network;
+  const text = formatRange(range);
+  if (range.family !== cidr.family || range.first < cidr.base || range.last > lastAddress(cidr)) {
+    throw new PoolError('invalid_address', `range ${text} is not inside ${network.cidrText}`, { field: 'range' });
+  }
+  const { first, last } = network.assignable.around({
+    first: range.first - network.origin,
+    last: range.last - network.origin,
+  });
+  for (const other of network.reservationIndex.overlapping({ first, last })) {
+    if (other.kind === 'host') continue;
+    if (other.kind === 'hold' && other.owner && owner && isSameVm(other.owner.vm_id, owner.vm_id)) continue;
+    throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
+      field: 'range',
+      reservation: other.id,
+    });
+  }
+  for (const allocation of network.allocations(first)) {
+    if (allocation.offset > last) break;
+    if (isReservedFor({ kind, owner }, allocation)) continue;
+    const ip = formatAddress(cidr.family, network.origin + allocation.offset);
+    throw new PoolError(
+      'address_taken',
+      `${ip} is allocated to ${allocation.vm_id || 'an owner without a VM'}: release it first`,
+      {
+        field: 'range',
+        ip,
+        vm_id: allocation.vm_id,
+      },
+    );
+  }
+  return [
+    withKind<ReservationAdded>(kind, {
+      type: 'reservation_added',
+      network: network.id,
+      ...network.vrfField,
+      reservation: id,
+      range: text,
+      reason,
+      ...(responsible !== undefined && { owner: responsible }),
+      ...(owner ? { vm_id: owner.vm_id, nic: owner.nic } : {}),
+      ...(expires_at === undefined ? {} : { expires_at }),
+      ...origin,
+    }),
+  ];
+}
+
+/** Ends a reservation. @throws PoolError `reservation_not_found` */
+export function decideUnreserve(
+  network: Network,
+  id: string,
+  reason: 'removed' | 'expired',
+  origin: Origin,
+): PoolEvent[] {
+  const { first, last } = resolveReservation(network, id);
+  const text = first === last ? network.ipAt(first) : `${network.ipAt(first)}-${network.ipAt(last)}`;
+  return [
+    {
+      type: 'reservation_removed',
+      network: network.id,
+      ...network.vrfField,
+      reservation: id,
+      range: text,
+      reason,
+      ...origin,
+    },
+  ];
+}
+
+/** The reservation with an id. @throws PoolError `reservation_not_found` */
+export function resolveReservation(network: Network, id: string): Reservation {
+  const reservation = network.reservations.get(id);
+  if (reservation) return reservation;
+  throw new PoolError('reservation_not_found', `Network ${network.id} has no reservation ${id.slice(0, 64)}`, {
+    network: network.id,
+  });
+}

@@ -1,0 +1,57 @@
+import type { Span } from '../../../base/collections/span.ts';
+import type { Network } from './network.ts';
+import type { Pins } from './pins.ts';
+import { skipping } from '../space/skipping.ts';
+import type { Searchable } from '../space/strategy.ts';
+
+/**
+ * Tracks "sightings": unallocated addresses at which an unknown device (a "stranger") was seen. Sightings only influence which address is
+ * chosen; the stored state and replay never depend on them.
+ */
+export interface Strangers {
+  /** Whether there are no sightings at all. Every allocation reads this property. */
+  readonly isEmpty: boolean;
+  /**
+   * Checks a span for sightings, including doubtful ones. Returns undefined if there are none, or else the last offset that a search for
+   * free addresses should skip.
+   */
+  findSuspected(network: Network, span: Span): bigint | undefined;
+  /**
+   * Like `findSuspected`, but only for credible sightings.
+   *
+   * @param mac the MAC of the NIC that needs the address; sightings of this MAC are ignored
+   */
+  findWithheld(network: Network, span: Span, mac: string | undefined): bigint | undefined;
+  /** Whether a credible sighting shows that a MAC other than `mac` uses the address. */
+  hasOtherMac(network: Network, offset: bigint, mac: string): boolean;
+  /**
+   * Whether a device other than the address's previous owner, and with a MAC other than `mac`, was seen at the address. Old and doubtful
+   * sightings count too.
+   */
+  hasSeenOther(network: Network, offset: bigint, mac: string | undefined): boolean;
+  /** Returns the names of the hypervisors that have one of their own addresses in the span. */
+  hostsIn?(network: Network, span: Span): string[];
+  /** The pinned addresses. `findSuspected` and `findWithheld` find them too. */
+  readonly pins?: Pins | undefined;
+  /** The static addresses in the configurations of guests. */
+  readonly configured?: {
+    /** Returns the offset of a static address in the span, if there is one. */
+    find(network: Network, span: Span): bigint | undefined;
+    /** Returns the offsets of all static addresses in the network, possibly with duplicates. */
+    all(network: Network): bigint[];
+    isFor(network: Network, offset: bigint, mac: string | undefined): boolean;
+  };
+}
+
+/** Returns the free offsets that guests use as static addresses. Statistics count them as allocated. */
+export function occupiedIn(network: Network, strangers: Strangers | undefined): bigint[] {
+  const offsets = strangers?.configured?.all(network) ?? [];
+  return offsets.length === 0 ? offsets : [...new Set(offsets)].filter((offset) => network.free.has(offset));
+}
+
+/** Returns the free offsets that can be suggested to a client, because no unknown device was seen at them. */
+export function unsuspectedIn(network: Network, strangers: Strangers | undefined): Searchable {
+  return !strangers || strangers.isEmpty
+    ? network.free
+    : skipping(network.free, (span) => strangers.findSuspected(network, span));
+}

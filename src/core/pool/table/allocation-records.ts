@@ -1,0 +1,260 @@
+import { Allocation, ownerKey } from '../allocation/allocation.ts';
+import type { BytePattern } from '../../../base/collections/byte-pattern.ts';
+import { ByteReader, ByteWriter } from '../../../base/collections/bytes.ts';
+import type { Attributes } from '../events/events.ts';
+import { HashIndex } from '../../../base/collections/hash-index.ts';
+import type { Bounds } from '../../../base/collections/intervals.ts';
+import { byteAt, SlabAllocator } from '../../../base/collections/slab-allocator.ts';
+import { RecordCursor } from './record-cursor.ts';
+import {
+  FACTS,
+  HAS_ID,
+  HAS_OWNER_FACTS,
+  IS_RANGE,
+  NUMBER_OF,
+  OFFSET_LENGTH,
+  type RecordFact,
+  WIDE,
+} from './record-format.ts';
+import { AllocationTally } from './tally.ts';
+import type { VmIndex } from './vm-index.ts';
+
+const NUMBERS: readonly string[] = [
+  'expires_at',
+  'ttl',
+  'prefix_length',
+  'missing_since',
+  'epoch',
+] satisfies RecordFact[];
+const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies RecordFact[];
+
+/**
+ * Stores each allocation as bytes in a slot of a {@link SlabAllocator}; the slot's number is its record number. With a VM ID of 17
+ * characters and a host name of 14, a record takes 48 bytes in an IPv4 /8, and 56 bytes in an IPv6 network.
+ *
+ *     0              8      9
+ *     | allocated_at | head | offset | vm_id | fact, text | fact, text | … | 0 |
+ *
+ * The head byte contains the length of the offset, and flags. A "fact" is an optional field; see {@link ./record-format.ts}. Facts that
+ * are not set take no space. The others follow in any order, as text or JSON, and end with a 0 or at the end of the slot.
+ *
+ * Rows are better than columns here: one or two cache lines contain a whole allocation, only one slot has to be freed, and a rare fact
+ * needs no Map entry.
+ */
+export class AllocationRecords implements Bounds<number> {
+  /** The totals across all networks. The allocation tables maintain them. */
+  readonly tally = new AllocationTally();
+  /** The index of VMs across networks. It is undefined while there are few networks; once it exists, the tables maintain it. */
+  vms: VmIndex | undefined;
+  /** Whether any allocation has had a `linked_uuid` since the process started. The tables set this flag. */
+  hasLinks = false;
+  /** Whether any allocation has had aliases or a PTR name since the process started. */
+  hasFurtherNames = false;
+  /** The tables call these with the ID of each VM that changes. */
+  vmWatchers: readonly ((vmId: string) => void)[] = [];
+  readonly #slabs = new SlabAllocator();
+  /** One cursor is shared by all scans, which is safe because testing a record is synchronous. */
+  readonly cursor = new RecordCursor(this.#slabs, this);
+  readonly #writer = new ByteWriter();
+  /** A bit mask of the facts that the record being written has so far. */
+  #written = 0;
+  readonly #reader = new ByteReader();
+  /** Indexes the allocations that have a stored ID. */
+  readonly #byId: HashIndex;
+
+  /** @param seed the seed for hashing IDs; it should be random if clients choose them */
+  constructor(seed = 0) {
+    this.#byId = new HashIndex((record, id) => this.#fact(record, 'id') === id, seed);
+  }
+
+  /** Size in bytes, including free slots. */
+  get size(): number {
+    return this.#slabs.size;
+  }
+
+  /** How many allocations have a stored id. */
+  get storedIds(): number {
+    return this.#byId.size;
+  }
+
+  /**
+   * Stores an allocation and returns its record number.
+   *
+   * @param network the network's ID, which is needed only if the allocation has a stored ID
+   */
+  add(allocation: Allocation, network = ''): number {
+    const { offset, last, vm_id, nic, key, attributes, allocated_at, storedId } = allocation;
+    const writer = this.#writer;
+    const { wideTexts } = writer;
+    this.#written = 0;
+    writer.at = 9;
+    const length = writer.whole(offset);
+    writer.text(vm_id);
+    let head = length;
+    if (last !== offset) {
+      head |= IS_RANGE;
+      this.#write('more', String(last - offset));
+    }
+    if (nic !== '' || key !== undefined) {
+      head |= HAS_OWNER_FACTS;
+      if (nic !== '') this.#write('nic', nic);
+      if (key !== undefined) this.#write('key', key);
+    }
+    if (storedId !== undefined) {
+      head |= HAS_ID;
+      this.#write('id', storedId);
+      this.#write('network', network);
+    }
+    for (const name in attributes) {
+      const value = attributes[name as keyof Attributes]; // `attributesOf` has dropped all other fields
+      this.#write(name as keyof Attributes, typeof value === 'object' ? JSON.stringify(value) : String(value));
+    }
+    writer.bytes[8] = head;
+    const record = this.#slabs.put(writer.bytes, writer.at);
+    this.#slabs.setDouble(record, allocated_at);
+    this.#slabs.mark(record, writer.wideTexts === wideTexts ? this.#written : this.#written | WIDE);
+    if (storedId !== undefined) this.#byId.add(storedId, record);
+    return record;
+  }
+
+  /** Frees a record; its number may be reused. */
+  delete(record: number): void {
+    if (this.#open(record).byte() & HAS_ID) this.#byId.delete(this.#fact(record, 'id') ?? '', record);
+    this.#slabs.free(record);
+  }
+
+  /** Returns the records with this stored ID, each with its network's ID. There are two while a network is being replaced. */
+  withId(id: string): { readonly network: string; readonly record: number }[] {
+    return this.#byId.all(id).map((record) => ({ network: this.#fact(record, 'network') ?? '', record }));
+  }
+
+  /**
+   * Yields the records that may contain a pattern, in batches of at most a few thousand. There may be false positives, because the pattern
+   * can also match bytes that are not text.
+   */
+  containing(pattern: BytePattern): Iterable<number[]> {
+    return this.#slabs.containing(pattern);
+  }
+
+  /** Whether a record number is safe to read. The record may have been freed or reused. */
+  has(record: number): boolean {
+    return this.#slabs.has(record);
+  }
+
+  read(record: number): Allocation {
+    const reader = this.#open(record);
+    const offset = reader.whole(reader.byte() & OFFSET_LENGTH);
+    const vm_id = reader.text();
+    const facts: (string | undefined)[] = [];
+    const end = this.#slabs.endOf(record);
+    for (let fact = nextFact(reader, end); fact > 0; fact = nextFact(reader, end)) facts[fact - 1] = reader.text();
+    const allocated_at = this.#slabs.doubleOf(record);
+    const [hostname] = facts;
+    if (facts.length <= 1) {
+      const attributes = hostname === undefined ? {} : { hostname }; // the common case
+      return new Allocation({ vm_id, nic: '' }, offset, offset, allocated_at, attributes);
+    }
+    const attributes = named(facts); // the constructor of Allocation picks out the attributes
+    const { more = 0, nic = '', key, id } = attributes;
+    return new Allocation({ vm_id, nic, key }, offset, offset + BigInt(more), allocated_at, attributes, id);
+  }
+
+  offset(record: number): bigint {
+    const reader = this.#open(record);
+    return reader.whole(reader.byte() & OFFSET_LENGTH);
+  }
+
+  last(record: number): bigint {
+    const reader = this.#open(record);
+    const head = reader.byte();
+    const offset = reader.whole(head & OFFSET_LENGTH);
+    return head & IS_RANGE ? offset + BigInt(this.#fact(record, 'more') ?? 0) : offset;
+  }
+
+  /** When the lease expires; milliseconds since 1970. Undefined: never. */
+  expiresAt(record: number): number | undefined {
+    const text = this.#fact(record, 'expires_at');
+    return text === undefined ? undefined : Number(text);
+  }
+
+  /** Whether the record's owner has this {@link ownerKey}. */
+  isOwnedBy(record: number, key: string): boolean {
+    const reader = this.#open(record);
+    const head = reader.byte();
+    if (head & HAS_OWNER_FACTS) return ownerKey(this.read(record)) === key;
+    reader.skip(head & OFFSET_LENGTH);
+    return key !== '' && reader.isText(key);
+  }
+
+  vmId(record: number): string {
+    const reader = this.#open(record);
+    reader.skip(reader.byte() & OFFSET_LENGTH);
+    return reader.text();
+  }
+
+  isOfVm(record: number, vmId: string): boolean {
+    return this.vmId(record) === vmId;
+  }
+
+  linkedUuid(record: number): string | undefined {
+    return this.#fact(record, 'linked_uuid');
+  }
+
+  mac(record: number): string | undefined {
+    return this.#fact(record, 'mac');
+  }
+
+  hasMac(record: number, mac: string): boolean {
+    return this.mac(record) === mac;
+  }
+
+  isRange(record: number): boolean {
+    return (this.#open(record).byte() & IS_RANGE) !== 0;
+  }
+
+  isPrefix(record: number): boolean {
+    return this.#fact(record, 'prefix_length') !== undefined;
+  }
+
+  #write(fact: RecordFact, text: string): void {
+    const number = NUMBER_OF[fact];
+    this.#written |= 1 << number;
+    this.#writer.byte(number);
+    this.#writer.text(text);
+  }
+
+  #open(record: number): ByteReader {
+    return this.#reader.open(this.#slabs.bytesOf(record), byteAt(record) + 8);
+  }
+
+  #fact(record: number, wanted: RecordFact): string | undefined {
+    const reader = this.#open(record);
+    reader.skip(reader.byte() & OFFSET_LENGTH);
+    reader.skipText();
+    const end = this.#slabs.endOf(record);
+    for (let fact = nextFact(reader, end); fact > 0; fact = nextFact(reader, end)) {
+      if (fact === NUMBER_OF[wanted]) return reader.text();
+      reader.skipText();
+    }
+    return undefined;
+  }
+}
+
+/** Reads the number of the next fact; 0 at the end. */
+function nextFact(reader: ByteReader, end: number): number {
+  return reader.at < end ? reader.byte() : 0;
+}
+
+/** Converts the texts of facts, indexed by number, to an object with named and typed fields. */
+function named(
+  facts: readonly (string | undefined)[],
+): Attributes & Partial<Record<'more' | 'nic' | 'key' | 'id', string>> {
+  const values: Record<string, unknown> = {};
+  for (let index = 0; index < facts.length; index++) {
+    const text = facts[index];
+    const fact = FACTS[index];
+    if (text === undefined || fact === undefined) continue;
+    values[fact] = JSONS.includes(fact) ? JSON.parse(text) : NUMBERS.includes(fact) ? Number(text) : text;
+  }
+  return values;
+}

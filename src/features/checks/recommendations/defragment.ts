@@ -1,0 +1,67 @@
+import { type Cidr, lastAddress, sizeOf } from '../../../base/net/cidr.ts';
+import type { Container } from '../../../core/pool/tree/container.ts';
+import { FreeBlocks } from '../../../core/pool/tree/free-blocks.ts';
+import type { Network } from '../../../core/pool/network/network.ts';
+import type { AddressSpace } from '../../../core/pool/address-space.ts';
+
+/** A network, and the free block that would replace it. */
+interface Move {
+  readonly network: Network;
+  readonly to: Cidr;
+}
+
+/** The maximum number of free blocks to try, and also of networks to move in one plan. */
+const MAX_MOVES = 16;
+
+/**
+ * Finds networks to move so that one of a container's largest free blocks doubles in size, by emptying the other half of the doubled block.
+ * Chooses the moves that affect the fewest allocations.
+ *
+ * @param pinned the IDs of networks that must not move
+ * @param occupied blocks that are in use even if no network covers them
+ * @returns an empty list if every such half contains a container or a network that cannot move, or if its networks fit nowhere else
+ */
+export function findMoves(
+  { tree }: AddressSpace,
+  container: Container,
+  pinned: ReadonlySet<string>,
+  occupied: readonly Cidr[],
+): Move[] {
+  const free = tree.free(container);
+  const foreign = FreeBlocks.of(
+    container.cidr,
+    occupied.flatMap((block) => free.within(block)),
+  );
+  const movesFor = (block: Cidr): Move[] => {
+    const half = { ...block, base: block.base ^ sizeOf(block) };
+    if (foreign.hasAnyOf(half)) return [];
+    const networks: Network[] = [];
+    for (const child of tree.children(container, half.base)) {
+      if (child.cidr.base > lastAddress(half)) break;
+      if (child.kind !== 'network' || child.settings.drain || networks.push(child) > MAX_MOVES) return [];
+      if (pinned.has(child.id) || child.pools) return []; // the new network would lack the pools that requests name
+    }
+    const cleared = [block];
+    for (const gap of free.from(half.base)) {
+      if (gap.base > lastAddress(half)) break;
+      cleared.push(gap);
+    }
+    for (const each of cleared) free.delete(each);
+    const moves = networks.flatMap((network) => {
+      const to = free.choose(network.cidr.prefixLength, 'best', () => 0);
+      if (to) free.delete(to);
+      return to ? [{ network, to }] : [];
+    });
+    for (const each of [...cleared, ...moves.map(({ to }) => to)]) free.add(each); // restore the pool's free blocks
+    return moves.length === networks.length ? moves : [];
+  };
+  const possible = free.without(occupied, () => {
+    const blocks = free.largest(MAX_MOVES);
+    const largest = blocks.filter(
+      ({ prefixLength }) => prefixLength === blocks[0]?.prefixLength && prefixLength > container.cidr.prefixLength,
+    );
+    return largest.map(movesFor).filter((moves) => moves.length > 0);
+  });
+  const costOf = (moves: readonly Move[]) => moves.reduce((sum, { network }) => sum + network.count + 1, 0);
+  return possible.sort((a, b) => costOf(a) - costOf(b))[0] ?? [];
+}

@@ -1,0 +1,70 @@
+import { CLOUD_FIELDS } from '../../../api/values/cloud-fields.ts';
+import {
+  accountNotFound,
+  type AccountSpec,
+  decideRemoveAccount,
+  decideSetAccount,
+} from '../../../core/installation/decide-account.ts';
+import type { AccountSet, SystemOrigin } from '../../../core/installation/events.ts';
+import { isLimited, requireWholeSite, type Scope } from '../../../core/engine/scope.ts';
+import type { Core } from '../../../core/engine/core.ts';
+
+export type { AccountSet, AccountSpec };
+
+/** The use cases of accounts. The `account` field of a network refers to an account by its key. */
+export class Accounts {
+  readonly #core: Core;
+
+  constructor(core: Core) {
+    this.#core = core;
+  }
+
+  /** Returns the accounts, sorted by key. A limited scope sees only the accounts that its networks use. */
+  list(scope: Scope): AccountSet[] {
+    const { system, visibility } = this.#core;
+    const all = [...system.accounts.values()].sort((a, b) => (a.account < b.account ? -1 : 1));
+    if (!isLimited(scope)) return all;
+    const used = new Set(visibility.blocks(scope).map(({ settings }) => settings.meta?.account));
+    return all.filter(({ account }) => used.has(account));
+  }
+
+  /** Whether a scope can see an account, or a network or container with one of the {@link CLOUD_FIELDS}. */
+  hasCloudFields(scope: Scope): boolean {
+    const { system, visibility } = this.#core;
+    if (!isLimited(scope) && system.accounts.size > 0) return true;
+    return visibility
+      .blocks(scope)
+      .some(({ settings: { meta } }) => CLOUD_FIELDS.some((name) => meta?.[name] !== undefined));
+  }
+
+  /** @throws PoolError `account_not_found`, also if the account exists but the caller may not see it */
+  get(scope: Scope, key: string): AccountSet {
+    const found = this.list(scope).find(({ account }) => account === key);
+    if (!found) throw accountNotFound(key);
+    return found;
+  }
+
+  /** Adds an account, or replaces all of its fields. */
+  async set(scope: Scope, spec: AccountSpec): Promise<AccountSet> {
+    requireWholeSite(scope, 'accounts');
+    const { system, changes } = this.#core;
+    const [event] = await changes.run(scope, (origin) => decideSetAccount(system, spec, origin));
+    return event ?? (system.accounts.get(spec.key) as AccountSet);
+  }
+
+  /** Adds or replaces the accounts of an export in one commit. @returns the number of accounts that are new or changed */
+  async restore(scope: Scope, specs: readonly AccountSpec[], dryRun: boolean): Promise<number> {
+    if (specs.length === 0) return 0;
+    requireWholeSite(scope, 'accounts');
+    const { system, changes } = this.#core;
+    const decide = (origin: SystemOrigin) => specs.flatMap((spec) => decideSetAccount(system, spec, origin));
+    if (dryRun) return decide({ at: 0, actor: scope.actor, request_id: scope.requestId }).length;
+    return (await changes.run(scope, decide)).length;
+  }
+
+  /** Removes an account. Networks that refer to it keep its key. @throws PoolError `account_not_found` */
+  async remove(scope: Scope, key: string): Promise<void> {
+    requireWholeSite(scope, 'accounts');
+    await this.#core.changes.run(scope, (origin) => decideRemoveAccount(this.#core.system, key, origin));
+  }
+}

@@ -1,0 +1,60 @@
+import { type ProviderAccess, ProviderConnections } from './discovery/connections.ts';
+import { type DiscoveryTasks, type DiscoveryUseCases, discoveryUseCases } from './discovery/use-cases.ts';
+import { type DriftTasks, type DriftUseCases, driftUseCases } from './drift/use-cases.ts';
+import { type ExecutionTasks, type ExecutionUseCases, executionUseCases } from './execution/use-cases.ts';
+import { type ProposalTasks, type ProposalUseCases, proposalUseCases } from './proposals/use-cases.ts';
+import { type RealizationTasks, type RealizationUseCases, realizationUseCases } from './realization/use-cases.ts';
+import type { Core } from '../../../core/engine/core.ts';
+import type { CloudOptions } from './options.ts';
+import type { AllocationCounters } from '../../../core/allocations/counters.ts';
+import type { RenumberingTable } from '../../../core/renumbering/table.ts';
+import type { Sightings } from '../../hypervisors/sightings/sightings.ts';
+import type { RealizationGuard } from './realization/guard.ts';
+import type { DestructionApprovals } from './destructions.ts';
+import type { Reclaim } from '../../../core/allocations/reclaim.ts';
+import type { Occupancy } from '../../../core/engine/occupied.ts';
+import type { Proposal } from '../drift/proposals/proposal.ts';
+import { DesiredPool } from './drift/desired.ts';
+import { DriftReports } from './drift/reports.ts';
+import { OccupiedBlocks } from './drift/occupied-blocks.ts';
+
+export interface CloudUseCases
+  extends DiscoveryUseCases, DriftUseCases, ExecutionUseCases, ProposalUseCases, RealizationUseCases {}
+
+export interface CloudTasks extends DiscoveryTasks, DriftTasks, ExecutionTasks, ProposalTasks, RealizationTasks {
+  readonly connections: ProviderConnections;
+}
+
+interface Parts extends Pick<CloudOptions, 'observed' | 'records' | 'table'> {
+  readonly renumberings: RenumberingTable;
+  readonly sightings: Sightings;
+  readonly guard: RealizationGuard;
+  readonly destructions: DestructionApprovals;
+  readonly reclaim: Reclaim;
+  readonly counters: AllocationCounters;
+  readonly access: ProviderAccess;
+  readonly hasSignIn: boolean;
+}
+
+/** Connects discovery, drift, proposals, and their execution. `occupancy` tells other use cases which blocks the providers use. */
+export function cloudUseCases(core: Core, parts: Parts): { cases: CloudUseCases & CloudTasks; occupancy: Occupancy } {
+  const { observed, records, table, renumberings, guard, destructions, hasSignIn } = parts;
+  const connections = new ProviderConnections(parts.access, core.now, core.random);
+  const cloud = { ...core, observed, records, table, connections };
+  const discovering = discoveryUseCases(cloud, parts.reclaim, parts.counters);
+
+  const desired = new DesiredPool(core.pool);
+  const input = { observed, records, desired, realizations: table.realizations, wire: parts.sightings };
+  const drift = { ...cloud, desired, destructions, reports: new DriftReports(core, input) };
+  const drifting = driftUseCases(drift);
+
+  const findWait = (proposal: Proposal): string | undefined => executing.executor.findWait(proposal);
+  const proposing = proposalUseCases({ ...cloud, hasSignIn, findWait });
+  const { proposals, reviews } = proposing;
+  const realizing = realizationUseCases({ ...drift, renumberings, proposals, guard }, drifting.drifts);
+  const executing = executionUseCases({ ...cloud, proposals, reviews, syncs: discovering.syncs, veto: realizing.veto });
+  return {
+    cases: { connections, ...discovering, ...drifting, ...proposing, ...realizing, ...executing },
+    occupancy: new OccupiedBlocks(input),
+  };
+}

@@ -1,0 +1,42 @@
+import { decideSeen } from '../../../core/installation/decide.ts';
+import type { SystemState } from '../../../core/installation/state.ts';
+import type { Cluster } from './cluster.ts';
+import type { Scope } from '../../../core/engine/scope.ts';
+import type { SerialChanges } from '../../../core/engine/serial-changes.ts';
+
+export interface ClusterLogOptions {
+  readonly system: SystemState;
+  readonly cluster: Pick<Cluster, 'seen'>;
+  readonly changes: SerialChanges;
+  /** Name of this node. */
+  readonly node: string;
+}
+
+const SELF: Scope = { actor: 'ippool', requestId: 'cluster' };
+const NOBODY = { at: 0, actor: '', request_id: '' } as const;
+
+/**
+ * Records changes of the cluster itself, for the audit log and the event stream. Every node polls and sees the same change, but only one of
+ * them ends up recording it.
+ */
+export class ClusterLog {
+  readonly #options: ClusterLogOptions;
+
+  constructor(options: ClusterLogOptions) {
+    this.#options = options;
+  }
+
+  /** Whether this node has been running longest. That node does the work that only one node should do. */
+  get isLeader(): boolean {
+    const [first] = this.#options.system.nodes.keys();
+    return first === this.#options.node;
+  }
+
+  /** Records how the cluster differs from its last recorded state. @param scope the request that has changed the cluster, if any */
+  async poll(scope = SELF): Promise<void> {
+    const { system, cluster, changes } = this.#options;
+    const seen = await cluster.seen();
+    if (decideSeen(system, seen, NOBODY).length === 0) return;
+    await changes.run(scope, (origin) => decideSeen(system, seen, origin));
+  }
+}

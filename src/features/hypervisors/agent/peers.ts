@@ -1,0 +1,34 @@
+// What the agent needs from a hypervisor whose hosts can start each other's VMs without the service. proxmox/takeovers.ts implements it.
+import type { HostVm, PeerStates } from '../../../api/schemas/hosts.ts';
+import type { VrfAddress } from './record.ts';
+
+export interface Peers {
+  /** The hosts of the cluster, including this one. Empty while they are not known. */
+  readonly names: readonly string[];
+  /**
+   * Identifies, by its time, the last restore of a backup for which this host has finished its cleanup: removing the files of dead peers,
+   * and reconciling the VMs that started from shared files.
+   */
+  readonly cleanedAfter: string | undefined;
+  /** Called after each successful report. @param states undefined if the service does not keep track of peers */
+  onReport(states: PeerStates | undefined, restoredAt?: string): void;
+  /**
+   * Stops peers from starting a VM with the addresses that it has lost. The agent calls it with the VM's lock, before it confirms any of
+   * the VM's holds.
+   *
+   * @param lost the held addresses that the VM no longer has on this host
+   * @throws Error if another host may still use one of them without the knowledge of the service
+   */
+  withdraw(id: string, lost: readonly VrfAddress[]): Promise<void>;
+}
+
+/** Addresses that a peer protects from other VMs, and with which this host may start the VM while the service is unreachable. */
+export interface Loan {
+  readonly view: HostVm;
+  /**
+   * Tells the peers that this host uses the addresses. Call it with the VM's lock before the addresses are served.
+   *
+   * @throws Error if they are no longer available
+   */
+  claim(): Promise<void>;
+}

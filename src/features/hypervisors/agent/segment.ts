@@ -1,0 +1,245 @@
+import type { DhcpEntry, RegisteredHost, ServedNetwork } from '../../../api/schemas/hosts.ts';
+import { whileStarting } from '../../../api/values/starting-host.ts';
+import { isIn } from '../dnsmasq/datagrams.ts';
+import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
+import type { DnsmasqEntry, DnsmasqSubnet } from '../dnsmasq/entry.ts';
+import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
+import { Keeper, unreachedText } from '../dnsmasq/keeper.ts';
+import type { TextLog } from '../../../base/text-log.ts';
+import type { NameFault } from '../dnsmasq/name-claims.ts';
+import { overlaps, parseCidr } from '../../../base/net/cidr.ts';
+import { isInRanges } from '../../../base/net/range.ts';
+import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
+import { waitWhile, within } from '../../../base/timing/retry.ts';
+import { competes } from './entries.ts';
+import { addressKeyOf, type VrfAddress } from './record.ts';
+import type { Binding } from './settings.ts';
+
+/** How long the agent waits for dnsmasq; milliseconds. */
+const WAIT_MS = 20_000;
+/** How long a VM's start waits for a dnsmasq that is busy; milliseconds. The hook gives up after 60 s. */
+const START_WAIT_MS = 45_000;
+/** How long a VM's start waits for its bridge to get an address, as from DHCP after a boot; milliseconds. */
+const ADDRESS_WAIT_MS = 10_000;
+const POLL_MS = 250;
+/** How long after startup a problem with dnsmasq causes no warning, because at boot dnsmasq starts after the agent. */
+const GRACE_MS = 120_000;
+const SLOW =
+  'dnsmasq has not confirmed a change in time. Check that it is neither stopped nor overloaded, and that no firewall drops UDP port 53';
+
+/** The DHCP and DNS data that dnsmasq serves for an address. */
+export type ServedContent = Omit<DnsmasqEntry, 'ip' | 'subnet'>;
+
+type ServedSubnet = DnsmasqSubnet & Pick<ServedNetwork, 'ranges'>;
+
+/** What the agent needs of a dnsmasq. */
+export type SegmentDnsmasq = Omit<Pick<Dnsmasq, keyof Dnsmasq>, 'files'> & {
+  readonly files: Pick<Dnsmasq['files'], 'set' | 'replace' | 'nameFaultAt'>;
+};
+
+/** The runtime state of a binding: its networks, and the dnsmasq that serves them. */
+export class Segment {
+  readonly binding: Binding;
+  readonly vrf: string;
+  readonly keeper: Keeper;
+  readonly #dnsmasq: SegmentDnsmasq;
+  #networks: readonly ServedNetwork[] = [];
+  #subnets: readonly ServedSubnet[] = [];
+  /** The subnets of other segments whose names this one serves too. */
+  #siblings: readonly ServedSubnet[] = [];
+  /** The service's reasons why it cannot resolve some of the binding's networks. */
+  #unresolved: readonly string[] = [];
+
+  constructor(binding: Binding, dnsmasq: SegmentDnsmasq, log: TextLog) {
+    this.binding = binding;
+    this.vrf = binding.vrf ?? DEFAULT_VRF;
+    this.#dnsmasq = dnsmasq;
+    let logged = new Set<string>();
+    const logConflicts = () => {
+      const texts = new Set(dnsmasq.conflicts.map(({ text }) => text));
+      for (const text of texts) if (!logged.has(text)) log.warn(text);
+      logged = texts;
+    };
+    this.keeper = new Keeper(dnsmasq, { log, waitMs: WAIT_MS, slowText: SLOW, graceMs: GRACE_MS, after: logConflicts });
+  }
+
+  get networks(): readonly ServedNetwork[] {
+    return this.#networks;
+  }
+
+  get coverage(): SegmentDnsmasq['coverage'] {
+    return this.#dnsmasq.coverage;
+  }
+
+  /** The CIDRs of the networks in which a running dnsmasq can answer. */
+  get answered(): string[] {
+    const { isRunning, unreached } = this.#dnsmasq;
+    return isRunning ? this.#networks.flatMap(({ cidr }) => (unreached.includes(cidr) ? [] : cidr)) : [];
+  }
+
+  /** Whether the configuration file for dnsmasq has not been written yet. */
+  get isNew(): boolean {
+    return this.#dnsmasq.isNew;
+  }
+
+  /** The faults that keep dnsmasq from serving the networks, each with its remedy. */
+  get faults(): Fault[] {
+    const cidrs = this.#networks.map(({ cidr }) => cidr);
+    return faultsOf(this.#dnsmasq, this.keeper.problem, cidrs);
+  }
+
+  get dnsmasqProblems(): string[] {
+    return this.faults.map(({ text }) => text);
+  }
+
+  /** The problems of dnsmasq for a report to the service. */
+  get reportedProblems(): string[] {
+    return this.keeper.isInGrace ? this.dnsmasqProblems.map(whileStarting) : this.dnsmasqProblems;
+  }
+
+  get problems(): string[] {
+    return [...this.#unresolved, ...this.dnsmasqProblems];
+  }
+
+  /** The remedy of the first conflict, unless there are other problems too. Setup repairs no conflict. */
+  get conflictRemedy(): string | undefined {
+    const { conflicts } = this.#dnsmasq;
+    return this.problems.length === conflicts.length ? conflicts[0]?.remedy : undefined;
+  }
+
+  /** Waits until dnsmasq serves a NIC's entries. @returns why DHCP will not give the NIC its address, or undefined on success */
+  async confirm(entries: readonly DhcpEntry[]): Promise<string | undefined> {
+    if (entries.length > 0 && entries.every((entry) => this.isLeftToRouter(entries, entry))) return undefined;
+    const problem = await within(
+      START_WAIT_MS,
+      (isLate) => this.#answered(isLate),
+      () => SLOW,
+    );
+    if (problem === SLOW || !this.#dnsmasq.isServing) return problem ?? this.keeper.problem;
+    if (entries.some(({ ip }) => this.#dnsmasq.unwritten.includes(ip))) return problem ?? this.keeper.problem;
+    const conflict = this.#dnsmasq.conflicts.find(({ displaced }) => entries.some(({ ip }) => displaced.includes(ip)));
+    if (conflict) return conflict.text;
+    const cidrs = entries.map(({ network }) => network);
+    const isUnreached = () => cidrs.length > 0 && cidrs.every((cidr) => this.#dnsmasq.unreached.includes(cidr));
+    if (!isUnreached()) return undefined;
+    await waitWhile(isUnreached, ADDRESS_WAIT_MS, POLL_MS);
+    return isUnreached() ? cidrs.map(unreachedText)[0] : this.confirm(entries);
+  }
+
+  /** Waits until dnsmasq has forgotten the entries that were removed. @throws Error if it may still serve one */
+  async withdraw(): Promise<void> {
+    const problem = await this.keeper.start();
+    if (problem === SLOW || this.#dnsmasq.isBehind)
+      throw new Error(`Cannot stop serving an address. ${problem ?? SLOW}`);
+  }
+
+  /** Returns the expiry of each lease; see {@link ./renewals.ts}. */
+  expiries(): [key: string, expiry: string][] {
+    return [...this.#dnsmasq.expiries()].map(([ip, expiry]) => [addressKeyOf({ vrf: this.vrf, ip }), expiry]);
+  }
+
+  pins(): ReturnType<Dnsmasq['pins']> {
+    return this.#dnsmasq.pins();
+  }
+
+  leases(): ReturnType<Dnsmasq['leases']> {
+    return this.#dnsmasq.leases().filter(({ ip }) => this.includes({ vrf: this.vrf, ip }));
+  }
+
+  /** Returns the fault of an address's DNS names, if it has one and is in this segment. @param own all addresses of its VM */
+  nameFaultAt({ vrf, ip }: VrfAddress, own: readonly string[]): NameFault | undefined {
+    return this.includes({ vrf, ip }) ? this.#dnsmasq.files.nameFaultAt(ip, own) : undefined;
+  }
+
+  includes(place: VrfAddress): boolean {
+    return this.#subnetOf(place) !== undefined;
+  }
+
+  /** Whether an address is in the ranges from which ippool allocates. Undefined if it is in another segment, or the service is too old. */
+  isInRanges(place: VrfAddress): boolean | undefined {
+    const ranges = this.#subnetOf(place)?.ranges;
+    return ranges && isInRanges(ranges, place.ip);
+  }
+
+  /**
+   * Whether dnsmasq must leave an entry to the other DHCP server, which owns the addresses outside the ranges. If a NIC's first address is
+   * outside the ranges, its other addresses are not offered either, because the guest would then change its address.
+   *
+   * @param entries all entries of the VM, in their order
+   */
+  isLeftToRouter(entries: readonly DhcpEntry[], entry: DhcpEntry): boolean {
+    if (!this.binding.keep_dhcp || !this.includes(entry)) return false;
+    const first = entries.find((each) => competes(each, entry) && this.includes(each)) ?? entry;
+    return this.isInRanges(entry) === false || this.isInRanges(first) === false;
+  }
+
+  /**
+   * Applies the networks that the service has sent. While the service cannot find some of the binding's networks, the former ones are kept,
+   * so that guests keep their leases.
+   *
+   * @returns whether they have changed, which requires a {@link replace}
+   */
+  setNetworks({ networks, problems }: RegisteredHost['bindings'][number]): boolean {
+    const current = networks.flatMap(subnetOf);
+    const isApart = ({ cidr }: DnsmasqSubnet) => !current.some((other) => overlaps(cidr, other.cidr));
+    const former = problems.length > 0 ? this.#networks.filter((each) => subnetOf(each).every(isApart)) : [];
+    const all = [...networks, ...former];
+    this.#unresolved = problems;
+    if (JSON.stringify(all) === JSON.stringify(this.#networks)) return false;
+    this.#networks = all;
+    this.#subnets = all.flatMap(subnetOf);
+    return true;
+  }
+
+  /**
+   * Makes this segment also serve the DNS names of other segments' networks that have the same DNS domain, VRF, and tenant. Call
+   * {@link replace} afterwards.
+   */
+  shareNamesWith(segments: readonly Segment[]): void {
+    const others = segments.flatMap((segment) => (segment === this ? [] : segment.networks));
+    this.#siblings = others.flatMap((other) => {
+      const own = this.#networks.find(({ dns_group }) => dns_group !== undefined && dns_group === other.dns_group);
+      // Use this segment's realm, because realms can be compared only within one segment.
+      return own ? subnetOf(other).map((subnet) => ({ ...subnet, realm: own.realm })) : [];
+    });
+  }
+
+  /** Sets what is served at an address, unless this segment does not answer for it. An undefined `content` stops serving it. */
+  set(place: VrfAddress, content: ServedContent | undefined): void {
+    const entry = this.#entryOf(place, content ?? {});
+    if (!entry) return;
+    this.#dnsmasq.files.set(place.ip, content && entry);
+    this.keeper.schedule();
+  }
+
+  replace(all: readonly (readonly [VrfAddress, ServedContent])[]): void {
+    const entries = all.flatMap(([place, content]) => this.#entryOf(place, content) ?? []);
+    this.#dnsmasq.files.replace(this.#subnets, entries);
+    this.keeper.schedule();
+  }
+
+  /** Waits until dnsmasq has caught up, or has a problem that waiting does not solve. @returns the problem */
+  async #answered(isLate: () => boolean): Promise<string | undefined> {
+    let problem = await this.keeper.start();
+    while ((problem === SLOW || this.#dnsmasq.isSilent) && this.keeper.isRunning && !isLate())
+      problem = await this.keeper.wait();
+    return problem;
+  }
+
+  #entryOf(place: VrfAddress, content: ServedContent): DnsmasqEntry | undefined {
+    const { ip } = place;
+    const subnet = this.#subnetOf(place);
+    if (subnet) return { ip, subnet, ...content };
+    const sibling = this.#subnetOf(place, this.#siblings);
+    return sibling && { ip, subnet: sibling, name: content.name, aliases: content.aliases };
+  }
+
+  #subnetOf({ vrf, ip }: VrfAddress, subnets = this.#subnets): ServedSubnet | undefined {
+    return vrf === this.vrf ? subnets.find(({ cidr }) => isIn(cidr, ip)) : undefined;
+  }
+}
+
+function subnetOf({ cidr: text, ...settings }: ServedNetwork): ServedSubnet[] {
+  const cidr = parseCidr(text);
+  return cidr ? [{ ...settings, cidr }] : [];
+}

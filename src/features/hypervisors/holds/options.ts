@@ -1,0 +1,5 @@
+import type { CoreState } from '../../../core/engine/state.ts';
+import type { DhcpServersOptions } from './dhcp-servers.ts';
+
+/** The dependencies that the checks of this room share. */
+export interface HoldOptions extends CoreState, DhcpServersOptions {}

@@ -1,0 +1,85 @@
+// Decides whether a host may register addresses that it serves and the pool has lost.
+import { PoolError } from '../../../base/errors.ts';
+import { isOnHost } from '../../../core/pool/decide/host.ts';
+import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
+import { addedRangeAdvice } from '../../../core/pool/reservation/growth.ts';
+import { guestIdOf } from '../../../core/pool/owner/link.ts';
+import { isSameVm } from '../../../core/pool/owner/normalize.ts';
+import { shellWord } from '../../../base/shell-quote.ts';
+import type { HostTable } from '../host-state/table.ts';
+import type { Scope } from '../../../core/engine/scope.ts';
+import { heldAt, isReservedByUser } from '../holds/held-addresses.ts';
+import type { ResolvedNic } from './domain.ts';
+import { staleRequestError } from './epoch.ts';
+import type { DeclarationTerms, VmSituation } from './situation.ts';
+import type { HostOptions } from './options.ts';
+
+/**
+ * Returns the terms for registering a VM again. A recovery is not a start, so it creates no new epoch, and uses the epoch that the agent
+ * remembers. If two hosts have the VM after a restore, the host with the higher epoch wins.
+ */
+export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation: VmSituation): DeclarationTerms {
+  const { local, request, nics, holders, isOrphan, stored } = situation;
+  const { vmId, epoch: sent } = request;
+  const lead = sent === undefined || stored === undefined ? 0 : sent - stored;
+  const restoredAt = local.awaitedFor(vmId) === 'this_host' ? hosts.all.get(local.name)?.report.restored_at : undefined;
+  const [holder] = holders;
+  const laterHost = (lead < 0 ? holder : undefined) ?? laterHostOfDeleted(situation);
+  if (restoredAt === undefined) {
+    if (lead < 0) throw staleRequestError(vmId, sent ?? 0, stored ?? 0, holder);
+    for (const nic of nics) refuseReserved(vmId, nic);
+  } else if (laterHost !== undefined) {
+    const text = `${vmId} has started on host ${laterHost} since it ran on ${local.name}: stop it on ${local.name}`;
+    throw new PoolError('host_mismatch', text, { field: 'host', vm_id: vmId, host: laterHost });
+  } else if (lead === 0) refuseRegistered(hosts, restoredAt, situation);
+  const force = request.force || isOrphan || (restoredAt !== undefined && holder !== undefined);
+  const epoch = stored === undefined ? undefined : latestStartOf(stored, sent);
+  return { report: { host: local.name }, force, epoch, outsideRanges: true };
+}
+
+/** Returns the host on which a VM started after it ran on this host, if deleting the VM has erased the epoch of that start. */
+function laterHostOfDeleted({ local, request: { epoch, lastStart } }: VmSituation): string | undefined {
+  if (!epoch || !lastStart || lastStart.epoch <= epoch || lastStart.hosts.includes(local.name)) return undefined;
+  return lastStart.hosts[0];
+}
+
+/**
+ * Refuses to take a VM from another host that has registered it since the restore. This applies when the epochs cannot decide between the
+ * hosts. A host may then overrule the backup, but not another host, because either host may have an outdated cache.
+ *
+ * @param restoredAt milliseconds since 1970
+ */
+function refuseRegistered(hosts: HostTable, restoredAt: number, { local: { name }, existing }: VmSituation): void {
+  for (const { network, allocation } of existing) {
+    const { vm_id, allocated_at, attributes } = allocation;
+    const { host } = attributes;
+    if (host === undefined || isOnHost(attributes, name) || !hosts.serves(host, network.id)) continue;
+    if (allocated_at < restoredAt) continue;
+    const text =
+      `Host ${host} has also registered ${vm_id} after the restore. If the VM runs there, stop it on ${name}; ` +
+      `otherwise run ippool vm move ${shellWord(vm_id)} --to ${shellWord(name)} --force --from ${shellWord(host)}`;
+    throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host });
+  }
+}
+
+/**
+ * Refuses to recover an address in a user's reservation. An earlier release leaves no hold when it releases such an address, so the
+ * agent mistakes the release for lost data, and must not undo it.
+ */
+function refuseReserved(vmId: string, { resolved, ips = [] }: ResolvedNic): void {
+  for (const network of resolved) {
+    for (const ip of ips) {
+      const offset = network.offsetOf(ip);
+      if (offset === undefined || !isReservedByUser(network, offset)) continue;
+      const allocation = network.byOffset(offset);
+      const guestId = allocation ? guestIdOf(allocation) : heldAt(network, offset)?.owner.vm_id;
+      if (guestId !== undefined && isSameVm(guestId, vmId)) continue;
+      const advice = addedRangeAdvice(
+        network.reservationIndex.fromGrowth.filter(({ first, last }) => first <= offset && offset <= last),
+      );
+      const text =
+        advice === undefined ? `${ip} was released, and is reserved` : `${ip} is not available yet: ${advice}`;
+      throw new PoolError('address_reserved', text, { ip, network: network.id });
+    }
+  }
+}

@@ -1,0 +1,189 @@
+import { invalid, PoolError } from '../../../base/errors.ts';
+import { attachmentFilter } from '../../../core/own-labels.ts';
+import {
+  type Attachment,
+  attachmentKeysOf,
+  type AttachmentReference,
+  markAttached,
+  markDetached,
+} from '../../../core/pool/allocation/attachment.ts';
+import { decideRelease } from '../../../core/pool/decide/release.ts';
+import { decideUpdate } from '../../../core/pool/decide/update.ts';
+import { declaredPosition } from '../../../core/pool/allocation/declaration.ts';
+import type { PoolEvent } from '../../../core/pool/events/events.ts';
+import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
+import type { Network } from '../../../core/pool/network/network.ts';
+import { HOUR_MS } from '../../../base/time-units.ts';
+import type { Scope } from '../../../core/engine/scope.ts';
+import { affectedOf, type VmChanges } from './changes.ts';
+import type { Declaration, DeclaredNic } from './declaration.ts';
+import { finish } from '../../../base/collections/steps.ts';
+import { exhaustionIn } from '../../../core/pool/decide/choice/room.ts';
+import type { Vm, VmAddress } from './vm.ts';
+import type { VmOptions } from './options.ts';
+
+/** The networks that a CNI configuration names. */
+export type AttachedNetworks = Pick<DeclaredNic, 'networks' | 'vrf' | 'pool'>;
+
+/**
+ * How long a detached address is kept for its previous owner, if the network's settings do not already do that. A restart detaches the NIC
+ * and attaches it again, and should get the same address.
+ */
+const RESTART_MS = HOUR_MS;
+
+/** The use cases of container runtimes, which attach a VM's NIC to a network and detach it again. */
+export class Attachments {
+  readonly #options: VmOptions;
+  readonly #vmChanges: VmChanges;
+  /** The calls of {@link attach} that have not ended. No read shows their allocations yet. */
+  readonly #attaching = new Set<Attachment>();
+
+  constructor(options: VmOptions, vmChanges: VmChanges) {
+    this.#options = options;
+    this.#vmChanges = vmChanges;
+  }
+
+  /** Allocates the addresses of a NIC, or returns its existing ones. @throws PoolError as {@link VmChanges.add} and {@link markAttached} */
+  async attach(scope: Scope, attachment: Attachment, nic: DeclaredNic): Promise<{ vm: Vm; addresses: VmAddress[] }> {
+    const { vmId, key } = attachment;
+    const declaration = (): Declaration => ({
+      vmId,
+      nics: [{ ...nic, position: this.#positionOf(scope, vmId, nic.name) }],
+      marksOf: (current) => markAttached(attachment, current),
+      check: refuseFleeting,
+    });
+    this.#attaching.add(attachment);
+    const { vm } = await this.#vmChanges
+      .add(scope, () => Promise.resolve(declaration), {})
+      .finally(() => this.#attaching.delete(attachment));
+    return { vm, addresses: addressesOf(vm, key).filter(({ replacedBy }) => replacedBy === undefined) };
+  }
+
+  /** Releases the addresses of an attachment, unless another one uses them. An unknown attachment is no error. */
+  async detach(scope: Scope, reference: AttachmentReference): Promise<void> {
+    const { key } = reference;
+    // A runtime that gives up on a slow attachment detaches it at once, so attachments that are still in progress count too.
+    const pending = [...this.#attaching].filter((each) => each.key === key).map(({ vmId }) => vmId);
+    for (const vmId of new Set([...pending, ...(await this.#vmIdsOf(scope, reference))]))
+      await this.#detach(scope, vmId, (each) => each === key);
+  }
+
+  /**
+   * Detaches every stale attachment in the given networks, and in the networks into which they are renumbered.
+   *
+   * @throws PoolError `network_not_found`
+   */
+  async collect(scope: Scope, attached: AttachedNetworks, isStale: (key: string) => boolean): Promise<void> {
+    const vmIds = new Set<string>();
+    const named = await this.#resolve(scope, attached);
+    for (const { id } of new Set([...named, ...named.map((network) => this.#successorOf(scope, network))])) {
+      for await (const slice of this.#options.listing.list(scope, { network: id })) {
+        for (const { allocation } of slice)
+          if (attachmentKeysOf(allocation.attributes).some(isStale)) vmIds.add(allocation.vm_id);
+      }
+    }
+    for (const vmId of vmIds) await this.#detach(scope, vmId, isStale);
+  }
+
+  /** @throws PoolError `allocation_not_found` */
+  async addresses(scope: Scope, reference: AttachmentReference): Promise<VmAddress[]> {
+    const { key, description } = reference;
+    const addresses = (await this.#vmIdsOf(scope, reference)).flatMap((vmId) => this.#addressesOf(scope, vmId, key));
+    if (addresses.length > 0) return addresses;
+    throw new PoolError('allocation_not_found', `No address is allocated on ${description}: restart the container`);
+  }
+
+  /**
+   * Checks that a new NIC would get an address in each network.
+   *
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`, `network_draining`, `pool_exhausted`; `invalid_request` for an unknown pool
+   */
+  async requireRoom(scope: Scope, attached: AttachedNetworks): Promise<void> {
+    const { pool } = attached;
+    const networks = (await this.#resolve(scope, attached)).map((network) => this.#successorOf(scope, network));
+    if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool)))
+      throw invalid('ipam.pool', `none of the networks has a pool named ${pool}`);
+    const { transactions, strangers } = this.#options;
+    for (const network of networks) {
+      const { cidrText, settings, pools } = network;
+      if (settings.drain) throw new PoolError('network_draining', `${cidrText} is not active: see ippool network show`);
+      const named = pool !== undefined && pools?.named(pool) ? pool : undefined;
+      if (finish(exhaustionIn(transactions.local(), network, strangers, named)))
+        throw new PoolError('pool_exhausted', `${cidrText} or its pool is full: release addresses, or resize it`);
+    }
+  }
+
+  /**
+   * Finds the VMs that have an attachment. If the expected VM does not, it searches all networks, as the configuration may have changed.
+   */
+  async #vmIdsOf(scope: Scope, { vmId, key }: AttachmentReference): Promise<string[]> {
+    const { listing, transactions } = this.#options;
+    await transactions.latest(scope);
+    if (this.#addressesOf(scope, vmId, key).length > 0) return [vmId];
+    const vmIds = new Set<string>();
+    for await (const slice of listing.list(scope, attachmentFilter(key))) {
+      for (const { allocation } of slice) vmIds.add(allocation.vm_id);
+    }
+    return [...vmIds];
+  }
+
+  #addressesOf(scope: Scope, vmId: string, key: string): VmAddress[] {
+    const { finder } = this.#options;
+    return addressesOf(finder.assemble(vmId, finder.visible(scope, { vmId })), key);
+  }
+
+  #resolve(scope: Scope, { networks, vrf }: AttachedNetworks): Promise<Network[]> {
+    return Promise.all(networks.map((text) => this.#options.transactions.resolveNetwork(scope, text, vrf)));
+  }
+
+  /** Returns the network in which a new VM gets its address: this network, or its target if it is being renumbered. */
+  #successorOf(scope: Scope, { id }: Network): Network {
+    return this.#options.forwarding.resolve(scope, { network: id, owner: { vm_id: '', nic: '' } }).network;
+  }
+
+  async #detach(scope: Scope, vmId: string, isGone: (key: string) => boolean): Promise<void> {
+    const { finder, transactions } = this.#options;
+    const goneOf = ({ allocation }: LocatedAllocation) => attachmentKeysOf(allocation.attributes).filter(isGone);
+    const affected = () => {
+      const all = finder.visible(scope, { vmId });
+      return { ...affectedOf(vmId, all, []), attached: all.filter((located) => goneOf(located).length > 0) };
+    };
+    await transactions.latest();
+    await transactions.commit(scope, affected, (origin, _earmark, { attached }) => {
+      const events = attached.flatMap((located) => {
+        const { network, allocation } = located;
+        const marks = markDetached(goneOf(located), allocation.attributes);
+        return marks
+          ? decideUpdate(network, allocation, { meta: { marks } }, origin)
+          : decideRelease(network, allocation, 'released', origin).map(keptForRestart);
+      });
+      return { events, result: undefined };
+    });
+  }
+
+  /** Returns a NIC's position among the NICs of its VM. An existing NIC keeps its position, and a new NIC comes last. */
+  #positionOf(scope: Scope, vmId: string, name: string): number {
+    const all = this.#options.finder.visible(scope, { vmId });
+    const positions = new Map(all.map(({ allocation }) => [allocation.nic, declaredPosition(allocation.attributes)]));
+    return positions.get(name) ?? Math.max(-1, ...[...positions.values()].map((position) => position ?? -1)) + 1;
+  }
+}
+
+/**
+ * Refuses a floating or expiring address. A container runtime asks for its address only once, so it would keep using the address after
+ * another VM has got it.
+ */
+function refuseFleeting({ network, allocation: { offset, attributes } }: LocatedAllocation): void {
+  if (!attributes.floating && attributes.expires_at === undefined) return;
+  const ip = network.ipAt(offset);
+  throw invalid('ipam.network', `${ip} would expire or float, which CNI cannot follow: use a pool without a TTL`);
+}
+
+function keptForRestart(event: PoolEvent): PoolEvent {
+  return event.type === 'ip_released' ? { ...event, sticky_until: event.sticky_until ?? event.at + RESTART_MS } : event;
+}
+
+function addressesOf({ nics }: Vm, key: string): VmAddress[] {
+  const all = nics.flatMap(({ addresses }) => addresses);
+  return all.filter(({ allocation }) => attachmentKeysOf(allocation.attributes).includes(key));
+}

@@ -1,0 +1,294 @@
+import { invalid, PoolError } from '../../../base/errors.ts';
+import { decideHostRelease } from '../../../core/pool/decide/host.ts';
+import { fixedMacAt } from '../../../core/pool/decide/fixed-macs.ts';
+import { declaredPosition, instanceOf } from '../../../core/pool/allocation/declaration.ts';
+import type { Origin } from '../../../core/pool/events/events.ts';
+import type { Network } from '../../../core/pool/network/network.ts';
+import { storedOwner } from '../../../core/pool/owner/normalize.ts';
+import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import type { AllocationResult } from '../../../core/allocations/request-types.ts';
+import type { Affected, Assurances, Decision, Earmark } from '../../../core/engine/decision.ts';
+import { ownerLockKey } from '../../../core/engine/inflight.ts';
+import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
+import type { Scope } from '../../../core/engine/scope.ts';
+import { type ChangeOptions, commitOnLatest } from './commit.ts';
+import type { Declaration, DeclaredNic } from './declaration.ts';
+import { DeclarationDraft } from './draft.ts';
+import { isStranded, placementOf, refuseReleaseInMigration, refuseReplacementInMigration } from './placement.ts';
+import { severalRealmsError } from '../../../core/engine/realms.ts';
+import type { GivenUpAddress, ReplacementAddress, Replacer } from './replacer.ts';
+import { type Slot, SlotMatcher, withPredecessors } from './slots.ts';
+import { isSameAllocation, macsOf, type Vm, vmNotFoundError, type VmReference } from './vm.ts';
+import type { VmOptions } from './options.ts';
+
+/** The outcome of a declaration. */
+export interface DeclarationResult {
+  readonly vm: Vm;
+  /** Whether the VM had no address before, and has one now. */
+  readonly created: boolean;
+  readonly declared: readonly AllocationResult[];
+  readonly released: readonly GivenUpAddress[];
+}
+
+interface Removal extends VmReference {
+  /** Release nothing if the VM runs on another host. */
+  readonly host?: string | undefined;
+  /**
+   * The caller's instance, such as a Terraform resource. If set, the VM is kept in every realm where another instance has declared it last.
+   */
+  readonly instance?: string | undefined;
+  /** Confirms that the allocations in several realms belong to one VM. */
+  readonly allVrfs?: boolean | undefined;
+}
+
+/** The slots and allocations that a declaration works on, together with its locks. */
+interface Subject extends Affected {
+  readonly slots: readonly Slot[];
+  /** The VM's allocations in the realms of the declaration, on any host. */
+  readonly existing: readonly LocatedAllocation[];
+  /** The existing allocations that are released unless a slot keeps them. */
+  readonly releasable: readonly LocatedAllocation[];
+}
+
+/**
+ * The use cases that change a VM as a whole, each in one commit. Changes of one VM wait for each other: on one node through a lock
+ * key, and in a cluster through a claim that the events of declared addresses have (see core/pool/rules/claims.ts).
+ */
+export class VmChanges {
+  readonly #options: VmOptions;
+  readonly #replacer: Replacer;
+  readonly #matcher: SlotMatcher;
+
+  constructor(options: VmOptions, replacer: Replacer) {
+    this.#options = options;
+    this.#replacer = replacer;
+    this.#matcher = new SlotMatcher(options);
+  }
+
+  /**
+   * Allocates the declared addresses that the VM lacks, and releases the addresses that only an earlier declaration listed. It never
+   * releases a floating or attached address, or an address that is being renumbered. During a migration, a declaration that would release
+   * an address is refused.
+   *
+   * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`
+   */
+  declare(scope: Scope, declaration: Declaration, options: ChangeOptions = {}): Promise<DeclarationResult> {
+    const declared = commitOnLatest(
+      this.#options.transactions,
+      scope,
+      () => this.#replacing(scope, declaration),
+      (origin, earmark, subject) => this.#decide(scope, declaration, subject, origin, earmark),
+      options,
+    );
+    return options.dryRun
+      ? declared
+      : this.#counted(declared, declaration.nics.flatMap(({ networks }) => networks).length);
+  }
+
+  /**
+   * Allocates the declared addresses that the VM lacks. It releases an address only to replace it, if the declaration asks for that. It
+   * does not check that a host's token stays within its own host; `prepare` must do that.
+   *
+   * @param prepare called once, on the latest state. It returns a function that is called for each attempt, enforces the limits of a
+   *   host's token, and returns the declaration
+   * @throws PoolError as {@link declare}
+   */
+  add(scope: Scope, prepare: () => Promise<() => Declaration>, assurances: Assurances): Promise<DeclarationResult> {
+    return this.#counted(this.#add(scope, prepare, assurances), 1);
+  }
+
+  async #add(
+    scope: Scope,
+    prepare: () => Promise<() => Declaration>,
+    assurances: Assurances,
+  ): Promise<DeclarationResult> {
+    const { transactions } = this.#options;
+    await transactions.latest();
+    const declarationNow = await prepare();
+    const anyHost = { ...scope, host: undefined };
+    const affected = () => {
+      const declaration = declarationNow();
+      return { ...this.#adding(anyHost, declaration), declaration };
+    };
+    return transactions.commit(scope, affected, (origin, earmark, subject) => ({
+      ...this.#decide(anyHost, subject.declaration, subject, origin, earmark),
+      assurances,
+    }));
+  }
+
+  /** Updates the allocation counters with the outcome. @param wanted the number of addresses to count if the declaration fails */
+  async #counted(declared: Promise<DeclarationResult>, wanted: number): Promise<DeclarationResult> {
+    const { counters } = this.#options;
+    try {
+      const result = await declared;
+      counters.allocated(result.declared);
+      return result;
+    } catch (error) {
+      counters.failed(error, wanted);
+      throw error;
+    }
+  }
+
+  /**
+   * Releases all allocations of a VM, or none. Returns the VM as it was, without the allocations that stay for another instance.
+   *
+   * @throws PoolError `allocation_not_found`, `host_mismatch`, `ambiguous_vrf`
+   */
+  async remove(scope: Scope, removal: Removal, options: ChangeOptions = {}): Promise<Vm> {
+    const { finder, realms } = this.#options;
+    const { vmId } = removal;
+    const affected = () => {
+      const all = finder.visible(scope, removal);
+      return { ...affectedOf(vmId, all, []), all };
+    };
+    const decide = (origin: Origin, _earmark: Earmark, { all }: ReturnType<typeof affected>) => {
+      if (all.length === 0) throw vmNotFoundError(vmId);
+      const kept = realms.of(all.filter((located) => isOfOtherInstance(located, removal.instance)));
+      const existing = all.filter(({ network }) => !kept.includes(realms.keyOf(network)));
+      if (!removal.allVrfs && realms.of(existing).length > 1)
+        throw severalRealmsError(vmId, existing, 'set all_vrfs to release all of them');
+      const host = scope.host ?? removal.host;
+      const releases = existing.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
+      const refused = releases.filter(({ refusal }) => refusal !== undefined);
+      const events = (refused.length > 0 ? refused : releases).flatMap((release) => release.events);
+      return { events, result: { vm: finder.assemble(vmId, existing), refusal: refused[0]?.refusal } };
+    };
+    const { vm, refusal } = await commitOnLatest(this.#options.transactions, scope, affected, decide, options);
+    if (refusal) throw refusal;
+    return vm;
+  }
+
+  #adding(scope: Scope, declaration: Declaration): Subject {
+    const { finder, realms } = this.#options;
+    const { link } = declaration;
+    const all = link?.allocations ?? finder.visible(scope, declaration);
+    const slots = this.#matcher.match(scope, declaration, all);
+    const own = realms.of(link && slots.length === 0 ? all : slots);
+    const existing = all.filter(({ network }) => own.includes(realms.keyOf(network)));
+    const locked = [...existing, ...(link?.superseded ?? [])];
+    return { ...affectedOf(link?.uuid ?? declaration.vmId, locked, slots), slots, existing, releasable: [] };
+  }
+
+  #replacing(scope: Scope, declaration: Declaration): Subject {
+    const { finder, realms } = this.#options;
+    const { vmId } = declaration;
+    const visible = finder.visible(scope, declaration);
+    const slots = this.#matcher.match(scope, declaration, visible);
+    const earlier = visible.filter(isDeclared);
+    const own = realms.of(slots.length === 0 ? earlier.slice(0, 1) : slots);
+    const isOwn = ({ network }: LocatedAllocation) => own.includes(realms.keyOf(network));
+    if (!earlier.every(isOwn))
+      throw severalRealmsError(vmId, [...slots, ...earlier], 'first release the addresses that it gives up');
+    const existing = finder.onAnyHost(scope, declaration).filter(isOwn);
+    const releasable = existing.filter(
+      (located) => isDeclared(located) && !located.allocation.attributes.floating && !finder.isBeingRenumbered(located),
+    );
+    const filled = declaration.replace ? withPredecessors(slots, releasable) : slots;
+    return { ...affectedOf(vmId, existing, slots), slots: filled, existing, releasable };
+  }
+
+  #decide(
+    scope: Scope,
+    request: Declaration,
+    subject: Subject,
+    origin: Origin,
+    earmark: Earmark,
+  ): Decision<DeclarationResult> {
+    const { finder, hosts } = this.#options;
+    const { slots, existing, releasable } = subject;
+    const superseded = request.link?.superseded ?? [];
+    const placed = [...existing, ...superseded];
+    const force = request.force === true || isStranded(hosts, placed, request.report);
+    const placement = placementOf(scope, { ...request, force }, placed);
+    const replace = (replacement: ReplacementAddress) => {
+      refuseReplacementInMigration(request, existing);
+      return this.#replacer.decide(scope, replacement, origin);
+    };
+    const before = finder.assemble(request.vmId, existing);
+    const draft = new DeclarationDraft(this.#options, {
+      origin,
+      earmark,
+      replace,
+      declaration: request,
+      before,
+      placement,
+      slots,
+    });
+    for (const located of superseded) draft.release(located);
+    for (const located of existing) {
+      if (slots.some(({ current }) => current && isSameAllocation(current, located))) continue;
+      if (releasable.includes(located)) draft.release(located);
+      else draft.leave(located);
+    }
+    if (draft.released.length > 0) refuseReleaseInMigration(request, existing);
+    const macs = new Map<string, number>();
+    const claim = (mac: string | undefined, position: number) => {
+      if (mac === undefined || mac === 'auto') return;
+      if ((macs.get(mac) ?? position) !== position)
+        throw invalid(`nics[${position}].mac`, `another NIC of this VM has the MAC ${mac}`);
+      macs.set(mac, position);
+    };
+    for (const [position, nic] of request.nics.entries()) {
+      const own = slots.filter((slot) => slot.nic === nic);
+      const mac = macOf(nic, own, existing);
+      claim(mac, position);
+      for (const { network, allocation } of draft.addNic(own, mac))
+        claim(fixedMacAt(network, allocation.offset), position);
+    }
+    const { events, declared, others, released } = draft;
+    const untouched = finder.visible(scope, request).filter((a) => !existing.some((b) => isSameAllocation(a, b)));
+    const vm = finder.assemble(before.id, [...declared, ...others, ...untouched]);
+    return { events, result: { vm, created: existing.length === 0 && declared.length > 0, declared, released } };
+  }
+}
+
+/** Returns the MAC that a declaration gives a NIC. If the declaration names no MAC, the NIC keeps its MAC, even in another network. */
+function macOf(nic: DeclaredNic, slots: readonly Slot[], existing: readonly LocatedAllocation[]): string | undefined {
+  if (nic.mac !== undefined && nic.mac !== 'auto') return nic.mac;
+  refuseSeveralMacs(slots);
+  const own = [
+    ...slots.flatMap(({ current }) => current ?? []),
+    ...existing.filter(({ allocation }) => allocation.nic === nic.name),
+  ];
+  return macsOf(own)[0] ?? nic.mac;
+}
+
+/**
+ * Refuses a NIC whose existing addresses have different MACs. Choosing either MAC would reassign the other address to a guest interface
+ * that does not have it.
+ */
+function refuseSeveralMacs(slots: readonly Slot[]): void {
+  const [first] = slots;
+  const macs = macsOf(slots.flatMap(({ current }) => current ?? []));
+  if (!first || macs.length < 2) return;
+  const text = `The addresses for ${first.nic.name} have the MACs ${macs.join(' and ')}: declare a NIC for each, or set mac to the one that they should share`;
+  throw new PoolError('address_mismatch', text, { field: `nics[${first.position}].mac` });
+}
+
+/** Returns the locks for a change of a VM: the VM itself, and the owners of its existing and new allocations. */
+export function affectedOf(
+  vm_id: string,
+  existing: readonly LocatedAllocation[],
+  slots: readonly { readonly network: Network; readonly nic: Pick<DeclaredNic, 'name'> }[],
+): Affected {
+  const owners = [
+    `\0vm/${foldVm(vm_id)}`,
+    ...existing.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []),
+    // Also lock the owner without a NIC name, under which hooks allocate, because the slot may take over that allocation.
+    ...slots.flatMap(({ network, nic: { name } }) =>
+      [name, ''].flatMap((nic) => ownerLockKey(network, storedOwner(network, { vm_id, nic })) ?? []),
+    ),
+  ];
+  return {
+    networks: [...new Set([...existing, ...slots].map(({ network }) => network))],
+    owners: [...new Set(owners)],
+  };
+}
+
+function isOfOtherInstance({ allocation }: LocatedAllocation, instance: string | undefined): boolean {
+  return instance !== undefined && (instanceOf(allocation.attributes) ?? instance) !== instance;
+}
+
+function isDeclared({ allocation }: LocatedAllocation): boolean {
+  return declaredPosition(allocation.attributes) !== undefined;
+}

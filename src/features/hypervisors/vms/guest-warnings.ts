@@ -1,0 +1,246 @@
+import { limitWarnings, WARNING_LIMITS } from '../../../api/values/warning-limits.ts';
+import type { Steps } from '../../../base/collections/steps.ts';
+import { dhcpObstacleOf, type GuestNetwork, nicIn } from '../guest/dhcp.ts';
+import { describeNic } from '../guest/guest.ts';
+import {
+  conflictsOf,
+  defaultNicOf,
+  hasFamily,
+  interfaceSettingsOf,
+  isPrimary,
+  offersDefault,
+} from '../guest/settings.ts';
+import type { IpAllocated, IpUpdated, PoolEvent } from '../../../core/pool/events/events.ts';
+import type { Network } from '../../../core/pool/network/network.ts';
+import { isForDhcp } from '../../../core/pool/network/network-settings.ts';
+import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
+import type { Decision } from '../../../core/engine/decision.ts';
+import type { GrowthGuard } from '../holds/growth-guard.ts';
+import { networkIdsOf } from '../../../core/engine/network-events.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { guestNetworkOf, guestNicOf } from './guest-settings.ts';
+import { NameWarnings } from './name-warnings.ts';
+import { DHCP_ONLY, networkWarningsOf } from './network-warnings.ts';
+import { DryRunState, type GuestState } from './preview.ts';
+import { primaryIndexOf } from './primary.ts';
+import type { Vm, VmAddress, VmNic } from './vm.ts';
+import type { NameCheckOptions } from './name-check.ts';
+
+/** The cost of checking a network or a VM; see {@link Steps}. */
+const CHECK = 100;
+/** The cost of previewing an event. */
+const PREVIEW = 20;
+
+/** The settings that old agents ignore. An agent is old if it reports no version. */
+const NEWER_SETTINGS = ['gateway_on_link', 'point_to_point', 'search_domains', 'ntp_servers', ...DHCP_ONLY] as const;
+
+interface GuestWarningsOptions extends NameCheckOptions {
+  readonly growth: GrowthGuard;
+}
+
+/** The networks and VMs that a request has changed, by ID. */
+interface Changed {
+  readonly networks: Set<string>;
+  readonly vms: Set<string>;
+  /** The warnings that had to be computed from the state before the change. In a cluster, an import gets them only from its dry run. */
+  readonly warnings: Set<string>;
+  /** The events of a dry run. They were not applied, so the check must preview them. */
+  pending?: readonly PoolEvent[];
+}
+
+/**
+ * Warns a caller about the parts of its request that will not reach the guests. It sees the decisions of every route. An allocation with
+ * neither metadata nor a MAC is not checked, so that such allocations stay cheap. Their warnings appear in the guest's configuration
+ * instead.
+ */
+export class GuestWarnings {
+  readonly #options: GuestWarningsOptions;
+  readonly #names: NameWarnings;
+  readonly #changed = new WeakMap<Scope, Changed>();
+
+  constructor(options: GuestWarningsOptions) {
+    this.#options = options;
+    this.#names = new NameWarnings(options);
+  }
+
+  note(scope: Scope, { events, isDryRun }: Decision<unknown>): void {
+    this.#names.note(scope, events);
+    // Some requests make a dry run before the real decision. Forget the dry run's changes then, but keep its warnings.
+    const checked = this.#changed.get(scope);
+    if (checked?.pending) this.#changed.set(scope, { networks: new Set(), vms: new Set(), warnings: checked.warnings });
+    for (const event of events) {
+      if (event.type === 'ip_allocated' || event.type === 'ip_updated') {
+        if (this.#needsCheck(scope, event, events)) this.#changedBy(scope).vms.add(event.vm_id);
+      } else if (event.type !== 'ip_released') {
+        for (const id of networkIdsOf(event)) this.#changedBy(scope).networks.add(id);
+        const warning = this.#options.growth.warningOf(event);
+        if (warning !== undefined) this.#changedBy(scope).warnings.add(warning);
+      }
+    }
+    if (isDryRun && this.#changed.has(scope)) this.#changedBy(scope).pending = events;
+  }
+
+  /** Returns the warnings of a request that has succeeded. For most requests it returns undefined, so that they need not wait. */
+  of(scope: Scope): Promise<string[]> | undefined {
+    const [ofNames, changed] = [this.#names.of(scope), this.#changed.get(scope)];
+    if (!changed) return ofNames;
+    this.#changed.delete(scope);
+    const ofSettings = new TimeSlicer().run(this.#check(scope, changed));
+    return Promise.all([ofSettings, ofNames]).then(([settings, names = []]) => [...settings, ...names]);
+  }
+
+  #needsCheck(
+    scope: Scope,
+    { vm_id: vmId, meta, mac, network }: IpAllocated | IpUpdated,
+    all: readonly PoolEvent[],
+  ): boolean {
+    // Check every VM address that has metadata. That includes all declared addresses.
+    if (meta) return vmId !== '';
+    if (mac === undefined || vmId === '') return false;
+    const { visibility, finder } = this.#options;
+    const stored = visibility.find(scope, network);
+    if (stored && !isForDhcp(stored)) return false;
+    return all.length > 1 || finder.visible(scope, { vmId }).some((other) => other.network !== stored);
+  }
+
+  #changedBy(scope: Scope): Changed {
+    const changed = this.#changed.get(scope) ?? { networks: new Set(), vms: new Set(), warnings: new Set() };
+    this.#changed.set(scope, changed);
+    return changed;
+  }
+
+  *#stateAfter(scope: Scope, pending: Changed['pending']): Steps<GuestState> {
+    const { visibility, finder } = this.#options;
+    const stored: GuestState = {
+      network: (id) => visibility.find(scope, id),
+      allocationsOf: (vmId) => finder.visible(scope, { vmId }),
+    };
+    if (!pending) return stored;
+    const preview = new DryRunState(stored);
+    for (const event of pending) {
+      preview.apply(event);
+      yield PREVIEW;
+    }
+    return preview;
+  }
+
+  *#check(scope: Scope, { networks, vms, warnings, pending }: Changed): Steps<string[]> {
+    const { finder } = this.#options;
+    const state = yield* this.#stateAfter(scope, pending);
+    const texts = [...warnings];
+    for (const id of networks) {
+      const network = state.network(id);
+      if (network) texts.push(...this.#ofNetwork(scope, network).map((text) => `${network.cidrText}: ${text}`));
+      yield CHECK;
+    }
+    for (const vmId of vms) {
+      const all = state.allocationsOf(vmId);
+      // A VM with a single address has no problems other than those of its network. So check it only for the worst of them: that DHCP
+      // cannot serve the network.
+      if (all.length > 1 || all.some(({ network }) => obstacleOf(network) !== undefined))
+        texts.push(...this.#ofVm(finder.assemble(vmId, all)));
+      yield CHECK * all.length;
+    }
+    return limitWarnings(texts, WARNING_LIMITS.guestSettings, (rest) => `Further warnings about settings: ${rest}`);
+  }
+
+  #ofNetwork(scope: Scope, network: Network): string[] {
+    const texts = networkWarningsOf(network);
+    if (!isForDhcp(network)) return texts;
+    const newer = newerSettingsIn(guestNetworkOf(network)).join(', ');
+    const old = newer ? [...this.#options.hosts.all.keys()].filter((name) => this.#hasOldAgent(name, network)) : [];
+    if (old.length === 0) return texts;
+    const which = isLimited(scope) ? 'a host' : `${old.slice(0, 3).join(', ')}${old.length > 3 ? ', and others' : ''}`;
+    return [...texts, `The agent on ${which} is too old to send ${newer}: upgrade it`];
+  }
+
+  #ofVm({ id, nics, host = '' }: Vm): string[] {
+    const texts = nics.flatMap((nic) =>
+      problemsOf(nic).map((text) => `${id}${nic.name && `, NIC ${nic.name}`}: ${text}`),
+    );
+    texts.push(...this.#ofDefaultRoutes(nics, host).map((text) => `${id}: ${text}`));
+    const isServedByOld = nics.some(({ addresses }) =>
+      addresses.some(({ network }) => this.#hasOldAgent(host, network)),
+    );
+    if (isServedByOld && primaryIndexOf(nics) !== -1)
+      texts.push(`${id}: The agent on ${host} is too old to give only the primary NIC a default route: upgrade it`);
+    return texts;
+  }
+
+  /** Warns about the cases in which DHCP cannot honor the choice of a primary NIC. */
+  #ofDefaultRoutes(all: readonly VmNic[], host: string): string[] {
+    if (primaryIndexOf(all) === -1) return [];
+    const nics = all.map(({ name, mac, addresses }) => {
+      const fixed = addresses.filter(isFixed);
+      const served = mac === undefined ? [] : fixed.filter(({ network }) => this.#hasDhcp(host, network));
+      return { name, ...guestNicOf({ addresses: fixed }), byDhcp: guestNicOf({ addresses: served }) };
+    });
+    const texts: string[] = [];
+    const chosen = defaultNicOf(nics, 4);
+    const routed = nics.filter(({ byDhcp }) => offersDefault(byDhcp, 4));
+    if (chosen && routed.length > 0 && !routed.includes(chosen))
+      texts.push(
+        `The guest gets no default route by DHCP, which does not serve ${describeNic(chosen)}: give that NIC a MAC and a served network, or configure it in the guest`,
+      );
+    const withIpv6 = nics.filter((nic) => hasFamily(nic, 6));
+    if (withIpv6.length > 1 && withIpv6.some((nic) => !isPrimary(nic) && hasFamily(nic.byDhcp, 6)))
+      texts.push(
+        'DHCPv6 cannot give only the primary NIC a default route: ignore router advertisements on the other NICs',
+      );
+    return texts;
+  }
+
+  /**
+   * Whether DHCP may serve a network on a host. If the host has no agent, `serve --dnsmasq` is assumed to serve every network that is
+   * meant for DHCP and that dnsmasq can serve.
+   */
+  #hasDhcp(host: string, network: Network): boolean {
+    const { hosts } = this.#options;
+    if (!isForDhcp(network) || obstacleOf(network) !== undefined) return false;
+    return !hosts.all.has(host) || hosts.serves(host, network.id);
+  }
+
+  #hasOldAgent(host: string, { id }: Network): boolean {
+    const { hosts } = this.#options;
+    return hosts.serves(host, id) && hosts.all.get(host)?.report.version === undefined;
+  }
+}
+
+function problemsOf({ addresses, mac }: VmNic): string[] {
+  const fixed = addresses.filter(isFixed);
+  const nic = guestNicOf({ addresses: fixed });
+  const texts = conflictsOf(nic);
+  for (const family of mac === undefined ? [] : [4, 6]) {
+    if (fixed.filter(({ network }) => isForDhcp(network) && network.cidr.family === family).length > 1)
+      texts.push(`DHCP gives it only one of its IPv${family} addresses: configure the others in the guest`);
+  }
+  for (const { network } of mac === undefined ? [] : fixed) {
+    const obstacle = obstacleOf(network);
+    if (obstacle !== undefined) texts.push(obstacle);
+  }
+  if (isPrimary(nic) && !offersDefault(nic, 4) && !offersDefault(nic, 6))
+    texts.push('It is primary, but gets no default route: give its network a gateway');
+  return texts;
+}
+
+function isFixed({ allocation, replacedBy }: VmAddress): boolean {
+  return allocation.size === 1n && !allocation.attributes.floating && !replacedBy;
+}
+
+/** Returns why DHCP cannot serve a network that is meant for DHCP, or undefined if there is no such problem. */
+function obstacleOf(network: Network): string | undefined {
+  return isForDhcp(network) ? dhcpObstacleOf(guestNetworkOf(network)) : undefined;
+}
+
+/** Returns the settings of a network that an old agent does not send to guests. */
+function newerSettingsIn(network: GuestNetwork): string[] {
+  const fields = NEWER_SETTINGS.filter((field) => network[field]);
+  if (network.cidr.family === 6) return fields;
+  return [
+    ...fields,
+    ...(network.cidr.prefixLength === 31 ? ['the broadcast address of a /31'] : []),
+    ...(network.routes && interfaceSettingsOf(nicIn(network)).onLink.length > 0
+      ? ['next hops outside the network']
+      : []),
+  ];
+}

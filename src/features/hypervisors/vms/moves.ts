@@ -1,0 +1,117 @@
+import { PoolError } from '../../../base/errors.ts';
+import { decideUpdate } from '../../../core/pool/decide/update.ts';
+import type { Origin } from '../../../core/pool/events/events.ts';
+import { pausedLifetime } from '../../../core/pool/allocation/lifetime.ts';
+import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
+import { allocationAfter } from '../../../core/allocations/allocation-request.ts';
+import type { Decision } from '../../../core/engine/decision.ts';
+import type { Scope } from '../../../core/engine/scope.ts';
+import { affectedOf } from './changes.ts';
+import { type ChangeOptions, commitOnLatest } from './commit.ts';
+import { livingRivalOf } from './placement.ts';
+import { severalRealmsError } from '../../../core/engine/realms.ts';
+import { type Vm, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
+import type { VmOptions } from './options.ts';
+
+interface Move extends VmReference {
+  readonly host: string;
+  /** Move the VM only if it is on this host. */
+  readonly from: string | undefined;
+  /** Moves the VM even from a living host. The caller guarantees that the guest runs on no other host. */
+  readonly force: boolean;
+}
+
+interface Moved {
+  readonly vm: Vm;
+  /** The host that had the VM before the request. */
+  readonly from: string | undefined;
+}
+
+/**
+ * Assigns a VM to another host, and ends a pending migration. The VM keeps its addresses. If the former host is alive, the agent guard
+ * holds them for that host.
+ */
+export class VmMoves {
+  readonly #options: VmOptions;
+
+  constructor(options: VmOptions) {
+    this.#options = options;
+  }
+
+  /** @throws PoolError `allocation_not_found`, `ambiguous_vrf`, `host_mismatch`, `host_not_found` */
+  move(scope: Scope, move: Move, options: ChangeOptions): Promise<Moved> {
+    const { finder, transactions } = this.#options;
+    const affected = () => {
+      const all = finder.visible(scope, move);
+      return { ...affectedOf(move.vmId, all, []), all };
+    };
+    return commitOnLatest(
+      transactions,
+      scope,
+      affected,
+      (origin, _, { all }) => this.#decide(move, all, origin),
+      options,
+    );
+  }
+
+  #decide(move: Move, all: readonly LocatedAllocation[], origin: Origin): Decision<Moved> {
+    const { vmId, host, force } = move;
+    if (all.length === 0) throw vmNotFoundError(vmId);
+    const moving = this.#movingOf(move, all);
+    const from = vmHostFieldsOf(moving).host;
+    this.#checkTarget(move, from);
+    if (!force) this.#refuseLiving(move, moving);
+    const updates = all.map((located) => {
+      const { network, allocation } = located;
+      const change = { host, migrating_to: null, lifetime: pausedLifetime(allocation.attributes) };
+      const events = moving.includes(located) ? decideUpdate(network, allocation, change, origin) : [];
+      return { events, network, allocation: allocationAfter(allocation, events[0]) };
+    });
+    const vm = this.#options.finder.assemble(vmId, updates);
+    return { events: updates.flatMap(({ events }) => events), result: { vm, from } };
+  }
+
+  /**
+   * Returns the allocations that get the new host. An allocation without a host usually stays unchanged, because it is served on the host
+   * of the VM's other allocations.
+   */
+  #movingOf({ vmId, host, from }: Move, all: readonly LocatedAllocation[]): readonly LocatedAllocation[] {
+    const { realms } = this.#options;
+    const placed = all.filter(({ allocation }) => allocation.attributes.host !== undefined);
+    if (from === undefined) {
+      if (realms.of(all).length > 1) throw severalRealmsError(vmId, all, 'name its current host in from (--from)');
+      const fixed = all.filter(({ allocation }) => !allocation.attributes.floating);
+      return [placed, fixed].find(({ length }) => length > 0) ?? all;
+    }
+    const on = (name: string) => placed.filter(({ allocation }) => allocation.attributes.host === name);
+    // If the VM is not on the source host, look on the target host, where a repeated request finds it.
+    const own = realms.of(on(from).length > 0 ? on(from) : on(host));
+    if (own.length > 0) return placed.filter(({ network }) => own.includes(realms.keyOf(network)));
+    const current = vmHostFieldsOf(all).host;
+    const text = `Nothing was moved: ${vmId} is on ${current ?? 'no host'}, not on ${from}`;
+    throw new PoolError('host_mismatch', text, { field: 'from', vm_id: vmId, host: current });
+  }
+
+  #checkTarget({ host, force }: Move, from: string | undefined): void {
+    const { hosts } = this.#options;
+    if (hosts.isDead(host)) {
+      const text = `Host ${host} was declared dead: choose another host, or start its agent first`;
+      throw new PoolError('host_mismatch', text, { field: 'host', host });
+    }
+    // Refuse an unregistered target host. A misspelled host can never be declared dead, so only force would get the VM back from it.
+    if (force || from === undefined || !hosts.all.has(from) || hosts.all.has(host)) return;
+    const text = `No agent has registered the host ${host}: check its name with ippool host list, or force the move`;
+    throw new PoolError('host_not_found', text, { field: 'host', host });
+  }
+
+  #refuseLiving({ vmId, host: target }: Move, moving: readonly LocatedAllocation[]): void {
+    const host = livingRivalOf(this.#options.hosts, moving, target);
+    if (host === undefined) return;
+    // Only a host with an agent can be declared dead.
+    const otherwise = this.#options.hosts.all.has(host) ? `, or declare ${host} dead if it is off` : '';
+    const text = moving.some(({ allocation }) => allocation.attributes.migrating_to !== undefined)
+      ? `${vmId} is migrating, and may be running on host ${host}: wait until the migration has ended, or force the move if it does not run there`
+      : `${vmId} may be running on host ${host}: stop it there and force the move (--force)${otherwise}`;
+    throw new PoolError('host_mismatch', text, { field: 'force', vm_id: vmId, host });
+  }
+}

@@ -1,0 +1,224 @@
+import { PoolError } from '../../../base/errors.ts';
+import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
+import { attributesOf, ownerOf } from '../../../core/pool/allocation/allocation.ts';
+import { DETACHED } from '../../../core/pool/allocation/attachment.ts';
+import { merge } from '../../../core/pool/decide/update.ts';
+import { allocationOf } from '../../../core/pool/events/event-records.ts';
+import type { Attributes, IpReleased, Origin } from '../../../core/pool/events/events.ts';
+import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
+import { pausedLifetime } from '../../../core/pool/allocation/lifetime.ts';
+import type { Network } from '../../../core/pool/network/network.ts';
+import { isSameVm } from '../../../core/pool/owner/normalize.ts';
+import { isForNobody } from '../../../core/pool/reservation/reservation.ts';
+import type { AllocationResult } from '../../../core/allocations/request-types.ts';
+import type { Affected, Decision } from '../../../core/engine/decision.ts';
+import { heldOfVm } from '../holds/held-addresses.ts';
+import type { Scope } from '../../../core/engine/scope.ts';
+import { affectedOf } from './changes.ts';
+import { type ChangeOptions, commitOnLatest } from './commit.ts';
+import { findLastDeletion, isSameDeletion, withoutDeletedHosts } from './last-deletion.ts';
+import { decideReallocation } from './reallocation.ts';
+import type { Vm, VmReference } from './vm.ts';
+import type { VmOptions } from './options.ts';
+
+/** How many addresses a message names. */
+const MAX_NAMED = 8;
+
+interface Skipped {
+  readonly ip: string;
+  readonly reason: 'floating' | 'expired' | 'separate';
+}
+
+interface Restored {
+  readonly vm: Vm;
+  /** Milliseconds since 1970. */
+  readonly deletedAt: number;
+  /** The restored allocations. The list is empty if the VM already had all its addresses back. */
+  readonly allocated: readonly AllocationResult[];
+  readonly skipped: readonly Skipped[];
+}
+
+/** A released allocation, in the network that has its addresses now. */
+interface Wanted {
+  readonly release: IpReleased;
+  readonly network: Network;
+  readonly first: bigint;
+  readonly last: bigint;
+}
+
+interface Subject extends Affected {
+  /** The newest release that is undone. */
+  readonly newest: IpReleased;
+  readonly wanted: readonly Wanted[];
+  readonly skipped: readonly Skipped[];
+  /** The current allocations of the VM and its domain, in the realms of the deletion. */
+  readonly existing: readonly LocatedAllocation[];
+}
+
+/**
+ * Undoes the deletion of a VM. The history only supplies the addresses to request. They are then allocated under the usual rules, all or
+ * none.
+ */
+export class VmRestores {
+  readonly #options: VmOptions;
+
+  constructor(options: VmOptions) {
+    this.#options = options;
+  }
+
+  /** @throws PoolError `allocation_not_found`, `network_not_found`, `address_mismatch`, and as an allocation */
+  async restore(scope: Scope, reference: VmReference, options: ChangeOptions): Promise<Restored> {
+    const { finder, transactions, counters } = this.#options;
+    await transactions.latest();
+    // Release expired leases first. Otherwise the history would not show the expiry, and an earlier deletion would be taken for the last.
+    for (const network of new Set(finder.visible(scope, reference).map((each) => each.network)))
+      await transactions.settle(network);
+    const releases = await withoutDeletedHosts(this.#options, await findLastDeletion(this.#options, scope, reference));
+    const result = await commitOnLatest(
+      transactions,
+      scope,
+      () => this.#subjectOf(scope, reference, releases),
+      (origin, _earmark, subject) => this.#decide(subject, origin),
+      options,
+    );
+    if (!options.dryRun) counters.allocated(result.allocated);
+    return result;
+  }
+
+  #subjectOf(scope: Scope, reference: VmReference, releases: readonly IpReleased[]): Subject {
+    const { finder, realms, transactions } = this.#options;
+    const now = transactions.now();
+    const last = releases.find(({ floating }) => !floating);
+    const skipped = releases.flatMap((release) => skippedOf(release, last, now) ?? []);
+    const wanted = releases.filter((each) => !skippedOf(each, last, now)).map((each) => this.#locate(scope, each));
+    const newest = wanted[0]?.release;
+    if (!newest) {
+      const current = finder.visible(scope, reference);
+      throw current.length > 0 ? existsError(reference.vmId, current) : nothingError(reference.vmId, skipped);
+    }
+    const own = realms.of(wanted);
+    const uuids = new Set(wanted.flatMap(({ release }) => release.linked_uuid ?? []));
+    const existing = [
+      ...finder.visible(scope, { vmId: newest.vm_id }),
+      ...[...uuids]
+        .flatMap((uuid) => finder.ofGuest(scope, uuid))
+        .filter(({ allocation }) => !isSameVm(allocation.vm_id, newest.vm_id)),
+    ].filter(({ network }) => own.includes(realms.keyOf(network)));
+    const slots = wanted.map(({ network, release }) => ({ network, nic: { name: release.nic } }));
+    return { ...affectedOf(newest.vm_id, existing, slots), newest, wanted, skipped, existing };
+  }
+
+  /** Finds the network that now contains a released address. The original network may have been split, merged, or moved to another VRF. */
+  #locate(scope: Scope, release: IpReleased): Wanted {
+    const { visibility } = this.#options;
+    const { ip, end_ip = ip, vrf = DEFAULT_VRF, vm_id } = release;
+    const same = visibility.find(scope, release.network);
+    const network = same?.offsetOf(ip) === undefined ? visibility.networkAt(scope, ip, vrf) : same;
+    const [first, last] = [network?.offsetOf(ip), network?.offsetOf(end_ip)];
+    if (network && first !== undefined && last !== undefined) return { release, network, first, last };
+    const text = `Nothing was restored: ${vm_id} had ${ip}, which is no longer in any network. Restore or add its network first`;
+    throw new PoolError('network_not_found', text, { ip, network: release.network });
+  }
+
+  #decide({ newest, wanted, skipped, existing }: Subject, origin: Origin): Decision<Restored> {
+    const { finder } = this.#options;
+    const { vm_id, at: deletedAt } = newest;
+    const isBack = ({ network, first }: Wanted) => isSameVm(network.byOffset(first)?.vm_id ?? '', vm_id);
+    if (wanted.every(isBack))
+      return { events: [], result: { vm: finder.assemble(vm_id, existing), deletedAt, allocated: [], skipped } };
+    if (existing.length > 0) throw existsError(vm_id, existing);
+    refuseTaken(vm_id, wanted);
+    refuseSameNic(vm_id, wanted);
+    const networks = [...new Set(wanted.map(({ network }) => network))];
+    const allocated = wanted.map(({ release, network, first, last }) => {
+      const attributes = restoredAttributes(release, networks);
+      const request = {
+        network,
+        ip: release.ip,
+        owner: ownerOf(release),
+        attributes,
+        count: Number(last - first + 1n),
+        // The VM returns to a reservation in which it was recorded, but not to one that a user has added since.
+        inReservation: network.reservationIndex
+          .overlapping(network.assignable.around({ first, last }))
+          .every((each) => !isForNobody(each) || each.created_at <= (release.allocated_at ?? 0)),
+      };
+      const event = decideReallocation(this.#options, request, origin);
+      return { event, network, allocation: allocationOf(network, event), created: true };
+    });
+    const vm = finder.assemble(vm_id, allocated);
+    return { events: allocated.map(({ event }) => event), result: { vm, deletedAt, allocated, skipped } };
+  }
+}
+
+function skippedOf(release: IpReleased, last: IpReleased | undefined, now: number): Skipped | undefined {
+  const { ip, floating, reason, expires_at = Infinity } = release;
+  if (floating) return { ip, reason: 'floating' };
+  if (reason === 'expired' || expires_at <= now) return { ip, reason: 'expired' };
+  return last && !isSameDeletion(last, release) ? { ip, reason: 'separate' } : undefined;
+}
+
+/**
+ * Returns the attributes of a restored allocation. The host and the link depend on the VM's holds, which are the only record of what has
+ * happened to the guest since the deletion.
+ */
+function restoredAttributes(release: IpReleased, networks: readonly Network[]): Attributes {
+  const { vm_id, linked_uuid, host = '', migrating_to = '' } = release;
+  const holders = networks.flatMap((each) => heldOfVm(linked_uuid ?? vm_id, each)).flatMap(({ hosts }) => hosts);
+  return merge(attributesOf(release), {
+    host: holders.includes(migrating_to) && !holders.includes(host) ? migrating_to : undefined,
+    migrating_to: null,
+    // Clear the epoch, so that no host can start the VM while another host may still be running it.
+    epoch: null,
+    // Keep the link only if the VM has a hold. Without a hold the domain may be gone, and if it still exists, it is linked again by its
+    // MAC.
+    linked_uuid: holders.length > 0 ? undefined : null,
+    allocated_by: null,
+    lifetime: pausedLifetime(release),
+    meta: { marks: DETACHED },
+  });
+}
+
+/** Refuses the restore if any address is taken. The error names the new owners together, whereas an allocation would fail at the first. */
+function refuseTaken(vmId: string, wanted: readonly Wanted[]): void {
+  const taken = wanted.flatMap(({ network, first, last }) => {
+    const other = network.within({ first, last });
+    return other ? [{ ip: network.ipAt(other.offset > first ? other.offset : first), network, other }] : [];
+  });
+  const [one] = taken;
+  if (!one) return;
+  const owners = taken.slice(0, MAX_NAMED).map(({ ip, other: { vm_id, attributes } }) => {
+    const { hostname = vm_id } = attributes;
+    return `${ip} now belongs to ${vm_id || 'an allocation without a VM'}${hostname === vm_id ? '' : ` (${hostname})`}`;
+  });
+  const text = `Nothing was restored: ${owners.join(', and ')}. Change the new owner's address, or declare ${vmId} with another one`;
+  throw new PoolError('address_taken', text, { ip: one.ip, network: one.network.id, vm_id: one.other.vm_id });
+}
+
+/** Refuses two addresses of one NIC in the same network, which a merge of networks can cause. */
+function refuseSameNic(vmId: string, wanted: readonly Wanted[]): void {
+  const seen = new Map<string, string>();
+  for (const { network, release } of wanted) {
+    const key = `${network.id} ${release.nic}`;
+    const other = seen.get(key);
+    seen.set(key, release.ip);
+    if (other === undefined) continue;
+    const text = `Nothing was restored: a NIC cannot have both ${other} and ${release.ip} in ${network.cidrText}. Declare ${vmId} with one of them`;
+    throw new PoolError('address_mismatch', text, { network: network.id, ip: release.ip });
+  }
+}
+
+function existsError(vm_id: string, existing: readonly LocatedAllocation[]): PoolError {
+  const ips = existing.slice(0, MAX_NAMED).map(({ network, allocation }) => network.ipAt(allocation.offset));
+  const owner = existing[0]?.allocation.vm_id ?? vm_id;
+  const text = isSameVm(owner, vm_id)
+    ? `VM ${vm_id} is not deleted: it has ${ips.join(', ')}. To give it a former address, declare it with that address`
+    : `The domain of ${vm_id} now has ${ips.join(', ')} as VM ${owner}: use that VM instead`;
+  return new PoolError('address_mismatch', text, { field: 'vm_id', vm_id: owner });
+}
+
+function nothingError(vm_id: string, skipped: readonly Skipped[]): PoolError {
+  const had = skipped.slice(0, MAX_NAMED).map(({ ip, reason }) => `${ip} (${reason})`);
+  const cause = had.length === 0 ? 'the history has no deletion of it' : `it had only ${had.join(', ')}`;
+  return new PoolError('allocation_not_found', `VM ${vm_id} cannot be restored: ${cause}. Declare it again`, { vm_id });
+}

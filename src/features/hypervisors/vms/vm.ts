@@ -1,0 +1,257 @@
+/*
+ * This folder has the use cases that treat a VM as a whole. A `Vm` is not stored: `VmFinder`, in this file, assembles it from the
+ * allocations that have the same ID. Tenants choose IDs independently, so an ID identifies a VM only within a realm (../core/realms.ts).
+ *
+ * The main change is a `Declaration`, which lists all NICs that a VM should have. `VmChanges` (changes.ts) matches it with the existing
+ * allocations (slots.ts), determines the VM's host (placement.ts), and collects the events in a `DeclarationDraft` (draft.ts) for one
+ * commit. directory.ts reads VMs, and use-cases.ts lists the other use cases. After a request, guest-warnings.ts and name-warnings.ts
+ * report the settings and names that will not reach the guest or DNS.
+ */
+
+import { PoolError } from '../../../base/errors.ts';
+import { findTwin } from '../../../core/renumbering/addresses.ts';
+import type { RenumberingTable } from '../../../core/renumbering/table.ts';
+import type { AddressSpace } from '../../../core/pool/address-space.ts';
+import { declaredPosition } from '../../../core/pool/allocation/declaration.ts';
+import { guestIdOf, isOfGuest } from '../../../core/pool/owner/link.ts';
+import { byPosition } from '../../../core/pool/tree/network-order.ts';
+import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
+import type { Scope } from '../../../core/engine/scope.ts';
+import type { Visibility } from '../../../core/engine/visibility.ts';
+import { type VmNames, vmNamesOf } from './names.ts';
+import type { Realms } from '../../../core/engine/realms.ts';
+import type { CoreState } from '../../../core/engine/state.ts';
+
+/** A view of the allocations that have the same `vm_id`. It is never stored. */
+export interface Vm extends VmNames {
+  readonly id: string;
+  /** The UUID of the domain to which it is linked. */
+  readonly linkedUuid: string | undefined;
+  /** The number of its guest in Proxmox. Only directory.ts sets it. */
+  readonly vmid?: string | undefined;
+  readonly hostname: string | undefined;
+  readonly host: string | undefined;
+  readonly migratingTo: string | undefined;
+  /** Declared NICs in the order of their declaration, followed by the others. */
+  readonly nics: readonly VmNic[];
+}
+
+export interface VmNic {
+  /** Not unique: addresses with one NIC name are separate NICs if their VRFs or MACs differ. */
+  readonly name: string;
+  readonly mac: string | undefined;
+  /** Its position in the VM's declaration. */
+  readonly position: number | undefined;
+  /** IPv4 before IPv6. */
+  readonly addresses: readonly VmAddress[];
+}
+
+export interface VmAddress extends LocatedAllocation {
+  readonly isDeclared: boolean;
+  /** If a renumbering will release this address, the address that the NIC keeps: the new one, or the old one during an abort. */
+  readonly replacedBy: string | undefined;
+}
+
+/** Names a VM. */
+export interface VmReference {
+  readonly vmId: string;
+  /** Limits the VM to its allocations in this VRF. If undefined, all VRFs are included. */
+  readonly vrf?: string | undefined;
+}
+
+/** Finds the allocations of a VM, and assembles them. */
+export class VmFinder {
+  readonly #pool: AddressSpace;
+  readonly #visibility: Visibility;
+  readonly #renumberings: RenumberingTable;
+  readonly #realms: Realms;
+
+  constructor(
+    { pool, visibility, realms }: Pick<CoreState, 'pool' | 'visibility' | 'realms'>,
+    renumberings: RenumberingTable,
+  ) {
+    this.#pool = pool;
+    this.#visibility = visibility;
+    this.#renumberings = renumberings;
+    this.#realms = realms;
+  }
+
+  /** Returns the allocations of a VM that a scope may see, in address order. They may include expired leases that are not yet released. */
+  visible(scope: Scope, reference: VmReference): LocatedAllocation[] {
+    const all = this.onAnyHost(scope, reference);
+    return all.filter(({ allocation }) => this.#visibility.canSeeAllocation(scope, allocation.attributes));
+  }
+
+  /** As {@link visible}, but includes the allocations on other hosts, which a token that is limited to a host must not see. */
+  onAnyHost(scope: Scope, { vmId, vrf }: VmReference): LocatedAllocation[] {
+    return this.#withOtherId(vmId, this.#pool.ofVm(vmId))
+      .filter(({ network }) => (vrf ?? network.vrf) === network.vrf && this.#visibility.canSee(scope, network))
+      .sort(byAddress);
+  }
+
+  /** As {@link onAnyHost}, but looks the VM up by the ID that hosts use. For a linked VM, that is the UUID of its domain. */
+  ofGuest(scope: Scope, guestId: string): LocatedAllocation[] {
+    return this.#pool
+      .ofGuest(guestId)
+      .filter(({ network }) => this.#visibility.canSee(scope, network))
+      .sort(byAddress);
+  }
+
+  /** The address that the same NIC has in the other network of a renumbering, whether or not a scope may see it. */
+  twinOf({ network, allocation }: LocatedAllocation): LocatedAllocation | undefined {
+    const id = this.#renumberings.partners.get(network.id);
+    const partner = id === undefined ? undefined : this.#pool.find(id);
+    const twin = findTwin(partner, { network, allocation });
+    return partner && twin && { network: partner, allocation: twin };
+  }
+
+  /** Whether an address is part of a renumbering. If so, the renumbering decides when the address is released. */
+  isBeingRenumbered(located: LocatedAllocation): boolean {
+    const { id } = located.network;
+    const partner = this.#renumberings.partners.get(id);
+    if (partner === undefined) return false;
+    return this.#renumberings.all.get(id)?.target === partner || this.twinOf(located) !== undefined;
+  }
+
+  /** Builds the view of a VM. @param vmId used only if there is no allocation; otherwise the ID has its stored spelling */
+  assemble(vmId: string, allocations: readonly LocatedAllocation[]): Vm {
+    const sorted = inOrderOfNics(allocations);
+    const nics = new Map<string, VmAddress[]>();
+    const interfaceOf = this.#interfaces(sorted);
+    for (const located of sorted) {
+      const { network, allocation } = located;
+      const key = `${network.vrf} ${nicNameOf(located)} ${interfaceOf(located)}`;
+      const isDeclared = declaredPosition(allocation.attributes) !== undefined;
+      const address = { network, allocation, isDeclared, replacedBy: this.#replacementOf(located, sorted) };
+      nics.set(key, [...(nics.get(key) ?? []), address]);
+    }
+    const facts = vmHostFieldsOf(sorted);
+    const linked = sorted.find(isLinked)?.allocation;
+    return {
+      id: (linked ?? sorted[0]?.allocation)?.vm_id ?? vmId,
+      linkedUuid: linked?.attributes.linked_uuid,
+      ...facts,
+      ...vmNamesOf(sorted, facts.hostname),
+      nics: [...nics.values()].map(nicOf),
+    };
+  }
+
+  /**
+   * A linked VM has two IDs: the ID that the user entered, and its domain's UUID. This adds the allocations that are found only under the
+   * other ID, so that both IDs give the same result.
+   */
+  #withOtherId(vmId: string, found: LocatedAllocation[]): LocatedAllocation[] {
+    if (!this.#pool.mayHaveLinks) return found;
+    const all = [...found];
+    const byRealm = new Map(
+      found.filter(isLinked).map(({ network, allocation }) => [this.#realms.keyOf(network), allocation]),
+    );
+    for (const [realm, allocation] of byRealm) {
+      const otherId = isOfGuest(allocation, vmId) ? allocation.vm_id : guestIdOf(allocation);
+      const isNew = (other: LocatedAllocation) => !all.some((each) => isSameAllocation(each, other));
+      all.push(
+        ...this.#pool.ofVm(otherId).filter((other) => isNew(other) && this.#realms.keyOf(other.network) === realm),
+      );
+    }
+    return all;
+  }
+
+  /**
+   * Returns a function that tells apart interfaces with the same NIC name, by returning a key for each address. The key is normally the
+   * address's MAC. An address that is floating or has no MAC gets the MAC of its NIC name in its realm, if there is exactly one. Otherwise
+   * all such addresses with that NIC name and realm share a key.
+   */
+  #interfaces(all: readonly LocatedAllocation[]): (located: LocatedAllocation) => string {
+    if (all.length === 1) return () => '';
+    const groupOf = (located: LocatedAllocation) => `${this.#realms.keyOf(located.network)} ${nicNameOf(located)}`;
+    const macs = new Map<string, Set<string>>();
+    for (const located of all) {
+      const group = groupOf(located);
+      for (const mac of macsOf([located])) macs.set(group, (macs.get(group) ?? new Set<string>()).add(mac));
+    }
+    return (located) => {
+      const group = groupOf(located);
+      const [first = group, second] = macs.get(group) ?? [];
+      return macsOf([located])[0] ?? (second === undefined ? first : group);
+    };
+  }
+
+  #replacementOf({ network, allocation }: LocatedAllocation, all: readonly LocatedAllocation[]): string | undefined {
+    const partner = this.#renumberings.partners.get(network.id);
+    if (partner === undefined || allocation.attributes.floating) return undefined;
+    const twin = all.find((other) => other.network.id === partner && other.allocation.nic === allocation.nic);
+    if (!twin || twin.allocation.attributes.floating) return undefined;
+    const own = this.#renumberings.all.get(network.id);
+    const isOld = own?.target === partner;
+    const isAborting = (isOld ? own : this.#renumberings.all.get(partner))?.status === 'aborting';
+    return isOld === isAborting ? undefined : twin.network.ipAt(twin.allocation.offset);
+  }
+}
+
+/** Derives the host name, the host, and the migration target of a VM from its allocations. */
+export function vmHostFieldsOf(
+  allocations: readonly LocatedAllocation[],
+): Pick<Vm, 'hostname' | 'host' | 'migratingTo'> {
+  const attributes = inOrderOfNics(allocations).map(({ allocation }) => allocation.attributes);
+  const placed = attributes.find(({ host }) => host !== undefined);
+  return {
+    // A floating address is named after a service, not after the VM.
+    hostname: attributes.find(({ hostname, floating }) => hostname !== undefined && !floating)?.hostname,
+    host: placed?.host,
+    migratingTo: placed?.migrating_to,
+  };
+}
+
+/** The highest epoch of these allocations, or 0 if none has one. */
+export function highestEpochOf(allocations: readonly LocatedAllocation[]): number {
+  return allocations.reduce((highest, { allocation }) => Math.max(highest, allocation.attributes.epoch ?? 0), 0);
+}
+
+function inOrderOfNics(allocations: readonly LocatedAllocation[]): readonly LocatedAllocation[] {
+  return allocations.length === 1 ? allocations : [...allocations].sort((a, b) => byNic(a, b) || byAddress(a, b));
+}
+
+export function vmNotFoundError(vm_id: string): PoolError {
+  return new PoolError('allocation_not_found', `VM ${vm_id} not found: it has no address`, { vm_id });
+}
+
+export function isLinked({ allocation }: LocatedAllocation): boolean {
+  return allocation.attributes.linked_uuid !== undefined;
+}
+
+export function isSameAllocation(a: LocatedAllocation, b: LocatedAllocation): boolean {
+  return a.network === b.network && a.allocation.offset === b.allocation.offset;
+}
+
+/** Returns the distinct MACs of the VM's own interfaces. The MAC of a floating address belongs to a service, and is left out. */
+export function macsOf(all: readonly LocatedAllocation[]): string[] {
+  const macs = new Set<string>();
+  for (const { allocation } of all) {
+    const { mac, floating } = allocation.attributes;
+    if (mac !== undefined && !floating) macs.add(mac);
+  }
+  return [...macs];
+}
+
+function nicOf(addresses: VmAddress[]): VmNic {
+  const [first] = addresses;
+  const isFloating = addresses.every(({ allocation }) => allocation.attributes.floating);
+  const mac = isFloating ? first?.allocation.attributes.mac : macsOf(addresses)[0];
+  const position = first && declaredPosition(first.allocation.attributes);
+  return { name: first ? nicNameOf(first) : '', mac, position, addresses: addresses.sort(byAddress) };
+}
+
+/** Returns the NIC name without a list suffix: the further addresses of a list (`eth0#1`, `eth0#2`) belong to `eth0`. */
+function nicNameOf({ allocation: { nic } }: LocatedAllocation): string {
+  return nic.replace(/#\d+$/, '');
+}
+
+function byAddress(a: LocatedAllocation, b: LocatedAllocation): number {
+  return a.network === b.network ? Number(a.allocation.offset - b.allocation.offset) : byPosition(a.network, b.network);
+}
+
+function byNic({ allocation: a }: LocatedAllocation, { allocation: b }: LocatedAllocation): number {
+  const last = Number.MAX_SAFE_INTEGER;
+  const difference = (declaredPosition(a.attributes) ?? last) - (declaredPosition(b.attributes) ?? last);
+  return difference || Number(a.nic > b.nic) - Number(a.nic < b.nic);
+}

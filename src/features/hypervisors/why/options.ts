@@ -1,0 +1,12 @@
+import type { AgentSighting } from '../../../core/observed/observed.ts';
+import type { VmDirectory } from '../vms/directory.ts';
+import type { VmFinder } from '../vms/vm.ts';
+import type { SeenDevices } from './conflicts.ts';
+import type { Sources } from './subject.ts';
+
+export interface ChainsOptions extends Sources {
+  readonly vmDirectory: VmDirectory;
+  readonly finder: VmFinder;
+  readonly sightings: SeenDevices;
+  readonly observed: { readonly unexpected: ReadonlySet<AgentSighting> };
+}

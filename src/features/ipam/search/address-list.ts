@@ -1,0 +1,167 @@
+import type { WithheldCause } from '../../../api/values/withheld.ts';
+import { clipSpans, type Span } from '../../../base/collections/span.ts';
+import type { Steps } from '../../../base/collections/steps.ts';
+import { PoolError } from '../../../base/errors.ts';
+import { parseRange } from '../../../base/net/range.ts';
+import type { AddressSpace } from '../../../core/pool/address-space.ts';
+import type { Network } from '../../../core/pool/network/network.ts';
+import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import { isUuid } from '../../../core/pool/owner/uuid.ts';
+import { predicateOf } from '../../../core/allocations/list-predicate.ts';
+import type { Scope } from '../../../core/engine/scope.ts';
+import { readMac, readPartOfAddress, readPartOfMac } from '../../../core/engine/search-text.ts';
+import { type Keyed, type SortedPage, type SortKey, sortList } from '../../../core/engine/sorted-list.ts';
+import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
+import type { Transactions } from '../../../core/engine/transactions.ts';
+import { type AddressRun, ofVmsOnly, type Runs, runsIn, runsMentioning, singlingOut } from './address-runs.ts';
+import { whyWithheld } from './withheld.ts';
+import type { Core } from '../../../core/engine/core.ts';
+
+/** The sort keys of the list. Its entries are runs: neighboring addresses in the same state (see address-runs.ts). */
+const VALUES = {
+  ip: () => 0,
+  state: ({ state }) => state,
+  // If the VM's ID is a UUID, sort by its host name, because users know the VM by that name.
+  vm: ({ allocation }) => {
+    const id = allocation?.vm_id ?? '';
+    return isUuid(id) ? (allocation?.attributes.hostname ?? id) : id;
+  },
+  hostname: ({ allocation }) => allocation?.attributes.hostname ?? '',
+  name: ({ allocation }) => {
+    const { hostname, description } = allocation?.attributes ?? {};
+    return [hostname, allocation?.vm_id, description].find((text) => text !== undefined && text !== '') ?? '';
+  },
+  mac: ({ allocation }) => {
+    const mac = allocation?.attributes.mac;
+    return mac === undefined ? '' : parseInt(mac.replaceAll(':', ''), 16);
+  },
+  host: ({ allocation }) => allocation?.attributes.host ?? '',
+  age: ({ allocation, reservation }) => {
+    const since = allocation?.allocated_at ?? reservation?.created_at;
+    return since === undefined ? '' : -since;
+  },
+} as const satisfies Record<string, (run: AddressRun) => SortKey[0]>;
+type Field = keyof typeof VALUES;
+
+interface AddressQuery extends SortedPage {
+  readonly vrf?: string | undefined;
+  /** A search text: an address or its beginning, a range, a CIDR, or a substring of a text field of an allocation or a reservation. */
+  readonly text?: string | undefined;
+  readonly state?: AddressRun['state'] | undefined;
+  readonly sort?: Field | `-${Field}` | undefined;
+}
+
+export interface ListedRun {
+  readonly network: Network;
+  readonly run: AddressRun;
+  /** For free addresses: why no new VM gets them. */
+  readonly withheld: WithheldCause | undefined;
+}
+
+/** The cost of one run, in steps of a {@link TimeSlicer}. */
+const RUN = 16;
+/** An address in a sort key is padded to this many hexadecimal digits, so that keys can be compared as strings. */
+const DIGITS = 32;
+
+/** Lists all addresses of a network, the free ones too. The cost depends on what is in use, not on the size of the network. */
+export class AddressLister {
+  readonly #transactions: Transactions;
+  readonly #strangers: Strangers;
+  readonly #quotas: Core['quotas'];
+  /** Returns the offsets at which a device may be suspected, in order. A free address with a device gets an entry of its own. */
+  readonly #strangersIn: (network: Network) => Steps<readonly bigint[]>;
+
+  constructor({ transactions, strangers, quotas }: Core, strangersIn: (network: Network) => Steps<readonly bigint[]>) {
+    this.#strangers = strangers;
+    this.#quotas = quotas;
+    this.#strangersIn = strangersIn;
+    this.#transactions = transactions;
+  }
+
+  /**
+   * Lists a network's addresses as runs. In ascending order of address, a page starts reading where the previous page ended. Any other
+   * order reads the whole network.
+   *
+   * @param text the ID, name, or CIDR of the network
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`; `conflict` if the network is replaced meanwhile
+   */
+  async *list(scope: Scope, text: string, query: AddressQuery): AsyncGenerator<Keyed<ListedRun>[]> {
+    const network = await this.#transactions.resolveNetwork(scope, text, query.vrf);
+    await this.#transactions.settle(network);
+    const { sort = 'ip', state, after } = query;
+    const valueOf = VALUES[sort.replace('-', '') as Field];
+    const slicer = new TimeSlicer(scope.isAbandoned);
+    const strangers = this.#strangers.isEmpty ? undefined : this.#strangers;
+    const candidates = strangers ? await slicer.run(this.#strangersIn(network)) : [];
+    const isSuspected = (at: bigint) => strangers?.findSuspected(network, { first: at, last: at }) !== undefined;
+    const runsFrom = (first: bigint) =>
+      ofVmsOnly(network, singlingOut(candidates, isSuspected, this.#find(scope, network, first, query.text)));
+    const isTenantAtQuota = this.#quotas.tenantsAtQuota()(network) !== undefined;
+    const pool = this.#transactions.local();
+    async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {
+      refuseReplaced(pool, network);
+      let slice: Keyed<ListedRun>[] = [];
+      for (const run of runsFrom(first)) {
+        if (typeof run !== 'number' && (state ?? run.state) === run.state) {
+          const id = (network.origin + run.last).toString(16).padStart(DIGITS, '0');
+          const withheld = run.state === 'free' ? whyWithheld(network, run, strangers, isTenantAtQuota) : undefined;
+          slice.push({ key: [valueOf(run), id], entry: { network, run, withheld } });
+        }
+        if (!slicer.isDue(typeof run === 'number' ? run : RUN)) continue;
+        yield slice;
+        slice = [];
+        await slicer.pause();
+        refuseReplaced(pool, network);
+      }
+      yield slice;
+    }
+    const { first } = network.assignable.space;
+    if (sort === 'ip') yield* slicesFrom(after ? BigInt(`0x${after[1]}`) - network.origin + 1n : first);
+    else yield* sortList(() => slicesFrom(first), sort.startsWith('-') ? 'descending' : 'ascending', query, slicer);
+  }
+
+  /** Yields the runs that match a search text, starting at an offset. */
+  *#find(scope: Scope, network: Network, from: bigint, typed: string | undefined): Runs {
+    const { space } = network.assignable;
+    const named = typed === undefined ? [space] : spansNamed(network, typed);
+    if (typed !== undefined && named.length === 0) {
+      const text = (readMac(typed) ?? readPartOfMac(typed) ?? typed).toLowerCase();
+      const predicate = predicateOf(scope, { text }, this.#transactions.now());
+      for (const span of clipSpans([space], from, space.last)) yield* runsMentioning(network, span, text, predicate);
+      return;
+    }
+    let next = from; // an allocation may reach from one span into the next
+    for (const { first, last } of named) {
+      if (next > last) continue;
+      for (const run of runsIn(network, { first: first > next ? first : next, last })) {
+        if (typeof run !== 'number') next = run.last + 1n;
+        yield run;
+      }
+    }
+  }
+}
+
+/** Whether a sort key, such as one from a cursor, has the format that runs use. */
+export function isKeyOfRun([, id]: SortKey): boolean {
+  return id.length === DIGITS && /^[\da-f]+$/.test(id);
+}
+
+/** Returns the offsets of a network that a text names. The text may be an address, a range, a CIDR, or the beginning of an address. */
+function spansNamed({ cidr, origin, assignable }: Network, text: string): Span[] {
+  const range = parseRange(text);
+  return (range ? [range] : readPartOfAddress(text))
+    .filter(({ family }) => family === cidr.family)
+    .flatMap(({ first, last }) => [...clipSpans([assignable.space], first - origin, last - origin)])
+    .map((span) => assignable.around(span));
+}
+
+/**
+ * Refuses a network that has been removed or replaced: it is emptied then, so all its addresses would look free.
+ *
+ * @throws PoolError `conflict`
+ */
+function refuseReplaced(pool: AddressSpace, network: Network): void {
+  if (pool.find(network.id) === network) return;
+  const text = `Network ${network.id} was split, merged, moved, or deleted while it was listed: repeat the request`;
+  throw new PoolError('conflict', text, { network: network.id });
+}

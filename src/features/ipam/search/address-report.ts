@@ -1,0 +1,90 @@
+import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
+import { type AddressState, addressStateAt, whyUnavailable } from '../../../core/pool/decide/choice/address-state.ts';
+import { isAtQuota } from '../../../core/pool/decide/choice/room.ts';
+import type { CoolingSpan } from '../../../core/pool/space/cooling-span.ts';
+import type { Network } from '../../../core/pool/network/network.ts';
+import { networkStatusOf } from '../../../core/pool/network/network-status.ts';
+import { describePin } from '../../../core/pool/network/pins.ts';
+import type { Reservation } from '../../../core/pool/reservation/reservation.ts';
+import { unsuspectedIn, type Strangers } from '../../../core/pool/network/strangers.ts';
+import { type Scope, seesHosts } from '../../../core/engine/scope.ts';
+import { whyWithheld } from './withheld.ts';
+
+/** The current state of an address. */
+export interface AddressDetails {
+  readonly network: Network;
+  readonly offset: bigint;
+  readonly ip: string;
+  readonly state: 'free' | 'allocated' | 'cooling' | 'reserved' | 'excluded';
+  /** Why the address is unavailable, or undefined if it is available. Some unavailable addresses can still be requested explicitly. */
+  readonly reason: string | undefined;
+  /** The allocation that has the address. */
+  readonly allocation: Allocation | undefined;
+  /** The reservation that covers the address. */
+  readonly reservation: Reservation | undefined;
+  /** The last owner of a free address, while the address is sticky for it. */
+  readonly sticky: CoolingSpan | undefined;
+  /** Free addresses to suggest if this one is unavailable. Those after it come first. */
+  readonly alternatives: readonly string[];
+}
+
+const ALTERNATIVES = 5;
+const STATES = {
+  allocated: 'allocated',
+  pending: 'allocated',
+  cooling: 'cooling',
+  closed: 'excluded',
+  reserved: 'reserved',
+  sticky: 'free',
+  free: 'free',
+} as const satisfies Record<AddressState['kind'], AddressDetails['state']>;
+
+/** @param offset the offset of the address in the network */
+export function reportAddress(
+  network: Network,
+  offset: bigint,
+  strangers: Strangers | undefined,
+  scope: Scope,
+  isTenantAtQuota = false,
+): AddressDetails {
+  const now = addressStateAt(network, offset);
+  const withheld = whyWithheld(network, { first: offset, last: offset }, strangers, isTenantAtQuota);
+  const reasons = {
+    pin: `it is ${describePin(seesHosts(scope) ? strangers?.pins?.at(network, offset)[0] : undefined)}`,
+    device: 'an unknown device uses it, so it is allocated only if requested explicitly',
+    static_address: 'a guest has it as a static address',
+    inactive: `the network is ${networkStatusOf(network.settings)} and allows no new allocations`,
+    quota: `${isTenantAtQuota ? "the network's tenant" : 'the network or its pool'} has reached its quota`,
+  };
+  const reason = whyUnavailable(network, offset, now) ?? (withheld && reasons[withheld]);
+  return {
+    network,
+    offset,
+    ip: network.ipAt(offset),
+    state: STATES[now.kind],
+    allocation: now.kind === 'allocated' ? now.allocation : undefined,
+    reservation: now.kind === 'reserved' ? now.reservation : undefined,
+    sticky: now.kind === 'sticky' ? now.released : undefined,
+    reason,
+    alternatives:
+      reason === undefined || network.settings.drain || isTenantAtQuota
+        ? []
+        : alternativesTo(network, offset, strangers),
+  };
+}
+
+function alternativesTo(network: Network, offset: bigint, strangers: Strangers | undefined): string[] {
+  const free = unsuspectedIn(network, strangers);
+  const { assignable, pools } = network;
+  const found: string[] = [];
+  if (isAtQuota(network)) return found;
+  for (const start of [offset, assignable.space.first]) {
+    for (let at = free.next(start); at !== undefined && found.length < ALTERNATIVES; at = free.next(at + 1n)) {
+      if (start !== offset && at > offset) break; // the first pass has covered the rest
+      const pool = pools?.at(at);
+      if (pool && isAtQuota(pool)) at = pool.last;
+      else found.push(network.ipAt(at));
+    }
+  }
+  return found;
+}

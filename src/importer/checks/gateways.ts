@@ -1,0 +1,103 @@
+import { ApiError, type NetworkAllocation, Unreachable } from '../../client/client.ts';
+import type { Warn } from '../../base/input/decode.ts';
+import { isObject } from '../../base/input/json.ts';
+import { addressIn } from '../formats/spelling.ts';
+import { formatAddress } from '../../base/net/address.ts';
+import { type Cidr, firstHost, formatCidr, lastHost } from '../../base/net/cidr.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import { networkWordsOf, routerAdviceOf, type RouterAllocation } from '../../base/remedy.ts';
+import type { FileRows, PossibleRouter } from '../rows/file-rows.ts';
+import type { ImportClient } from '../requests/import-run.ts';
+import type { Totals } from '../requests/totals.ts';
+
+/** A new network without a gateway, or a network that does not have the gateway of the file. */
+export interface GatewayGap {
+  readonly cidr: Cidr;
+  readonly vrf: string | undefined;
+  /** The gateway that the file names. */
+  readonly gateway?: string | undefined;
+}
+
+/** A row with one address. */
+interface Listed extends RouterAllocation {
+  readonly vrf: string;
+}
+
+const ROUTER_NAME = /router|gateway|firewall|sense|(?<![a-z])(?:fw|gw|rtr)(?![a-z])/i;
+
+/** Says how to set each gateway, and notes in `rows` which of the file's addresses may be the router's. */
+export function warnOfGateways(rows: FileRows, gaps: readonly GatewayGap[], checked: Totals, warn: Warn): void {
+  const listed = gaps.length === 0 ? [] : rowsWith(rows, checked, new Set(gaps.flatMap(candidatesOf)));
+  const warnings = new Set<string>();
+  for (const gap of gaps) {
+    const { vrf, gateway } = gap;
+    const cidr = formatCidr(gap.cidr);
+    const found = candidatesOf(gap).flatMap((ip) =>
+      listed.filter((row) => row.ip === ip && (row.vrf === '' || row.vrf === (vrf ?? DEFAULT_VRF))),
+    );
+    const router =
+      found.find(({ vm_id, hostname, description }) => ROUTER_NAME.test(`${vm_id} ${hostname} ${description}`)) ??
+      found.find(({ vm_id }) => vm_id === '' || gateway !== undefined);
+    const plain = `set it with ippool network update ${networkWordsOf(cidr, vrf)} --gateway ${gateway ?? 'ADDRESS'}`;
+    const problem =
+      gateway === undefined
+        ? `The file names no gateway for the new network ${cidr}`
+        : `The file's gateway ${gateway} is ${rows.vmGateways.has(gateway) ? 'not set, because a VM has that address' : 'not that of the existing network'}`;
+    const warning = `${problem}: ${plain}`;
+    if (warnings.has(warning)) continue;
+    warnings.add(warning);
+    warn(warning);
+    if (router) rows.routers.push({ ...router, cidr, vrf: vrf ?? DEFAULT_VRF, warning });
+  }
+}
+
+/**
+ * A gateway cannot be allocated, so this prints the commands that turn each imported router into a reservation. Call it only after a
+ * successful import, because the commands release whatever has the address.
+ */
+export async function adviseOnRouters({ routers }: FileRows, client: ImportClient, warn: Warn): Promise<void> {
+  for (const router of routers) {
+    const { cidr, vrf } = router;
+    try {
+      const { id } = await client.networks.get(cidr, { vrf });
+      if (await allocationOfRouter(client, id, router))
+        warn(routerAdviceOf(router, cidr, vrf === DEFAULT_VRF ? undefined : vrf));
+    } catch (error) {
+      // The file is imported, and the earlier warning has already said how to set the gateway.
+      if (!(error instanceof ApiError || error instanceof Unreachable)) throw error;
+    }
+  }
+}
+
+/** Returns the allocation at the router's address, but only if it is the one that the file's row describes. */
+export async function allocationOfRouter(
+  client: ImportClient,
+  network: string,
+  { ip, vm_id, hostname, description }: PossibleRouter,
+): Promise<NetworkAllocation | undefined> {
+  for await (const found of client.allocations.list({ network, ip })) {
+    if (found.end_ip !== undefined || (found.vm_id ?? '') !== vm_id) continue;
+    if (vm_id !== '' || (found.hostname === hostname && found.description === description)) return found;
+  }
+  return undefined;
+}
+
+/** The addresses that the router may have. */
+function candidatesOf({ cidr, gateway }: GatewayGap): string[] {
+  if (gateway !== undefined) return [gateway];
+  return [firstHost(cidr), lastHost(cidr)].map((value) => formatAddress(cidr.family, value));
+}
+
+/** Returns the rows that have one of the addresses, and that the service will take. */
+function rowsWith({ allocations }: FileRows, { refused, leftOut }: Totals, addresses: ReadonlySet<string>): Listed[] {
+  const omitted = new Set([...refused, ...leftOut].flatMap(({ list, line }) => (list === 'allocations' ? line : [])));
+  const textOf = (value: unknown) => (typeof value === 'string' ? value : '');
+  return allocations.indexes().flatMap((index) => {
+    const row = allocations.at(index);
+    if (!isObject(row) || (row.end_ip ?? row.prefix) !== undefined || (row.count ?? 1) !== 1) return [];
+    const ip = addressIn(textOf(row.ip)) ?? '';
+    if (!addresses.has(ip) || omitted.has(allocations.lineOf(index))) return [];
+    const { vrf, vm_id, hostname, description } = row;
+    return { ip, vrf: textOf(vrf), vm_id: textOf(vm_id), hostname: textOf(hostname), description: textOf(description) };
+  });
+}

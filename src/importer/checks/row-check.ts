@@ -1,0 +1,158 @@
+import { establishedNamesOf } from '../../api/unknown-names/established-names.ts';
+import { METADATA_FIELDS } from '../../api/metadata/metadata-fields.ts';
+import type { ImportResult } from '../../client/client.ts';
+import { isLinkLocal } from '../formats/address-list.ts';
+import { quotedExcerpt } from '../../base/input/file-error.ts';
+import { isObject } from '../../base/input/json.ts';
+import { addressIn } from '../formats/spelling.ts';
+import { parseCidr } from '../../base/net/cidr.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import { type ImportBatch, partOfBatch, remainingOf } from '../requests/batches.ts';
+import type { FileRows, RowListName } from '../rows/file-rows.ts';
+import { type ImportClient, send } from '../requests/import-run.ts';
+import type { KnownNetworks } from './known-networks.ts';
+import type { ImportPart } from '../requests/parts.ts';
+
+type Refusal = ImportResult['refused'][number];
+
+/** Files may have used these names for something else before ippool knew them, so an invalid value does not stop an import. */
+const NEWER_SETTINGS: readonly string[] = Object.keys(METADATA_FIELDS).filter(
+  (name) => !establishedNamesOf('network row').has(name),
+);
+
+/** A row is still useful without any of these fields. */
+const OPTIONAL: ReadonlySet<string> = new Set([
+  ...['hostname', 'mac', 'description', 'tags', 'vm_id', 'nic', 'expires_at', 'role', 'purpose', 'environment'],
+  ...['labels', 'aliases', 'ptr', 'host', 'name', 'vlan', 'site', 'region', 'owner', 'gateway'],
+  ...NEWER_SETTINGS,
+]);
+
+export interface RowCheckOptions {
+  readonly client: ImportClient;
+  readonly rows: FileRows;
+  readonly networks: KnownNetworks;
+  /** Whether a refused row is imported without the refused field, or else left out. If false, only some problems are repaired. */
+  readonly isLenient: boolean;
+  /** Whether the user wants any invalid row to stop the import. */
+  readonly isStrict: boolean;
+  /** The fields that may be dropped from a refused row even without `isLenient`. */
+  readonly expendable: ReadonlySet<string>;
+  /** Returns a name for the VM's NIC with this MAC, or undefined for the VM's first NIC. */
+  readonly nicOf: (vm: unknown, mac: unknown) => string | undefined;
+}
+
+/** Tries a batch in dry runs, and changes or removes the rows that need not stop the import. Returns the last dry run. */
+export async function checkBatch(
+  options: RowCheckOptions,
+  whole: ImportBatch,
+): Promise<{ part: ImportPart; result: ImportResult }> {
+  // The loop ends, because each iteration that does not return removes a field or a row, or names a NIC that had no name.
+  for (;;) {
+    const batch = remainingOf(options.rows, whole);
+    const part = partOfBatch(options.rows, batch);
+    const result = await send(options.client, part.request, true);
+    // Repair the networks first, because an allocation may have been refused only because its network was refused.
+    const ofNetworks = options.isLenient ? result.refused.filter(({ list }) => list === 'networks') : [];
+    let isChanged = false;
+    for (const refusal of ofNetworks.length > 0 ? ofNetworks : result.refused) {
+      const list = refusal.list === 'networks' ? 'networks' : 'allocations';
+      const index = batch[list][refusal.index];
+      if (index !== undefined && (await repair(options, list, index, refusal))) isChanged = true;
+    }
+    if (!isChanged) return { part, result };
+  }
+}
+
+/** Returns whether the row was changed or removed. */
+async function repair(
+  options: RowCheckOptions,
+  list: RowListName,
+  index: number,
+  { field, code, error }: Refusal,
+): Promise<boolean> {
+  const { rows, networks, expendable } = options;
+  const isSecond = list === 'allocations' && rows.seconds.has(index);
+  if (code === 'address_taken' && !isSecond && rows.conflicting.has(rows[list].lineOf(index))) return false;
+  // A column of second addresses may repeat the addresses of other rows. A duplicate in the main column's list of addresses is an error.
+  const isDuplicate = code === 'address_taken' && rows.withAddressList.has(rows[list].lineOf(index));
+  const isLenient = options.isLenient || (isSecond && !options.isStrict && !isDuplicate);
+  const row = rows[list].at(index);
+  if (!isObject(row)) return false;
+  const note = { list, line: rows[list].lineOf(index) };
+  const merged = options.isStrict ? [] : (rows.merged.get(note.line) ?? []);
+  const isExpendable =
+    expendable.has(field) || merged.includes(field) || (!options.isStrict && NEWER_SETTINGS.includes(field));
+  const leaveOut = (reason: string) => {
+    if (isSecond) rows.changed.push({ ...note, reason: `without its second address ${String(row.ip)}: ${reason}` });
+    else rows.leftOut.push({ ...note, reason });
+    rows[list].remove(index);
+  };
+  const change = (reason: string, fields: object) => {
+    rows.changed.push({ ...note, reason: `${reason}: ${error}` });
+    rows[list].replace(index, { ...row, ...fields });
+  };
+  const ordinary = list === 'allocations' ? remedyOf(options, row, { field, code }) : undefined;
+  if (ordinary) {
+    const { reason, fields } = ordinary;
+    if (fields) {
+      rows.changed.push({ ...note, reason });
+      rows[list].replace(index, { ...row, ...fields });
+    } else leaveOut(reason);
+    return true;
+  }
+  const isRetried = isLenient && typeof row.vrf === 'string';
+  if (code === 'network_not_found' && typeof row.ip === 'string' && !isSecond && !isRetried) {
+    const named = field === 'network' ? parseCidr(String(row.network ?? row.cidr)) : undefined;
+    if (named) rows.prefixes.set(named.base, named);
+    if (named ?? field === 'ip') rows.outsideNetworks.set(note.line, row.ip);
+  }
+  const role =
+    list === 'allocations' && /^(?:invalid_address|address_reserved)$/.test(code) && (await roleOf(row, networks));
+  if (role) leaveOut(`${String(row.ip)} is the ${role}, which ippool never allocates`);
+  else if (OPTIONAL.has(field) && row[field] !== undefined && (isLenient || isExpendable))
+    change(`without ${field}`, { [field]: undefined, ...(field === 'vm_id' && { nic: undefined }) });
+  // The VM already has another address in this network. Import this address without its owner, because it is still in use.
+  else if (code === 'address_mismatch' && row.vm_id !== undefined && (isLenient || merged.includes('vm_id')))
+    change('without vm_id', { vm_id: undefined, nic: undefined });
+  else if (!isLenient) return false;
+  else if (list === 'allocations' && code === 'network_not_found' && typeof row.vrf === 'string') {
+    // Retry without the VRF, because a site may have imported the addresses of all VRFs into the one network that contains them.
+    const tag = `vrf:${row.vrf}`;
+    if (row.vrf === DEFAULT_VRF) rows[list].replace(index, { ...row, vrf: undefined });
+    else
+      change(`without its VRF, which becomes the tag ${tag}`, { vrf: undefined, tags: [row.tags ?? [], tag].flat() });
+  } else leaveOut(error);
+  return true;
+}
+
+/** Returns the fix for a row that the service refuses although it is common in a list of VMs. Without `fields`, the row is left out. */
+function remedyOf(
+  { rows, nicOf }: RowCheckOptions,
+  { ip, network, vm_id, nic, mac }: Readonly<Record<string, unknown>>,
+  { field, code }: Pick<Refusal, 'field' | 'code'>,
+): { readonly reason: string; readonly fields?: object } | undefined {
+  if (
+    field === 'network' &&
+    /^(?:network_not_found|invalid_request)$/.test(code) &&
+    rows.possibleBridges.has(network)
+  ) {
+    const unknown = `ippool has no network ${quotedExcerpt(String(network))}`;
+    if (ip !== undefined) return { reason: `${unknown}, so the address decides`, fields: { network: undefined } };
+    return { reason: `${typeof vm_id === 'string' ? vm_id : 'it'} has no address, and ${unknown}` };
+  }
+  if (code === 'network_not_found' && field === 'ip' && typeof ip === 'string' && isLinkLocal(ip))
+    return { reason: `${ip} is a link-local address` };
+  const isNicTaken = code === 'address_mismatch' || (code === 'invalid_request' && field === 'vm_id');
+  const name = isNicTaken && nic === undefined && mac !== undefined ? nicOf(vm_id, mac) : undefined;
+  if (name === undefined) return undefined;
+  return { reason: `it is the NIC ${name} of ${String(vm_id)}, because it has another MAC`, fields: { nic: name } };
+}
+
+/**
+ * Describes a row that only lists a gateway, network, or broadcast address, as sheets often do. Returns undefined if the row also names a
+ * VM, a range, or a prefix.
+ */
+async function roleOf(row: Readonly<Record<string, unknown>>, networks: KnownNetworks): Promise<string | undefined> {
+  const isPlain = [row.vm_id, row.end_ip, row.count, row.prefix].every((value) => value === undefined);
+  return isPlain && typeof row.ip === 'string' ? networks.roleOf(addressIn(row.ip) ?? '') : undefined;
+}

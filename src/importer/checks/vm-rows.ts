@@ -1,0 +1,66 @@
+import { isObject } from '../../base/input/json.ts';
+import { markOf, userLabelsOf } from '../../core/own-labels.ts';
+import { isSameHostOrShortName, nearestHostName } from '../../base/net/host-name.ts';
+import type { FileRows } from '../rows/file-rows.ts';
+import type { ImportClient } from '../requests/import-run.ts';
+import { checkAgainstStored } from '../columns/safeguards.ts';
+import { type StoredAllocation, StoredAllocations } from './stored-allocations.ts';
+
+/** A number or a UUID. */
+const NOT_A_NAME = /^(?:\d+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/i;
+
+type Row = Readonly<Record<string, unknown>>;
+
+/** Uses the names of a sheet's VMs as their host names, and keeps the sheet from overwriting more reliable data in the service. */
+export async function completeVms(rows: FileRows, client: ImportClient): Promise<void> {
+  const { allocations, withoutHostname, withHypervisor, hasLabelColumns } = rows;
+  if (!rows.hasVmNames && withHypervisor.size + rows.withGuessedVm.size === 0 && !hasLabelColumns) return;
+  const stored = await StoredAllocations.read(rows, client);
+  checkAgainstStored(rows, stored);
+  const resendsMarks = hasLabelColumns && (await erasesMarks(client));
+  for (const index of allocations.indexes()) {
+    const [row, line] = [allocations.at(index), allocations.lineOf(index)];
+    if (!isObject(row)) continue;
+    const name = typeof row.vm_id === 'string' ? row.vm_id : '';
+    const known = stored.ofRow(row);
+    const change: Record<string, unknown> = {};
+    if (withoutHostname.has(line) && !known?.hostname && !NOT_A_NAME.test(name))
+      change.hostname = nearestHostName(name);
+    if (withHypervisor.has(line)) {
+      const note = (reason: string) => rows.changed.push({ list: 'allocations', line, reason });
+      change.host = hypervisorOf(row, name, known, note);
+    }
+    if (known && row.ip !== undefined) {
+      if (hasLabelColumns && isObject(row.labels))
+        change.labels = { ...(resendsMarks ? known.labels : userLabelsOf(known)), ...row.labels };
+      // Keep the stored NIC name if the row has none, because the NIC gets a name when the VM first starts.
+      if (row.nic === undefined && known.vm_id === name && known.nic !== '') change.nic = known.nic;
+    }
+    allocations.replace(index, { ...row, ...change });
+  }
+}
+
+/**
+ * Whether the service is older than 0.3, and so erases the marks (see marks.ts) that a row omits. Marks are not resent to a newer service,
+ * because they may have changed in the meantime.
+ */
+async function erasesMarks(client: ImportClient): Promise<boolean> {
+  return /^0\.[0-2]\./.test((await client.health()).version);
+}
+
+/**
+ * Returns the host to set, or undefined to keep the current one. A sheet does not track migrations, so it must not move a VM that has
+ * been started or declared.
+ */
+function hypervisorOf(
+  { host }: Row,
+  name: string,
+  known: StoredAllocation | undefined,
+  note: (reason: string) => void,
+): unknown {
+  // Under the heading "Host", some sheets repeat the name of the VM.
+  if (name === '' || `${String(host)}.`.toLowerCase().startsWith(`${name.toLowerCase()}.`)) return undefined;
+  if (known?.host === undefined || markOf(known, 'position') === undefined) return host;
+  if (!isSameHostOrShortName(known.host, String(host))) note(`without its hypervisor: ${name} is on ${known.host}`);
+  return undefined;
+}

@@ -1,0 +1,47 @@
+import { hasAddress } from '../formats/spelling.ts';
+import {
+  type ColumnEvidence,
+  hasAddresses,
+  mostly,
+  namesAddresses,
+  repeats,
+  unreadOf,
+  unreadUnder,
+  withField,
+} from './column-evidence.ts';
+import { HYPERVISOR_HEADINGS, NAME_HEADINGS, OF_NO_MACHINE, PLAIN_ADDRESS } from './vocabulary.ts';
+
+/** What the rows of a table are: networks, VMs on hypervisors, or machines of any kind. */
+export type TableKind = 'networks' | 'vms' | 'machines';
+
+const POWER_STATE = /^(?:running|halted|paused|saved|shut ?off|powered ?on)$/i;
+
+export function tableKindOf(columns: readonly ColumnEvidence[]): TableKind {
+  if (listsNetworks(columns)) return 'networks';
+  if (withField(columns, 'vm_id') ?? columns.some(({ words }) => /^(?:vm|guest)(?:$| vm| ip| addr)/.test(words)))
+    return 'vms';
+  const hasPowerStates = columns.some(
+    (column) => /stat|power/.test(column.words) && mostly(column, (value) => POWER_STATE.test(value)),
+  );
+  const hasHypervisors = unreadUnder(columns, HYPERVISOR_HEADINGS).length > 0;
+  return unreadUnder(columns, NAME_HEADINGS).length > 0 && (hasPowerStates || hasHypervisors) ? 'vms' : 'machines';
+}
+
+function listsNetworks(columns: readonly ColumnEvidence[]): boolean {
+  if (withField(columns, 'ip', 'vm_id', 'hostname', 'mac')) return false;
+  const isOfNetworks = ({ field = '', words }: ColumnEvidence) =>
+    /^(?:network|cidr|subnet|prefix)$/.test(field) || /^(?:network|subnet) address$/.test(words);
+  const networks = columns.find((column) => isOfNetworks(column) && mostly(column, hasAddress));
+  if (!networks) return false;
+  const hasSettings = columns.some(({ field, words }) => field === 'gateway' || /^vlan\b/.test(words));
+  // A list of machines repeats its networks, with a different address in each row. A short list may repeat no network, and is then
+  // recognized by its headings.
+  return !unreadOf(columns).some(
+    (column) =>
+      namesAddresses(column.words) &&
+      !OF_NO_MACHINE.test(column.words) &&
+      hasAddresses(column) &&
+      (repeats(networks, column, withField(columns, 'vrf')) ||
+        (PLAIN_ADDRESS.test(column.words) && (!hasSettings || /^(?:vm|guest) /.test(column.words)))),
+  );
+}

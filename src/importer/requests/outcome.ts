@@ -1,0 +1,90 @@
+import { inflect, plural } from '../../base/plural.ts';
+import { LISTS, type ListName } from '../rows/export-records.ts';
+import { describePlace, type FileRows } from '../rows/file-rows.ts';
+import type { ImportStop } from './import-run.ts';
+import type { RefusedRow, RowNote, Totals } from './totals.ts';
+
+/** How many rows of a list are imported as they are, changed, left out, or refused. */
+export interface ListOutcome {
+  readonly list: ListName;
+  readonly take: number;
+  readonly change: number;
+  readonly leaveOut: number;
+  readonly refuse: number;
+}
+
+/** The outcome of importing a file. The rows are in the order of their lines. */
+export interface ImportOutcome {
+  readonly lists: readonly ListOutcome[];
+  readonly changed: readonly RowNote[];
+  readonly leftOut: readonly RowNote[];
+  readonly refused: readonly RefusedRow[];
+}
+
+/** @param source provides the rows that were changed or not sent; undefined for an export */
+export function importOutcomeOf(totals: Totals, source: FileRows | undefined): ImportOutcome {
+  const refused = totals.refused.toSorted(byLine);
+  const leftOut = [...(source?.leftOut ?? []), ...totals.leftOut].sort(byLine);
+  const gone = new Set([...leftOut, ...(source?.unsafe ?? [])].map(({ list, line }) => `${list} ${line}`));
+  const changed = (source?.changed ?? []).filter(({ list, line }) => !gone.has(`${list} ${line}`)).sort(byLine);
+  return { lists: linesOf(totals.counts, changed, leftOut, refused), changed, leftOut, refused };
+}
+
+/** Says what an import that stopped partway has done, and how to finish it. */
+export function describeStop({ totals, failed }: ImportStop, source?: FileRows): string {
+  const { networks = [], ...others } = failed.lines;
+  const rows = Object.values(others).flat();
+  const lines = (rows.length > 0 ? rows : networks).toSorted((a, b) => a - b);
+  const [first, last] = [lines[0], lines.at(-1)].map((line = 1) => describePlace(source?.placeOf(line) ?? { line }));
+  return (
+    `${importSentenceOf(totals, 0, 'Before it stopped, this run imported')}. The request for ${first} to ${last} was not confirmed, ` +
+    'and no later one was sent. Run the same command again to import the rest'
+  );
+}
+
+/** The warning for a file of which nothing is imported, refused, or already there; undefined for any other file. */
+export function describeNothing(
+  { counts, unchanged, refused }: Totals,
+  source: FileRows | undefined,
+): string | undefined {
+  // Do not warn for an export, which may be empty. Do not warn if the file implies a network either: an implied network that already exists
+  // is not sent, so the service has not counted it.
+  if (!source || source.implied.length > 0 || unchanged + refused.length > 0) return undefined;
+  if (Object.values(counts).some((count) => count > 0)) return undefined;
+  const remedy = source.leftOut.length > 0 ? 'See why each row is left out' : 'Check that this is the right file';
+  return `Nothing is imported: no row was understood as a network, or as an address in use in a known network. ${remedy}`;
+}
+
+function byLine(a: RowNote, b: RowNote): number {
+  return a.line - b.line;
+}
+
+function linesOf(counts: Totals['counts'], ...notes: readonly (readonly RowNote[])[]): ListOutcome[] {
+  const [changed = [], leftOut = [], refused = []] = notes;
+  return LISTS.flatMap((list) => {
+    const linesIn = (some: readonly RowNote[]) =>
+      new Set(some.filter((row) => row.list === list).map(({ line }) => line));
+    const [change, leaveOut, refuse] = [linesIn(changed).size, linesIn(leftOut).size, linesIn(refused).size];
+    const take = Math.max(counts[list] - change, 0);
+    return take + change + leaveOut + refuse === 0 ? [] : [{ list, take, change, leaveOut, refuse }];
+  });
+}
+
+/** Returns a summary such as `Imported 1 network and 2 allocations (1 left out)`. */
+export function importSentenceOf({ counts, unchanged }: Totals, leftOut: number, verb: string): string {
+  const { networks, reservations, allocations, released, accounts } = counts;
+  const parts = [
+    plural(networks, 'network'),
+    ...(reservations === 0 ? [] : [plural(reservations, 'reservation')]),
+    ...(accounts === 0 ? [] : [plural(accounts, 'account')]),
+    plural(allocations, 'allocation'),
+    ...(released === 0 ? [] : [`${released} cooling or sticky ${inflect(released, 'address', 'addresses')}`]),
+  ];
+  const apart = [
+    ...(unchanged === 0 ? [] : [`${unchanged} already there`]),
+    ...(leftOut === 0 ? [] : [`${leftOut} left out`]),
+  ];
+  const last = parts.pop() ?? '';
+  const list = parts.length === 0 ? last : `${parts.join(', ')} and ${last}`;
+  return `${verb} ${list}${apart.length === 0 ? '' : ` (${apart.join(', ')})`}`;
+}

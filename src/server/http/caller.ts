@@ -1,0 +1,78 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type OperationId, OPERATIONS_BY_ID } from '../../api/endpoints.ts';
+import type { CatchUp, Scope } from '../../core/engine/scope.ts';
+import type { Identify } from './access.ts';
+import type { RateLimits } from './limits/rate-limits.ts';
+import { type Revisions, tryToCatchUp } from './revision.ts';
+import { endWhenRefused } from './revocation.ts';
+
+export interface AccessRules {
+  readonly identify: Identify;
+  readonly limits: RateLimits | undefined;
+  /** Undefined on a single server. */
+  readonly revisions?: Revisions | undefined;
+}
+
+/**
+ * The access checks of one request, and the rule that a read sees every acknowledged write. The hot path, Koa's routes, and the mounted APIs
+ * all use them.
+ */
+export class Caller {
+  /** The result of the last check that passed. */
+  scope: Scope | undefined;
+  readonly #rules: AccessRules;
+  readonly #request: IncomingMessage;
+  readonly #requestId: string;
+  readonly #operation: OperationId;
+  #catchUp: CatchUp | undefined;
+
+  constructor(rules: AccessRules, request: IncomingMessage, requestId: string, operation: OperationId) {
+    this.#rules = rules;
+    this.#request = request;
+    this.#requestId = requestId;
+    this.#operation = operation;
+  }
+
+  /**
+   * Identifies the caller, and counts the request against the caller's rate limits. For a read in a cluster, it then waits until this
+   * node has caught up. Call it once, before reading the body.
+   *
+   * @param setHeaders receives the rate limit headers, even if the request is refused
+   * @param mayWait false for a probe or a stream that shares its operation with an ordinary read
+   * @throws PoolError `rate_limited`, or any error of {@link Identify}
+   */
+  admit(setHeaders: (headers: Record<string, string>) => void, mayWait = true): Scope | Promise<Scope> {
+    const { limits, revisions } = this.#rules;
+    const admitted = limits
+      ? limits.admit(this.#request, this.#operation, () => this.identify(), setHeaders)
+      : this.identify();
+    return revisions && mayWait && catchesUp(this.#operation) ? this.#caughtUp(admitted, revisions) : admitted;
+  }
+
+  /** Checks the caller's current rights. Call it after reading a body: a token may have been revoked meanwhile, or the first one created. */
+  identify(): Scope | Promise<Scope> {
+    const found = this.#rules.identify(this.#request, this.#requestId, this.#operation);
+    return found instanceof Promise ? found.then((scope) => this.#keep(scope)) : this.#keep(found);
+  }
+
+  /** Rechecks the caller every second, and ends a long-running response if its rights differ from those in `scope`. */
+  watch(response: ServerResponse, scope: Scope): void {
+    endWhenRefused(response, scope, () => this.identify());
+  }
+
+  async #caughtUp(admitted: Scope | Promise<Scope>, revisions: Revisions): Promise<Scope> {
+    const { revision } = revisions;
+    const scope = await admitted;
+    this.#catchUp = await tryToCatchUp(revisions);
+    // A write that has arrived meanwhile may have revoked the caller's token.
+    return revisions.revision === revision ? this.#keep(scope) : this.identify();
+  }
+
+  #keep(scope: Scope): Scope {
+    return (this.scope = this.#catchUp ? { ...scope, catchUp: this.#catchUp } : scope);
+  }
+}
+
+function catchesUp(operation: OperationId): boolean {
+  return OPERATIONS_BY_ID[operation].catchesUp ?? operation.startsWith('GET ');
+}

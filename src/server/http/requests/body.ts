@@ -1,0 +1,107 @@
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Context } from 'koa';
+import bodyParser from 'koa-bodyparser';
+import { BODY_LIMIT } from '../../../api/values/limits.ts';
+import type { Validated } from '../../../api/validation/validate.ts';
+import { PoolError } from '../../../base/errors.ts';
+import { type Body, bodyError, tooLarge, validOf, valueOf } from './json.ts';
+import type { IsEssential } from './large-json.ts';
+import { hasPlainBody, parsedBody, readPlainBody } from './plain-body.ts';
+import { hasSmallBody, smallBodyReader } from './small-body.ts';
+
+/*
+ * The files in requests/ read a request and convert it to the input of a use case. This file chooses how a body is parsed: small-body.ts
+ * uses koa-bodyparser, plain-body.ts reads directly from Node, and large-json.ts parses large bodies in slices. Each produces a `Body`,
+ * which is then validated against the operation's schema. parameters.ts parses the path and the query. Files such as allocation-body.ts and
+ * network-body.ts convert a valid body, and check the rules that a schema cannot express.
+ */
+
+const JSON_TYPE = /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i;
+
+/** Reads and validates the JSON body of a request. @throws PoolError that names the field */
+export type BodyReader = <T>(
+  ctx: Context,
+  check: (value: unknown) => Validated<T> | Promise<Validated<T>>,
+) => Promise<T>;
+
+/**
+ * Makes a reader of JSON bodies of at most `limit` bytes. The Content-Type may be missing, because some clients send none.
+ * koa-bodyparser parses ordinary bodies. Those that may be large are parsed in slices, so that they do not delay other requests.
+ *
+ * @param isEssential see {@link IsEssential}
+ */
+export function bodyReader(limit = BODY_LIMIT, isEssential?: IsEssential): BodyReader {
+  const [readSmall, readBytes] = [smallBodyReader(), bytesReader(limit)];
+  const read = (ctx: Context): Promise<Body> => {
+    if (hasSmallBody(ctx.req.headers)) return readSmall(ctx);
+    if (hasPlainBody(ctx.req.headers, limit)) return readPlainBody(ctx.req, limit, isEssential);
+    return readBytes(ctx).then((bytes) => parsedBody(bytes, isEssential));
+  };
+  return async (ctx, check) => {
+    refuseHeaders(ctx.req.headers, limit);
+    let body: Body;
+    try {
+      body = await read(ctx);
+    } catch (error) {
+      throw error instanceof PoolError ? error : bodyError(error as Error, limit);
+    }
+    return validOf(await check(valueOf(body)));
+  };
+}
+
+/**
+ * Creates a reader for the body of a request whose operation expects none. The reader refuses nothing, because clients send all kinds of
+ * bodies there. It disregards the Content-Type, because `curl -d` declares a form even for JSON.
+ */
+export function strayReader(): (ctx: Context) => Promise<object> {
+  const readBytes = bytesReader(BODY_LIMIT);
+  return async (ctx) => {
+    const isSmall = Number(ctx.req.headers['content-length'] ?? 0) <= BODY_LIMIT;
+    const text = isSmall ? await readBytes(ctx).then(String, () => '') : '';
+    if (/^[\w.-]+=/.test(text)) return Object.fromEntries(new URLSearchParams(text));
+    try {
+      return (await parsedBody(Buffer.from(text))).value as object;
+    } catch {
+      return {};
+    }
+  };
+}
+
+export function hasBody({ req: { headers } }: Context): boolean {
+  return headers['content-length'] !== '0' && ('transfer-encoding' in headers || 'content-length' in headers);
+}
+
+/** Makes a reader that decompresses a body. */
+function bytesReader(limit: number): (ctx: Context) => Promise<Buffer> {
+  // Latin-1 has a character for each byte, so the bytes can be restored and validated.
+  const options = { enableTypes: ['text'], textLimit: `${limit}b`, encoding: 'latin1' };
+  const parser = bodyParser(options);
+  return async (ctx) => {
+    canonicalizeEncoding(ctx.req.headers);
+    ctx.req.headers['content-type'] = 'text/plain';
+    await parser(ctx, nothing);
+    const { body } = ctx.request as { body?: unknown };
+    return Buffer.from(typeof body === 'string' ? body : '', 'latin1');
+  };
+}
+
+/**
+ * Normalizes Content-Encoding. Its names are case-insensitive, and x-gzip means gzip (RFC 9110, 8.4.1), but the parser knows neither rule.
+ */
+function canonicalizeEncoding(headers: IncomingHttpHeaders): void {
+  const encoding = headers['content-encoding']?.trim().toLowerCase();
+  if (encoding !== undefined) headers['content-encoding'] = encoding === 'x-gzip' ? 'gzip' : encoding;
+}
+
+const nothing = () => Promise.resolve();
+
+function refuseHeaders({ 'content-type': type, 'content-length': length }: IncomingHttpHeaders, limit: number): void {
+  if (type !== undefined && type !== '' && type !== 'application/json' && !JSON_TYPE.test(type)) {
+    throw new PoolError('unsupported_media_type', 'Content-Type must be application/json', {
+      field: 'Content-Type',
+      content_type: type.slice(0, 128),
+    });
+  }
+  // Refuses the body before reading it. The parser misinterprets lengths above 2^31.
+  if (Number(length ?? 0) > limit) throw tooLarge(limit);
+}

@@ -1,0 +1,338 @@
+import { invalid } from '../../../api/validation/fields.ts';
+import type { AllocationChange, NetworkAllocation } from '../../../api/schemas/allocations.ts';
+import type { InputOf } from '../../../api/endpoints.ts';
+import type { ALLOCATION_OPERATIONS } from '../../../api/operations/allocations.ts';
+import { mapStepwise } from '../../../base/collections/steps.ts';
+import { PoolError } from '../../../base/errors.ts';
+import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
+import type {
+  RequestedAllocation,
+  AllocationResult,
+  AllocationOutcome,
+  Allocations,
+} from '../../../core/allocations/allocations.ts';
+import { limitedTtl } from '../../../core/allocations/allocation-request.ts';
+import { cooldownOf } from '../../../core/engine/dry-run.ts';
+import { withIndex } from '../../../core/allocations/request-parts.ts';
+import { formatListPosition, parseListPosition } from '../../../core/allocations/list-position.ts';
+import type { AllocationListing, ListFilter } from '../../../core/allocations/listing.ts';
+import type { SightingUseCases } from '../../../features/hypervisors/sightings/use-cases.ts';
+import type { Scope } from '../../../core/engine/scope.ts';
+import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
+import type { Bulk } from '../../../core/allocations/bulk.ts';
+import type { HistoryService } from '../../../features/ipam/history/history.ts';
+import type { NetworkPicker } from '../../../core/allocations/network-picker.ts';
+import type { AllocationWaitQueue } from '../../../core/allocations/wait-queue.ts';
+import {
+  allocationRequestsOf,
+  bulkRequestOf,
+  metadataOf,
+  parseMacField,
+  selectedRequestOf,
+  ttlOf,
+} from '../requests/allocation-body.ts';
+import { BulkBody } from '../views/bulk-response.ts';
+import type { CallerIds } from '../caller-ids.ts';
+import type { Handlers } from '../endpoints.ts';
+import type { HttpLog } from '../error-handler.ts';
+import { tagsAndLabels } from '../requests/own-names.ts';
+import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
+import { ignoredOf } from '../ignored-warnings.ts';
+import { respondEmpty, respondEntries, respondJson, respondParts } from '../respond.ts';
+import { SameMacs } from '../same-macs.ts';
+import { warnOfStrangers } from '../stranger-warning.ts';
+import type { Devices } from '../../../features/hypervisors/vms/devices.ts';
+import type { VmDirectory } from '../../../features/hypervisors/vms/directory.ts';
+import { scopeOf } from '../access.ts';
+import { requestKeyOf } from '../requests/idempotency-key.ts';
+import { type Serializable, Views } from '../views/view.ts';
+import { waitOf } from '../wait.ts';
+
+interface Services extends Pick<SightingUseCases, 'sightings' | 'strangers'> {
+  readonly allocations: Allocations;
+  readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
+  readonly bulk: Bulk;
+  readonly listing: AllocationListing;
+  readonly history: HistoryService;
+  readonly networkPicker: NetworkPicker;
+  readonly waitQueue: AllocationWaitQueue;
+  readonly vmDirectory: VmDirectory;
+  readonly devices: Devices;
+}
+
+/** The cost of converting a request, in the steps of a time slicer. */
+const REQUEST = 16;
+/** Results that are encoded between two turns of the event loop. */
+const SLICE = 500;
+
+/** The handlers of allocations in any network. */
+export function allocationHandlers(
+  services: Services,
+  log: HttpLog,
+  callerIds: CallerIds,
+): Handlers<typeof ALLOCATION_OPERATIONS> {
+  const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue, strangers } = services;
+  const view = new Views(services.sightings);
+  /** The view for callers with a join secret. It omits `last_seen`, because a sighting reveals the MAC of the address's owner. */
+  const viewForJoining = new Views();
+  const allocationsFor = ({ dry_run }: { readonly dry_run?: boolean | undefined }) =>
+    dry_run ? dryAllocations : allocations;
+
+  /** A single request, which is the usual case, needs none of the bookkeeping of a list. */
+  function allocateTogether(scope: Scope, requests: readonly RequestedAllocation[]) {
+    const only = requests.length === 1 ? requests[0] : undefined;
+    return only
+      ? allocations.allocate(scope, only).then((result) => [result])
+      : allocations.allocateAll(scope, requests);
+  }
+
+  /** Like {@link Bulk.allocate}, but atomic: all requests succeed, or none. */
+  async function* allocateAll(
+    scope: Scope,
+    requests: Iterable<RequestedAllocation | PoolError>,
+  ): AsyncGenerator<AllocationOutcome[]> {
+    const slicer = new TimeSlicer();
+    const results = await allocations.allocateAll(
+      scope,
+      await slicer.run(mapStepwise(requests, REQUEST, orThrow)),
+      'requests',
+    );
+    for (let start = 0; start < results.length; start += SLICE) {
+      await slicer.pause();
+      yield results.slice(start, start + SLICE);
+    }
+  }
+
+  /** Current allocations by address, followed by past ones, newest first. */
+  async function* entries(
+    scope: Scope,
+    filter: ListFilter,
+    cursor: Position | undefined,
+    statuses: ReadonlySet<string>,
+  ): AsyncGenerator<Entry[]> {
+    const { allocation } = scope.join ? viewForJoining : view;
+    const bodyOf = (located: LocatedAllocation) => {
+      const vmid = scope.join ? undefined : services.vmDirectory.vmidOf(located);
+      return vmid === undefined ? allocation(located) : { ...allocation(located), proxmox_vmid: vmid };
+    };
+    if (statuses.has('allocated') && cursor?.record === undefined) {
+      for await (const slice of listing.list(scope, { ...filter, after: cursor?.allocation })) {
+        yield slice.map((located) => ({ body: bodyOf(located), position: formatListPosition(located) }));
+      }
+    }
+    if (!statuses.has('released') && !statuses.has('expired')) return;
+    for await (const past of history.ended(scope, filter, cursor?.record)) {
+      const body = view.past(past);
+      if (statuses.has(body.status)) yield [{ body, position: `#${callerIds.show(scope, past.id)}` }];
+    }
+  }
+
+  return {
+    'POST /api/v1/allocations': async (ctx, { body }) => {
+      const scope = scopeOf(ctx);
+      const { select } = body;
+      const wait = waitOf(ctx.res, body.wait);
+      if (select) {
+        refuseJoinSecret(scope, 'select a network');
+        const request = selectedRequestOf(body, requestKeyOf(ctx));
+        const allocate = () => networkPicker.allocate(scope, select, request);
+        const result = await waitQueue.allocate(scope, [request], select, wait, allocate);
+        new SameMacs(log).add([result]).report(ctx);
+        warnOfStrangers(ctx, strangers, [result]);
+        respondJson(ctx, statusOf([result]), view.allocation(result));
+        return;
+      }
+      const requests = allocationRequestsOf(body, requestKeyOf(ctx));
+      if (requests.length > 1) refuseJoinSecret(scope, 'ask for several addresses');
+      const allocate = () => allocateTogether(scope, requests);
+      const results = await waitQueue.allocate(scope, requests, undefined, wait, allocate);
+      new SameMacs(log).add(results).report(ctx);
+      warnOfStrangers(ctx, strangers, results);
+      const isList = body.contiguous === false || Array.isArray(body.networks);
+      if (isList) await respondEntries(ctx, statusOf(results), results, view.allocation);
+      else respondJson(ctx, statusOf(results), results.map(view.allocation)[0] ?? {});
+    },
+
+    'POST /api/v1/allocations/bulk': async (ctx, { body: { requests: items, atomic } }) => {
+      const key = requestKeyOf(ctx);
+      const scope = scopeOf(ctx);
+      const keyAt = (index: number) => (key === undefined ? undefined : `${key} /${index}`);
+      const requests = convertAll(items, (item, index) => bulkRequestOf(item, keyAt(index)));
+      const response = new BulkBody(view, scope.requestId);
+      const sameMacs = new SameMacs(log);
+      const add = (outcomes: readonly AllocationOutcome[]) => {
+        response.add(outcomes);
+        sameMacs.add(outcomes);
+        warnOfStrangers(ctx, strangers, outcomes);
+      };
+      for await (const outcomes of atomic ? allocateAll(scope, requests) : bulk.allocate(scope, requests))
+        add(outcomes);
+      ctx.state.refusals = response.refusals;
+      sameMacs.report(ctx);
+      respondParts(ctx, 200, response.parts(ignoredOf(ctx)));
+    },
+
+    'GET /api/v1/allocations': async (ctx, { query }) => {
+      const scope = scopeOf(ctx);
+      const cursor = parseCursor(query.cursor, (text) => parsePosition(text, (id) => callerIds.read(scope, id)));
+      if ([...statusesOf(query)].join() !== 'allocated') refuseJoinSecret(scope, 'read the history');
+      const found = entries(scope, filterOf(query), cursor, statusesOf(query));
+      const selection = pageRequestOf(ctx, query.limit);
+      await respondList(
+        ctx,
+        selection,
+        found,
+        ({ body }) => body,
+        ({ position }) => position,
+      );
+    },
+
+    'GET /api/v1/allocations/{id}': async (ctx, { params: { id } }) => {
+      const scope = scopeOf(ctx);
+      try {
+        respondJson(ctx, 200, view.allocation(await listing.byId(scope, id)));
+      } catch (error) {
+        if (!(error instanceof PoolError) || error.code !== 'allocation_not_found') throw error;
+        respondJson(ctx, 200, view.past(await history.endedById(scope, id)));
+      }
+    },
+
+    'PATCH /api/v1/allocations/{id}': async (ctx, { params, query, body }) => {
+      const { mac, hostname, description, tags, vm_id, nic, force } = body;
+      if (body.ip || body.network || body.network_id || body.vrf)
+        refuseMove(await listing.byId(scopeOf(ctx), params.id), body);
+      const attributes = {
+        tags: tagsAndLabels(tags).tags,
+        meta: metadataOf(body),
+        hostname: hostname === '' ? null : hostname,
+        description: description === '' ? null : description,
+        mac: mac === undefined ? undefined : mac === null || mac === '' ? null : parseMacField(mac),
+      };
+      const isAdopted = vm_id !== undefined || (nic !== undefined && nic !== null);
+      const adoption = { vm_id, nic: nic ?? undefined, attributes, force: force ?? false };
+      const changed = isAdopted
+        ? await allocationsFor(query).adopt(scopeOf(ctx), params.id, adoption)
+        : await allocationsFor(query).update(scopeOf(ctx), params.id, attributes);
+      if (!query.dry_run) new SameMacs(log).add([changed]).report(ctx);
+      respondJson(ctx, 200, view.allocation(changed));
+    },
+
+    'POST /api/v1/allocations/{id}/release': async (ctx, { params, query }) => {
+      const released = await allocationsFor(query).releaseById(scopeOf(ctx), params.id, query.host);
+      if (!query.dry_run) respondEmpty(ctx);
+      else
+        respondJson(ctx, 200, {
+          dry_run: true,
+          allocation: view.allocation(released),
+          cooldown_seconds: cooldownOf(released),
+        });
+    },
+
+    'POST /api/v1/allocations/{id}/replace-address': async (ctx, { params, query, body }) => {
+      const place = {
+        ip: body.ip ?? undefined,
+        network: body.network ?? undefined,
+        outsideRanges: body.outside_ranges === true,
+        inReservation: body.in_reservation === true,
+      };
+      const replaced = await services.devices.replaceAddress(scopeOf(ctx), params.id, place, { dryRun: query.dry_run });
+      warnOfStrangers(ctx, strangers, [replaced]);
+      respondJson(ctx, 200, view.allocation(replaced));
+    },
+
+    'POST /api/v1/allocations/{id}/renew': async (ctx, { params, query, body }) => {
+      const ttl = body && ttlOf(body);
+      const renewed = await allocationsFor(query).renew(scopeOf(ctx), params.id, ttl);
+      const limited = limitedTtl({ ttl }, renewed.allocation);
+      respondJson(ctx, 200, view.allocation({ ...renewed, limitedTtl: limited }));
+    },
+  };
+}
+
+/** Refuses a join secret for the variants of an operation that `ippool setup` does not use. @throws PoolError `forbidden` */
+function refuseJoinSecret({ join }: Scope, action: string): void {
+  if (join) throw new PoolError('forbidden', `A join secret cannot ${action}: use a token`);
+}
+
+/** @throws PoolError `invalid_request` if a change names a different address, network, or VRF than the allocation has */
+function refuseMove(
+  { network, allocation }: Omit<AllocationResult, 'created'>,
+  { ip, network: label, network_id, vrf }: AllocationChange,
+): void {
+  const remedy = 'PATCH cannot move an allocation; use its replace-address, or the replace-addresses of its VM';
+  if (ip && network.offsetOf(ip) !== allocation.offset) throw invalid('ip', remedy);
+  if (label && ![network.id, network.settings.name, network.cidrText].includes(label)) throw invalid('network', remedy);
+  if (network_id && network_id !== network.id) throw invalid('network_id', remedy);
+  if (vrf && vrf !== network.vrf) throw invalid('vrf', remedy);
+}
+
+type ListQuery = InputOf<typeof ALLOCATION_OPERATIONS, 'GET /api/v1/allocations'>['query'];
+
+function filterOf(query: ListQuery): ListFilter {
+  const { network_id, network, vm_id: vmId, vm_id_prefix: vmIdPrefix, vrf, ip, cidr, hostname, mac, tag } = query;
+  const { within, containing, label, role, purpose, environment, host, lifetime } = query;
+  const metadata = { label, role, purpose, environment };
+  const place = { network: network_id ?? network, vrf, ip, cidr, within, containing };
+  return { ...place, vmId, vmIdPrefix, hostname, mac, tag, host, lifetime, ...metadata, ...currentFilterOf(query) };
+}
+
+/** Returns the filters that work only for current allocations. For example, the history does not record a network's past metadata. */
+function currentFilterOf(query: ListQuery): ListFilter {
+  const { account, platform, tier, region, q, expires_within: expiresWithin, missing: isMissing } = query;
+  const networks =
+    (account ?? platform ?? tier ?? region) === undefined ? undefined : { account, platform, tier, region };
+  if ((networks ?? q ?? expiresWithin) === undefined && isMissing !== true) return {};
+  if ([...statusesOf(query)].every((status) => status === 'allocated'))
+    return { networks, text: q?.toLowerCase(), expiresWithin, isMissing };
+  const text =
+    'status is invalid: it must be allocated to filter by account, platform, tier, region, q, expires_within, or missing';
+  throw new PoolError('invalid_request', text, { field: 'status' });
+}
+
+interface Entry {
+  readonly body: Serializable<NetworkAllocation>;
+  readonly position: string;
+}
+
+/** A position in the list: a current allocation, or the record of a past one. */
+type Position =
+  | { readonly allocation: string; readonly record?: undefined }
+  | { readonly allocation?: undefined; readonly record: string };
+
+function parsePosition(text: string, readId: (text: string) => string | undefined): Position | undefined {
+  const record = text.startsWith('#') ? readId(text.slice(1)) : undefined;
+  if (record !== undefined) return { record };
+  return parseListPosition(text) ? { allocation: text } : undefined;
+}
+
+const STATUSES = ['allocated', 'released', 'expired'] as const;
+
+/** Only current allocations, unless `?status=` or `?all=true` selects others. */
+function statusesOf({ status, all = false }: ListQuery): ReadonlySet<string> {
+  if (status === 'all' || (status === undefined && all)) return new Set(STATUSES);
+  return new Set([status ?? 'allocated']);
+}
+
+function statusOf(results: readonly AllocationResult[]): number {
+  return results.some(({ created }) => created) ? 201 : 200;
+}
+
+/** Converts items one at a time, when they are needed. An item that is invalid yields its error. */
+function* convertAll<Item>(
+  items: readonly Item[],
+  convert: (item: Item, index: number) => RequestedAllocation,
+): Generator<RequestedAllocation | PoolError> {
+  for (const [index, item] of items.entries()) {
+    try {
+      yield convert(item, index);
+    } catch (error) {
+      if (!(error instanceof PoolError)) throw error;
+      yield error;
+    }
+  }
+}
+
+function orThrow(request: RequestedAllocation | PoolError, index: number): RequestedAllocation {
+  if (request instanceof PoolError) throw withIndex(request, index);
+  return request;
+}

@@ -1,0 +1,153 @@
+import type { SERVICE_OPERATIONS } from '../../../api/operations/service.ts';
+import { plural } from '../../../base/plural.ts';
+import { describeFields, describeSetAside, setAsideOf } from '../../../base/set-aside.ts';
+import type { Handlers } from '../endpoints.ts';
+import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from '../../../api/schemas/imports.ts';
+import { NetworkAllocation } from '../../../api/schemas/allocations.ts';
+import { type Handling, type Ignored, rowChecker } from '../../../api/unknown-names/names.ts';
+import { NETWORK_END } from '../../../api/operations/networks.ts';
+import { fromProxmoxIpam } from '../../../api/values/proxmox-row.ts';
+import { Network } from '../../../api/schemas/networks.ts';
+import type { Steps } from '../../../base/collections/steps.ts';
+import { PoolError } from '../../../base/errors.ts';
+import { type Cidr, parseCidr } from '../../../base/net/cidr.ts';
+import type { ImportRow, ImportSummary, Imports } from '../../../features/ipam/transfer/imports.ts';
+import type { Exports } from '../../../features/ipam/transfer/exports.ts';
+import type { Accounts } from '../../../features/clouds/service/accounts.ts';
+import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
+import { respondJson, respondText } from '../respond.ts';
+import { importRowOf } from '../requests/allocation-body.ts';
+import type { HttpLog } from '../error-handler.ts';
+import { handlingOf, type IgnoredNames } from '../ignored-names.ts';
+import { acceptExported, findSpellingTwins } from '../requests/earlier-export.ts';
+import { readRowStepwise } from '../requests/import-row.ts';
+import { restoreRowsOf } from '../requests/restore-rows.ts';
+import { SameMacs } from '../same-macs.ts';
+import { scopeOf, untilAbandoned } from '../access.ts';
+import { warnOfUse } from '../use-warning.ts';
+import { accountSpecOf } from './accounts.ts';
+import { newNetworkOf } from '../requests/network-body.ts';
+
+interface Services {
+  readonly imports: Imports;
+  readonly exports: Exports;
+  readonly accounts: Accounts;
+}
+
+const checkNetwork = rowChecker('network row', NetworkRow, Network, [NETWORK_END]);
+const checkAllocation = rowChecker('allocation row', AllocationRow, NetworkAllocation, [
+  { names: ['primary'], onlyWith: ['primary', true] },
+]);
+
+/** The handlers of exports and imports. */
+export function importHandlers(
+  { imports, exports, accounts }: Services,
+  ignoredNames: IgnoredNames,
+  log: HttpLog,
+): Handlers<Pick<typeof SERVICE_OPERATIONS, '/api/v1/import' | '/api/v1/export'>> {
+  return {
+    'GET /api/v1/export': async (ctx, { query }) => {
+      respondText(ctx, 'json', await exports.export(scopeOf(ctx), query.network, query.vrf));
+    },
+
+    'POST /api/v1/import': async (ctx, { query, body }) => {
+      const dryRun = query.dry_run ?? false;
+      const scope = untilAbandoned(ctx, scopeOf(ctx), dryRun);
+      ctx.state.scope = scope; // Warnings about names are keyed by this scope object.
+      const ignored = new Map<string, Ignored>();
+      requireList(body);
+      const accountSpecs = (body.accounts ?? []).map(accountSpecOf);
+      let accountCount = await accounts.restore(scope, accountSpecs, true);
+      const { withMac, ...summary } = isExport(body)
+        ? await imports.restore(scope, restoreRowsOf(body), dryRun)
+        : await imports.import(
+            scope,
+            await new TimeSlicer(scope.isAbandoned).run(importRowsOf(body, ignored, handlingOf(ctx.req))),
+            dryRun,
+          );
+      const { leftOut: left_out, refused, ...counts } = viewSummary(summary);
+      if (refused.length > 0 && !dryRun) {
+        const rows = plural(refused.length, 'row is', 'rows are');
+        throw new PoolError('import_refused', `Nothing was imported: ${rows} refused`, { refused });
+      }
+      if (!dryRun) accountCount = await accounts.restore(scope, accountSpecs, false);
+      if (ignored.size > 0) ignoredNames.report(ctx, 'POST /api/v1/import', [...ignored.values()]);
+      warnOfUse(ctx, cidrsOf(body));
+      new SameMacs(log).add(withMac).report(ctx);
+      respondJson(ctx, 200, {
+        dry_run: dryRun,
+        ...counts,
+        accounts: accountCount,
+        left_out,
+        refused,
+      } satisfies ImportResponse);
+    },
+  };
+}
+
+/** Whether a body is a versioned export. @throws PoolError `invalid_request` if it has fields of an export but no `format` or `version` */
+function isExport({ format, version, reservations, released }: ImportBody): boolean {
+  if (format !== undefined && version !== undefined) return true;
+  const isPart = [format, version, reservations, released].some((member) => member !== undefined);
+  if (!isPart) return false;
+  const field = format === undefined ? 'format' : 'version';
+  const text = `${field} is missing: an export begins with {"format":"ippool","version":1`;
+  throw new PoolError('invalid_request', text, { field });
+}
+
+/** @throws PoolError `invalid_request` for a body without any list, which would import nothing and call that a success */
+function requireList({ networks, reservations, allocations, released, accounts }: ImportBody): void {
+  if (networks ?? reservations ?? allocations ?? released ?? accounts) return;
+  throw new PoolError('invalid_request', 'The body has no list of networks or allocations', { field: 'networks' });
+}
+
+/** @param ignored receives the unknown names in the rows, such as columns of another product */
+function* importRowsOf(
+  { networks = [], allocations = [], outside_ranges = true, in_reservation = false }: ImportBody,
+  ignored: Map<string, Ignored>,
+  handling: Handling,
+): Steps<ImportRow[]> {
+  const rows: ImportRow[] = [];
+  for (const [index, network] of networks.entries()) {
+    const row = yield* readRowStepwise(checkNetwork(acceptExported(network), ignored, handling), newNetworkOf);
+    rows.push({ list: 'networks', index, row });
+  }
+  const terms = { outsideRanges: outside_ranges, inReservation: in_reservation };
+  const read = (index: number) =>
+    readRowStepwise(checkAllocation(fromProxmoxIpam(allocations[index]), ignored, handling), (row) =>
+      Object.assign(importRowOf(row), terms),
+    );
+  // Rows that spell the same UUID differently come first, because a cluster accepts them only in the same commit.
+  const twins = yield* findSpellingTwins(allocations);
+  for (const index of twins) {
+    const row = yield* read(index);
+    rows.push({ list: 'allocations', index, row: row instanceof PoolError ? row : { ...row, keepsSpelling: true } });
+  }
+  for (const index of allocations.keys())
+    if (!twins.has(index)) rows.push({ list: 'allocations', index, row: yield* read(index) });
+  return rows;
+}
+
+/** Returns the CIDRs of an import's networks, to warn of special-use ranges. */
+function cidrsOf({ networks = [] }: ImportBody): Cidr[] {
+  return networks.flatMap((row) => {
+    const { cidr, point_to_point } = (row ?? {}) as Readonly<Record<string, unknown>>;
+    if (point_to_point) return []; // no guest sees its CIDR
+    return typeof cidr === 'string' ? (parseCidr(cidr) ?? []) : [];
+  });
+}
+
+function viewSummary({ refused, ...rest }: ImportSummary) {
+  return {
+    ...rest,
+    leftOut: [...rest.leftOut],
+    refused: refused.map(({ list, index, error }) => {
+      const { field } = error.details;
+      const row = { list, index, field: typeof field === 'string' ? field : '', code: error.code };
+      const aside = setAsideOf(error.details);
+      if (!aside) return { ...row, error: error.message };
+      const text = `ip ${describeSetAside(aside)}. To record it anyway, import it with ${describeFields(aside)}`;
+      return { ...row, error: text, set_aside: { ...aside, fields: [...aside.fields] } };
+    }),
+  };
+}

@@ -1,0 +1,22 @@
+import { hash, randomBytes } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import { hex32 } from '../../base/net/hex.ts';
+
+/**
+ * Generates the secret of a token: `ipp_`, 32 random bytes in base64url, and the CRC-32 of both in hexadecimal digits. Secret scanners can
+ * find it in repositories and logs by its prefix, and rule out false matches by its checksum.
+ */
+export function newSecret(): string {
+  const text = `ipp_${randomBytes(32).toString('base64url')}`;
+  return text + hex32(crc32(text));
+}
+
+/** Generates a key that encrypts event IDs for a limited caller; see {@link ./caller-ids.ts}. */
+export function newIdKey(): string {
+  return randomBytes(16).toString('hex');
+}
+
+/** Returns the hash that is stored instead of a secret. Secrets are random, so a slow hash would add no protection. */
+export function secretDigestOf(secret: string): string {
+  return hash('sha256', secret);
+}

@@ -1,0 +1,161 @@
+import type { AddressOfVm, AllocateRequest, DualAllocation, Released } from '../../../api/schema.ts';
+import { PoolError } from '../../../base/errors.ts';
+import { parseAddress } from '../../../base/net/address.ts';
+import { lengthAdvice } from '../../../base/net/cidr.ts';
+import { parseMac } from '../../../base/net/mac.ts';
+import type { Scope } from '../../../core/engine/scope.ts';
+import type { AllocationResult, Allocations, ReleaseConditions } from '../../../core/allocations/allocations.ts';
+import type { AllocationListing } from '../../../core/allocations/listing.ts';
+import type { Wishes } from '../../../core/allocations/request-types.ts';
+import type { VmAddresses } from '../../../core/allocations/vm-addresses.ts';
+import type { Wait, AllocationWaitQueue } from '../../../core/allocations/wait-queue.ts';
+import { hostReportOf } from '../requests/allocation-body.ts';
+import { Views, type Serializable } from '../views/view.ts';
+
+export interface HookServices {
+  readonly allocations: Allocations;
+  readonly waitQueue: AllocationWaitQueue;
+  readonly listing: AllocationListing;
+  readonly vms: VmAddresses;
+}
+
+/** The response to a successful call. */
+export interface Reply {
+  readonly status: number;
+  readonly body: object;
+  /** Warnings that explain why valid fields of the request had no effect. */
+  readonly warnings?: readonly string[] | undefined;
+}
+
+/** The value of `network` that stands for all networks. */
+export const ALL_NETWORKS = '*';
+
+interface ReleaseOptions extends ReleaseConditions {
+  readonly vrf?: string | undefined;
+}
+
+/** The most frequent calls, those of lifecycle hooks. They are independent of Koa: the routes and the hot path share them. */
+export class SidecarCalls {
+  readonly #services: HookServices;
+  readonly #view = new Views().sidecar;
+
+  constructor(services: HookServices) {
+    this.#services = services;
+  }
+
+  /**
+   * Allocates an address for a VM.
+   *
+   * @param network ID, name, or CIDR; ignored if the body has `network` or `networks`
+   * @param vrf may be undefined if only one VRF has such a network; the same applies to the other methods
+   * @param wait created from the body's `wait`; undefined if the request does not wait
+   */
+  async allocate(scope: Scope, network: string, body: AllocateRequest, vrf?: string, wait?: Wait): Promise<Reply> {
+    const { allocations, waitQueue } = this.#services;
+    const { vm_id, hostname, networks } = body;
+    const lifetime = body.lifetime && allocations.canStoreLifetimes() ? body.lifetime : undefined;
+    const name = hostname === '' ? undefined : (hostname ?? undefined);
+    const request = {
+      network: body.network ?? network,
+      vrf,
+      owner: { vm_id, nic: '' },
+      attributes: lifetime ? { hostname: name, lifetime } : { hostname: name },
+      report: hostReportOf(body),
+      pool: body.pool ?? undefined,
+      takesOver: body.take_over ?? undefined,
+      wishes: wishesOf(body),
+    };
+    const mayWarn = request.wishes ?? body.lifetime;
+    if (!networks) {
+      const result = await waitQueue.allocate(scope, [request], undefined, wait, () =>
+        allocations.allocate(scope, request),
+      );
+      const warnings = mayWarn ? this.#warningsOf(body, [result]) : result.warnings;
+      return { status: result.created ? 201 : 200, body: this.#view(result), warnings };
+    }
+    const requests = networks.map((each) => ({ ...request, network: each }));
+    const results = await waitQueue.allocate(scope, requests, undefined, wait, () =>
+      allocations.allocateAll(scope, requests),
+    );
+    const addresses = results.map(this.#view);
+    const all = { ...addresses[0], addresses } as Serializable<DualAllocation>;
+    return {
+      status: results.some(({ created }) => created) ? 201 : 200,
+      body: all,
+      warnings: this.#warningsOf(body, results),
+    };
+  }
+
+  /** Explains which fields of a request had no effect, and why. Returns undefined if all took effect. */
+  #warningsOf({ ip, mac, lifetime }: AllocateRequest, results: readonly AllocationResult[]): string[] | undefined {
+    const warnings = new Set(results.flatMap((result) => result.warnings ?? []));
+    if (ip && results.every(({ network }) => network.offsetOf(ip) === undefined)) {
+      const cidrs = results.map(({ network }) => network.cidrText).join(' or ');
+      const reason = parseAddress(ip) ? `${ip} is not in ${cidrs}` : `${JSON.stringify(ip)} is not an IP address`;
+      warnings.add(`ip was ignored: ${lengthAdvice(ip) ?? reason}`);
+    }
+    if (mac && macWishOf(mac) === undefined)
+      warnings.add(
+        `mac was ignored: ${JSON.stringify(mac)} is neither auto nor a unicast MAC such as 52:54:00:12:34:56`,
+      );
+    if (lifetime && !this.#services.allocations.canStoreLifetimes())
+      warnings.add('lifetime was ignored: the cluster has a node of an earlier release; upgrade all nodes');
+    return warnings.size === 0 ? undefined : [...warnings];
+  }
+
+  async get(scope: Scope, network: string, vm_id: string, vrf?: string): Promise<Reply> {
+    const owner = { vm_id, nic: '' };
+    return { status: 200, body: this.#view(await this.#services.listing.get(scope, { network, vrf, owner })) };
+  }
+
+  async release(scope: Scope, network: string, vm_id: string, options: ReleaseOptions = {}): Promise<Reply> {
+    const { allocations, vms } = this.#services;
+    let released: ReleasedAllocation;
+    try {
+      released = await allocations.release(scope, { ...options, network, owner: { vm_id, nic: '' } });
+    } catch (error) {
+      const isNotFound = error instanceof PoolError && error.code === 'allocation_not_found';
+      throw isNotFound ? withRemaining(error, vm_id, vms.releasable(scope, vm_id)) : error;
+    }
+    const remaining = vms.of(scope, vm_id).map(viewAddress);
+    return { status: 200, body: { ...viewReleased(released), ...(remaining.length > 0 ? { remaining } : {}) } };
+  }
+
+  /** Releases the addresses of a VM in all networks and for all NICs. */
+  async releaseAll(scope: Scope, vmId: string, options: ReleaseOptions): Promise<Reply> {
+    const released = await this.#services.vms.release(scope, { ...options, vmId });
+    const [first] = released;
+    return { status: 200, body: { ...(first && viewReleased(first)), released: released.map(viewAddress) } };
+  }
+}
+
+type ReleasedAllocation = Awaited<ReturnType<Allocations['release']>>;
+
+function wishesOf({ ip, mac }: AllocateRequest): Wishes | undefined {
+  return ip || mac ? { ip: ip ?? undefined, mac: mac ? macWishOf(mac) : undefined } : undefined;
+}
+
+function macWishOf(text: string): string | undefined {
+  return text === 'auto' ? text : parseMac(text);
+}
+
+/**
+ * Adds to a not-found error the addresses that the VM has under a NIC's name or in other networks, because callers read "IP not found" as
+ * "already released". These addresses are not released, because a retry must not free a second address.
+ */
+function withRemaining(error: PoolError, vmId: string, remaining: readonly ReleasedAllocation[]): PoolError {
+  if (remaining.length === 0) return error;
+  return new PoolError(error.code, error.message, {
+    ...error.details,
+    remaining: remaining.map(viewAddress),
+    release_all: `DELETE /api/v1/ip/release/${encodeURIComponent(vmId)}?network=${ALL_NETWORKS}`,
+  });
+}
+
+export function viewReleased({ network, allocation }: ReleasedAllocation): Released {
+  return { message: 'IP released successfully', vm_id: allocation.vm_id, ip: network.ipAt(allocation.offset) };
+}
+
+function viewAddress({ network, allocation }: ReleasedAllocation): AddressOfVm {
+  return { network_id: network.id, nic: allocation.nic, ip: network.ipAt(allocation.offset) };
+}

@@ -1,0 +1,91 @@
+import type { IP_OPERATIONS } from '../../../api/operations/ip.ts';
+import type { Handlers } from '../endpoints.ts';
+import type { Stats } from '../../../api/schema.ts';
+import { parseAddress } from '../../../base/net/address.ts';
+import { countOf } from '../../../base/net/count.ts';
+import { invalidAddressError } from '../../../core/allocations/allocations.ts';
+import { formatListPosition, parseListPosition } from '../../../core/allocations/list-position.ts';
+import { DEFAULT_NETWORK_ID, type Networks } from '../../../features/ipam/networks/networks.ts';
+import { respondJson } from '../respond.ts';
+import { ALL_NETWORKS, type HookServices, SidecarCalls, viewReleased } from './hook-calls.ts';
+import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
+import { scopeOf } from '../access.ts';
+import { Views } from '../views/view.ts';
+import { waitOf } from '../wait.ts';
+import { addWarnings } from '../warning.ts';
+
+interface Services extends HookServices {
+  readonly networks: Networks;
+}
+
+/**
+ * The handlers of the sidecar API, which clients of the Rust ippool know. If a request names no network, they use the network
+ * `default`, except that a release by address uses the network that contains the address.
+ */
+export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
+  const { allocations, listing, networks } = services;
+  const { sidecar: view } = new Views();
+  const calls = new SidecarCalls(services);
+
+  return {
+    'POST /api/v1/ip/allocate': async (ctx, { query, body }) => {
+      const { network = DEFAULT_NETWORK_ID, vrf } = query;
+      const wait = waitOf(ctx.res, body.wait);
+      const reply = await calls.allocate(scopeOf(ctx), network, body, vrf, wait);
+      addWarnings(ctx, ...(reply.warnings ?? []));
+      respondJson(ctx, reply.status, { ...reply.body, warnings: reply.warnings });
+    },
+
+    'DELETE /api/v1/ip/release/{vm_id}': async (ctx, { params, query }) => {
+      const { network = DEFAULT_NETWORK_ID, vrf, ip, host, if_lifetime: lifetime } = query;
+      if (ip !== undefined && !parseAddress(ip)) throw invalidAddressError(ip);
+      const scope = scopeOf(ctx);
+      const { status, body } = await (network === ALL_NETWORKS
+        ? calls.releaseAll(scope, params.vm_id, { ip, vrf, host, lifetime })
+        : calls.release(scope, network, params.vm_id, { ip, vrf, host, lifetime }));
+      respondJson(ctx, status, body);
+    },
+
+    'DELETE /api/v1/ip/release-by-ip/{ip}': async (ctx, { params: { ip }, query: { network, vrf } }) => {
+      respondJson(ctx, 200, viewReleased(await allocations.releaseByIp(scopeOf(ctx), { network, vrf, ip })));
+    },
+
+    'GET /api/v1/ip/allocations': async (ctx, { query }) => {
+      const {
+        network = DEFAULT_NETWORK_ID,
+        vrf,
+        ip,
+        vm_id_prefix: vmIdPrefix,
+        cursor,
+        limit,
+        within,
+        containing,
+        host,
+      } = query;
+      const after = parseCursor(cursor, (text) => (parseListPosition(text) ? text : undefined));
+      const found = listing.list(scopeOf(ctx), { network, vrf, ip, within, containing, vmIdPrefix, host, after });
+      await respondList(ctx, pageRequestOf(ctx, limit), found, view, formatListPosition);
+    },
+
+    'GET /api/v1/ip/stats': async (ctx, { query }) => {
+      const stats = await networks.stats(scopeOf(ctx), query.network ?? DEFAULT_NETWORK_ID, query.vrf);
+      const { network, allocated } = stats;
+      // Count only the free addresses of the default pool, if there is one, because the other pools are of no use to a hook.
+      const { available, cooling } = stats.pools.find(({ isDefault }) => isDefault) ?? stats;
+      const total = allocated + available + cooling;
+      respondJson(ctx, 200, {
+        network: network.cidrText,
+        gateway: network.gatewayText ?? null,
+        total: countOf(total),
+        allocated: countOf(allocated),
+        available: countOf(available),
+        usage: total === 0n ? 0 : (Number(allocated) / Number(total)) * 100,
+      } satisfies Stats);
+    },
+
+    'GET /api/v1/ip/{vm_id}': async (ctx, { params, query: { network = DEFAULT_NETWORK_ID, vrf } }) => {
+      const { status, body } = await calls.get(scopeOf(ctx), network, params.vm_id, vrf);
+      respondJson(ctx, status, body);
+    },
+  };
+}

@@ -1,0 +1,23 @@
+import type { Context } from 'koa';
+import { WARNING_LIMITS } from '../../api/values/warning-limits.ts';
+import type { LocatedAllocation } from '../../core/pool/allocation/located-allocation.ts';
+import type { AllocationOutcome } from '../../core/allocations/allocations.ts';
+import type { ObservedStrangers } from '../../features/hypervisors/sightings/strangers.ts';
+import { scopeOf } from './access.ts';
+import { addWarnings } from './warning.ts';
+
+/** Warns of the allocations in a response whose addresses another device was using, or for which another address was meant. */
+export function warnOfStrangers(
+  ctx: Context,
+  strangers: ObservedStrangers,
+  results: readonly (LocatedAllocation | AllocationOutcome)[],
+): void {
+  for (const result of results) {
+    if (!('allocation' in result)) continue;
+    const text =
+      strangers.warningFor(scopeOf(ctx), result) ?? ('warnings' in result ? result.warnings?.[0] : undefined);
+    if (text === undefined) continue;
+    if ([ctx.res.getHeader('Warning')].flat().length >= WARNING_LIMITS.strangers) return;
+    addWarnings(ctx, text);
+  }
+}

@@ -1,0 +1,41 @@
+import type { Context } from 'koa';
+import { limitWarnings, WARNING_LIMITS } from '../../api/values/warning-limits.ts';
+import { type Cidr, formatCidr } from '../../base/net/cidr.ts';
+import { findSpecialUse } from '../../base/net/special-use.ts';
+import { addedRangeAdvice, type Network } from '../../features/ipam/networks/networks.ts';
+import { addWarnings } from './warning.ts';
+
+/** Warns that a network has grown, but cannot use its added range yet. */
+export function warnOfGrowth(ctx: Context, { cidrText, reservationIndex }: Network): void {
+  const advice = addedRangeAdvice(reservationIndex.fromGrowth);
+  if (advice !== undefined) addWarnings(ctx, `In ${cidrText}, ${advice}`);
+}
+
+/** Warns if a network of scattered addresses has lost its ranges. The rest of its CIDR usually belongs to others. */
+export function warnOfClearedRanges(ctx: Context, { cidrText, settings }: Network): void {
+  if (settings.ranges !== undefined) return;
+  const text = 'It no longer has ranges, so ippool may allocate any address in it: set ranges unless all are yours';
+  addWarnings(ctx, `${cidrText}: ${text}`);
+}
+
+/** Warns if `fixed_macs` lists an address outside the ranges. It is probably mistyped, so any MAC could get the intended address. */
+export function warnOfStrayMacs(ctx: Context, network: Network): void {
+  const [first, ...others] = Object.keys(network.settings.meta?.fixed_macs ?? {}).filter((ip) => {
+    const offset = network.offsetOf(ip);
+    return offset !== undefined && !network.requestable.isInRanges({ first: offset, last: offset });
+  });
+  if (first === undefined) return;
+  const which = others.length === 0 ? first : `${first} and ${others.length} more`;
+  const text = `fixed_macs lists ${which} outside the ranges: correct fixed_macs, or extend ranges`;
+  addWarnings(ctx, `${network.cidrText}: ${text}`);
+}
+
+/** Warns of networks with addresses that many hosts do not accept, such as multicast. */
+export function warnOfUse(ctx: Context, networks: readonly Cidr[]): void {
+  const texts = networks.flatMap((cidr) => {
+    const use = findSpecialUse(cidr);
+    return use ? [`${formatCidr(cidr)} overlaps ${use.cidr} (${use.name}): hosts may not accept its addresses`] : [];
+  });
+  const describeRest = (rest: number) => `${rest} more networks overlap special-use ranges`;
+  addWarnings(ctx, ...limitWarnings(texts, WARNING_LIMITS.specialUse, describeRest));
+}

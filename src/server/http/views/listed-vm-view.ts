@@ -1,0 +1,25 @@
+import type { ListedVm, Vm as VmResponse } from '../../../api/schemas/vms.ts';
+import type { SeenConflict, Sightings } from '../../../features/hypervisors/sightings/sightings.ts';
+import type { Vm } from '../../../features/hypervisors/vms/vm.ts';
+
+/** Returns the fields that only the list has: a VM's age, and what agents and lists of live VMs have reported about it. */
+export function viewObserved(sightings: Sightings, { nics }: Vm): Omit<ListedVm, keyof VmResponse> {
+  const observed: Omit<ListedVm, keyof VmResponse> = {};
+  let conflict: SeenConflict | undefined;
+  let seenAt = 0;
+  let allocatedAt = Infinity;
+  for (const { network, allocation } of nics.flatMap(({ addresses }) => addresses)) {
+    allocatedAt = Math.min(allocatedAt, allocation.allocated_at);
+    if (allocation.attributes.missing_since !== undefined) observed.missing = true;
+    const last = sightings.last(network, allocation.offset);
+    if (!last) continue;
+    if (last.resource.tags.expected === 'yes') seenAt = Math.max(seenAt, last.seen_at);
+    const rival = sightings.conflictAt(network, allocation.offset);
+    if (rival && (conflict?.isAccepted ?? true)) conflict = rival;
+  }
+  if (conflict) observed.conflict_with = conflict.mac;
+  if (conflict?.isAccepted) observed.conflict_accepted = true;
+  if (allocatedAt < Infinity) observed.allocated_at = new Date(allocatedAt).toISOString();
+  if (seenAt > 0) observed.seen_at = new Date(seenAt).toISOString();
+  return observed;
+}

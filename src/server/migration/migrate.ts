@@ -1,0 +1,105 @@
+import { PoolError } from '../../base/errors.ts';
+import type { ClusterSource, ClusterState } from './cluster-state.ts';
+import type { DomainEvent, Reducers } from '../../core/store/reducers.ts';
+import { createDataFolder } from '../../core/store/journal/create.ts';
+import { inspect, load } from '../../core/store/journal/offline.ts';
+import { type StateSummary, stateSummaryOf } from './checksum.ts';
+
+// This folder moves a whole state between data folders, clusters, and backup files. This file copies the state between data folders and the
+// databases of clusters; the history is copied only from the legacy layout of etcd. Each copy is read back and compared with the original
+// by its `StateSummary` (checksum.ts).
+//
+// A cluster is read through a `ClusterSource`, and written through `ClusterState` (cluster-state.ts). backup.ts and restore.ts write and
+// load backups, and convert-etcd.ts converts the legacy layout (legacy-etcd.ts) in place.
+
+/**
+ * Copies the state of a data folder to a cluster. The folder does not change, and stays locked until the end.
+ *
+ * @param registry the event families that may be in the folder; their state is not used
+ * @throws PoolError `data_mismatch` when the cluster has data already; `data_locked` when a server uses the folder
+ */
+export function toCluster(dir: string, cluster: ClusterState, registry: Reducers): Promise<StateSummary> {
+  return inspect(dir, registry, (reducers) => copy(reducers, cluster, () => Promise.resolve()));
+}
+
+/**
+ * Copies the state of a cluster to a new data folder. The cluster does not change.
+ *
+ * @param registry the event families that may be in the cluster; their state is not used
+ * @param created milliseconds since 1970
+ * @param onNoHistory called before anything is written, unless the history is copied too
+ * @throws PoolError `data_mismatch` when the folder has data already, or the cluster has none; `data_locked` while nodes run
+ */
+export async function fromCluster(
+  cluster: ClusterSource,
+  dir: string,
+  registry: Reducers,
+  created: number,
+  onNoHistory?: () => void,
+): Promise<StateSummary> {
+  const { reducers, past } = await stateOf(cluster, registry);
+  if (!past) onNoHistory?.();
+  const summary = stateSummaryOf(reducers);
+  await cluster.refuseLive(); // a node may have started meanwhile
+  await createDataFolder(dir, reducers.snapshot(), new Date(created).toISOString(), past && { past });
+  verifyMigration(summary, await load(dir, registry));
+  return summary;
+}
+
+/** Copies the state of a cluster to another one, in another database. @throws PoolError as the functions above */
+export async function betweenClusters(
+  from: ClusterSource,
+  to: ClusterState,
+  registry: Reducers,
+  onNoHistory?: () => void,
+): Promise<StateSummary> {
+  const { reducers, past } = await stateOf(from, registry);
+  if (!past) onNoHistory?.();
+  return copy(reducers, to, async () => {
+    if (past) await to.writeHistory(past);
+    await from.refuseLive();
+  });
+}
+
+async function stateOf(cluster: ClusterSource, registry: Reducers) {
+  await cluster.refuseLive();
+  const reducers = registry.empty();
+  const { past } = await cluster.read(reducers);
+  if (reducers.isEmpty()) throw new PoolError('data_mismatch', `${cluster.place} has no data`);
+  return { reducers, past };
+}
+
+/**
+ * Writes a state to a cluster, verifies the copy, and publishes it, so that nodes can start on it.
+ *
+ * @param confirm called before the copy is published, to write the history or to check the original; a rejection stops the migration
+ */
+export async function copy(
+  reducers: Reducers,
+  cluster: ClusterState,
+  confirm: () => Promise<void>,
+): Promise<StateSummary> {
+  const summary = stateSummaryOf(reducers);
+  await cluster.write(reducers.snapshot().events);
+  const written = reducers.empty();
+  for await (const event of cluster.written()) admit(written, event);
+  verifyMigration(summary, written);
+  await confirm();
+  await cluster.publish();
+  return summary;
+}
+
+function admit(reducers: Reducers, event: DomainEvent): void {
+  const violation = reducers.admit(event);
+  if (violation !== undefined) throw new PoolError('data_corrupt', `The copy is inconsistent: ${violation}`);
+}
+
+export function verifyMigration(expected: StateSummary, reducers: Reducers): void {
+  const found = stateSummaryOf(reducers);
+  const wrong = (Object.keys(expected) as (keyof StateSummary)[]).find((name) => expected[name] !== found[name]);
+  if (wrong === undefined) return;
+  const what = `${wrong} is ${found[wrong]} instead of ${expected[wrong]}`;
+  throw new PoolError('data_corrupt', `The copy differs from the original: ${what}. Do not start from the copy`, {
+    field: wrong,
+  });
+}

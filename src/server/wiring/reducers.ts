@@ -1,0 +1,49 @@
+import { AccessReducer, limitsOf } from '../../core/access/reducer.ts';
+import { TokenTable } from '../../core/access/token-table.ts';
+import { ProviderReducer } from '../../core/observed/reducer.ts';
+import { Observed } from '../../core/observed/observed.ts';
+import { ProposalReducer } from '../../features/clouds/drift/proposals/reducer.ts';
+import { ProposalTable } from '../../features/clouds/drift/proposals/table.ts';
+import { DriftReducer } from '../../core/observed/records/reducer.ts';
+import { DriftRecords } from '../../core/observed/records/records.ts';
+import { PlanReducer } from '../../features/ipam/plan/reducer.ts';
+import { PlanTable } from '../../features/ipam/plan/plan-table.ts';
+import { PoolReducer } from '../../core/pool/reducer.ts';
+import { AddressSpace } from '../../core/pool/address-space.ts';
+import { HostReducer } from '../../features/hypervisors/host-state/reducer.ts';
+import { HostTable } from '../../features/hypervisors/host-state/table.ts';
+import { SystemReducer } from '../../core/installation/reducer.ts';
+import { SystemState } from '../../core/installation/state.ts';
+import { Reducers } from '../../core/store/reducers.ts';
+
+/** Returns the reducers of all event families, which apply events to the given states. */
+export function allReducers(
+  pool = new AddressSpace(),
+  tokens = new TokenTable(),
+  system = new SystemState(),
+  plans = new PlanTable(),
+  observed = new Observed(),
+  records = new DriftRecords(),
+  proposalTable = new ProposalTable(),
+  hosts = new HostTable(),
+): Reducers {
+  return new Reducers([
+    new PoolReducer(pool, limitsOf(tokens)),
+    new AccessReducer(tokens),
+    new SystemReducer(system),
+    new PlanReducer(plans),
+    new ProviderReducer(observed),
+    new DriftReducer(records),
+    new ProposalReducer(proposalTable),
+    new HostReducer(hosts),
+  ]);
+}
+
+/** Creates the reducers of a service, together with new states for everything except the given pool. */
+export function reducersWithStates(pool: AddressSpace) {
+  const [tokens, system, plans] = [new TokenTable(), new SystemState(), new PlanTable()];
+  const [observed, records, proposalTable] = [new Observed(), new DriftRecords(), new ProposalTable()];
+  const hosts = new HostTable();
+  const reducers = allReducers(pool, tokens, system, plans, observed, records, proposalTable, hosts);
+  return { reducers, tokens, system, plans, observed, records, proposalTable, hosts };
+}

@@ -1,0 +1,85 @@
+import { clusterBackend } from '../../config/cluster-backend.ts';
+import type { Config } from '../../config/config.ts';
+import { formatAddress } from '../../base/net/address.ts';
+import { formatCidr } from '../../base/net/cidr.ts';
+import { formatRange, normalizeRanges } from '../../base/net/range.ts';
+import type { Network } from '../../core/pool/network/network.ts';
+
+type Name = 'network' | 'gateway' | 'subnet-length' | 'exclude' | 'strategy' | 'sticky' | 'cooldown';
+type Texts = Readonly<Partial<Record<Name, string>>>;
+
+/**
+ * The settings of `serve` for an existing network. The network records the settings of the last start. A setting that has not changed
+ * since then yields to what an operator has set through the API, and a changed setting replaces it. The exceptions are the gateway and the
+ * subnet length: if a changed one differs from the network's, `DefaultNetwork.accept` refuses the start.
+ *
+ * `--network` never changes an existing network. A cluster records it only when it creates the network: after a resize, the nodes may get
+ * the new value one at a time, and must not lock each other out.
+ */
+export class StartSettings {
+  readonly #current: Texts;
+  readonly #before: Texts;
+  readonly #stored: Texts;
+  readonly #isClusterRestart: boolean;
+
+  constructor(config: Config, network?: Network) {
+    const { network: cidr, gateway, subnetLength, exclude, strategy, sticky, cooldown } = config;
+    this.#isClusterRestart = network !== undefined && clusterBackend(config) !== undefined;
+    this.#current = {
+      ...(cidr && { network: formatCidr(cidr) }),
+      ...(gateway && { gateway: formatAddress(gateway.family, gateway.value) }),
+      ...(subnetLength !== undefined && { 'subnet-length': String(subnetLength) }),
+      ...(exclude && { exclude: listOf(normalizeRanges(exclude).map(formatRange)) }),
+      ...(strategy && { strategy }),
+      ...(sticky !== undefined && { sticky: String(sticky) }),
+      ...(cooldown !== undefined && { cooldown: String(cooldown) }),
+    };
+    this.#before = network?.settings.flags ?? {};
+    this.#stored = network
+      ? {
+          network: network.cidrText,
+          gateway: network.gatewayText ?? 'none',
+          'subnet-length': String(network.settings.subnet_length ?? 'none'),
+          exclude: listOf(network.settings.excluded),
+          strategy: network.settings.strategy,
+          sticky: String(network.settings.sticky_seconds ?? 0),
+          cooldown: String(network.settings.cooldown_seconds ?? 0),
+        }
+      : {};
+  }
+
+  /** The settings to record, if any. A setting that this start omits keeps its recorded value. */
+  get flags(): Readonly<Record<string, string>> | undefined {
+    const { network: _, ...others } = this.#current;
+    const flags = { ...this.#before, ...(this.#isClusterRestart ? others : this.#current) };
+    return Object.keys(flags).length === 0 ? undefined : flags;
+  }
+
+  /** Whether the stored data shows which `--network` this server was last started with. */
+  get knowsLastNetwork(): boolean {
+    const { network } = this.#before;
+    return this.#isClusterRestart ? network === this.#stored.network : network !== undefined;
+  }
+
+  /** Whether a setting has the same value as at the last start that specified it. */
+  isUnchanged(name: Name): boolean {
+    return this.#current[name] === this.#before[name];
+  }
+
+  /** A sentence for each setting that differs from the network, for the log. */
+  differences(): string[] {
+    return (Object.keys(this.#current) as Name[]).flatMap((name) => {
+      const [current, stored] = [this.#current[name], this.#stored[name]];
+      if (stored === undefined || current === stored) return [];
+      if (name === 'network')
+        return `--network ${current} has no effect: ippool allocates from the stored network ${stored}. Update the flag, or omit it`;
+      return this.isUnchanged(name)
+        ? `--${name} ${current} has no effect: it was changed to ${stored} through the API`
+        : `--${name} ${current} replaces ${stored}`;
+    });
+  }
+}
+
+function listOf(ranges: readonly string[]): string {
+  return ranges.length === 0 ? 'none' : ranges.join(',');
+}

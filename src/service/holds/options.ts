@@ -1,5 +1,0 @@
-import type { CoreState } from '../core/state.ts';
-import type { DhcpServersOptions } from './dhcp-servers.ts';
-
-/** The dependencies that the checks of this room share. */
-export interface HoldOptions extends CoreState, DhcpServersOptions {}

@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { UUID } from '../../features/hypervisors/hosts/entered.ts';
+import { macOf, startSite } from '../../features/hypervisors/hosts/site.ts';
+
+const GRACE_MS = 600_000;
+const UNSAFE = { code: 'unsafe_reconcile' };
+
+/** A script has started a, b, and c on hv1. */
+async function start(t: TestContext) {
+  const site = await startSite(t);
+  const { admin, app } = site;
+  const allocate = (vm_id: string, more = {}) => admin.ip.allocate({ network: 'lan', vm_id, host: 'hv1', ...more });
+  for (const vm of ['a', 'b', 'c']) await allocate(vm, { mac: 'auto' });
+  const cleanUp = (live: string[], more = {}, client = admin) =>
+    client.reconcile({ host: 'hv1', live, complete: true, dry_run: false, ...more });
+  const cleanUpTwice = async (...args: Parameters<typeof cleanUp>) => {
+    await cleanUp(...args);
+    app.pass(GRACE_MS);
+    return cleanUp(...args);
+  };
+  const owners = async (filter = {}) =>
+    (await admin.allocations.page(filter, { limit: 100 })).rows.map(({ vm_id }) => vm_id).sort();
+  return { ...site, allocate, cleanUp, cleanUpTwice, owners };
+}
+
+describe('a complete list of VMs', () => {
+  it('a complete list that lacks two of three VMs releases their addresses, after two runs and the grace period', async (t) => {
+    const { app, cleanUp, owners } = await start(t);
+    await assert.rejects(cleanUp(['a'], { complete: false }), { ...UNSAFE, message: /"complete":true/ });
+    app.pass(GRACE_MS);
+    assert.equal((await cleanUp(['a'])).released, 0);
+    app.pass(GRACE_MS - 1);
+    assert.equal((await cleanUp(['a'])).released, 0);
+    app.pass(1);
+    assert.equal((await cleanUp(['a'], { dry_run: undefined })).released, 0);
+    assert.equal((await cleanUp(['a'])).released, 2);
+    assert.deepEqual(await owners(), ['a']);
+  });
+
+  it('an empty complete list releases the addresses of its host only', async (t) => {
+    const { allocate, cleanUpTwice, owners } = await start(t);
+    await allocate('other', { host: 'hv2' });
+    await allocate('nowhere', { host: undefined });
+    await cleanUpTwice([]);
+    assert.deepEqual(await owners(), ['nowhere', 'other']);
+  });
+
+  it("a complete list needs a host, which a host's token implies", async (t) => {
+    const { cleanUp, cleanUpTwice, clientWith, tokenOf } = await start(t);
+    await assert.rejects(cleanUp(['a'], { host: undefined }), { status: 400, details: { field: 'host' } });
+    assert.equal((await cleanUpTwice(['a'], { host: undefined }, clientWith(await tokenOf('hv1')))).released, 2);
+  });
+
+  it('a complete list in which no VM has an address is refused, and marks nothing', async (t) => {
+    const { cleanUp, owners } = await start(t);
+    await assert.rejects(cleanUp(['web', 'mail']), { ...UNSAFE, message: /not the names/ });
+    assert.match((await cleanUp(['web'], { dry_run: true })).unsafe ?? '', /not the names/);
+    assert.deepEqual(await owners({ missing: true }), []);
+  });
+
+  it('a complete list may have unknown VMs beside a known one, or if no VM is missing', async (t) => {
+    const { cleanUp } = await start(t);
+    assert.equal((await cleanUp(['new', 'a'])).missing.length, 2);
+    assert.equal((await cleanUp(['new'], { host: 'hv9' })).checked, 0);
+  });
+
+  it('a listed VM counts as known even if the filters leave it out, but not if the token may not see it', async (t) => {
+    const { admin, allocate, cleanUp, clientWith, tokenOf } = await start(t);
+    await admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/24' });
+    await allocate('d', { network: 'dmz' });
+    assert.equal((await cleanUp(['d'], { network: 'lan' })).missing.length, 3);
+    await allocate('other', { host: 'hv2' });
+    await assert.rejects(cleanUp(['other'], {}, clientWith(await tokenOf('hv1'))), UNSAFE);
+  });
+
+  it('a complete list skips the VMs of an agent, vm-run.sh, CNI, and OVN, even with force', async (t) => {
+    const { admin, register, allocate, cleanUpTwice, owners } = await start(t);
+    await admin.networks.resize('lan', { cidr: '10.9.0.0/24' });
+    const create = (vm_id: string, more: object) =>
+      admin.allocations.create({ network: 'lan', vm_id, host: 'hv1', ...more });
+    await (await register(1)).declare(1);
+    await create(UUID, { mac: macOf(2) });
+    await create('entered', { mac: macOf(3) });
+    for (const lifetime of ['run', 'kept']) await allocate(lifetime, { lifetime });
+    await create('run', { nic: 'eth1' });
+    await create('pod', { labels: { 'ippool/cni.0123': 'pods eth0' } });
+    await create('ovn', { labels: { 'ovn/reference-1': 'one/web' } });
+    const { checked, skipped, released, warnings } = await cleanUpTwice([], { force: true });
+    assert.deepEqual([checked, skipped, released, warnings], [3, 8, 3, undefined]);
+    assert.deepEqual(await owners(), [UUID, 'entered', 'kept', 'ovn', 'pod', 'run', 'run', 'vm1']);
+    assert.deepEqual(await owners({ missing: true }), []);
+  });
+
+  it('on a host without an agent, a complete list releases a VM that has a UUID and its own MAC', async (t) => {
+    const { allocate, cleanUpTwice } = await start(t);
+    await allocate(UUID, { mac: macOf(2) });
+    assert.equal((await cleanUpTwice(['a', 'b', 'c'])).released, 1);
+  });
+
+  it('a complete list clears the mark of a listed VM that it would otherwise skip', async (t) => {
+    const { allocate, cleanUp, owners } = await start(t);
+    await allocate('job', { lifetime: 'run' });
+    await cleanUp(['a', 'b', 'c'], { complete: false });
+    assert.deepEqual(await owners({ missing: true }), ['job']);
+    await cleanUp(['a', 'b', 'c', 'job']);
+    assert.deepEqual(await owners({ missing: true }), []);
+  });
+});

@@ -1,0 +1,213 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { parseCidr } from '../../../../src/base/net/cidr.ts';
+import type { AllocationSpec } from '../../../../src/core/pool/decide/allocate.ts';
+import { decideUpdateNetwork } from '../../../../src/core/pool/decide/network.ts';
+import { refusalOf, Setting } from '../setting.ts';
+import { busy } from './busy.ts';
+
+describe('decideAllocate, a requested address', () => {
+  const cooling_until = new Date(1_000_001 + 60_000).toISOString();
+  const at = (ip: string) => ({ field: 'ip', ip, network: 'n' });
+  const aside = (ip: string, field: string, more = {}) => ({ ...at(ip), set_aside: { ip, fields: [field], ...more } });
+  const refused: readonly [string, Partial<AllocationSpec>, string, object][] = [
+    ['not an IP address', { ip: 'x' }, 'invalid_address', at('x')],
+    ['in another network', { ip: '10.0.1.5' }, 'invalid_address', at('10.0.1.5')],
+    ['of the other IP family', { ip: '::a00:10' }, 'invalid_address', at('::a00:10')],
+    [
+      'the start of a block that runs past the end of the network',
+      { ip: '10.0.0.254', count: 3 },
+      'invalid_address',
+      at('10.0.0.254'),
+    ],
+    ['allocated', { ip: '10.0.0.5' }, 'address_taken', { ...at('10.0.0.5'), vm_id: 'a' }],
+    [
+      'the start of a block that includes an allocated IP',
+      { ip: '10.0.0.3', count: 3 },
+      'address_taken',
+      { ...at('10.0.0.5'), vm_id: 'a' },
+    ],
+    ['in its cool-down', { ip: '10.0.0.6' }, 'address_taken', { ...at('10.0.0.6'), cooling_until }],
+    ['reserved for another owner', { ip: '10.0.0.7' }, 'address_reserved', at('10.0.0.7')],
+    ['reserved', { ip: '10.0.0.8' }, 'address_reserved', aside('10.0.0.8', 'in_reservation', { reason: 'for r8' })],
+    ['excluded', { ip: '10.0.0.9' }, 'address_reserved', at('10.0.0.9')],
+    ['the gateway', { ip: '10.0.0.1' }, 'address_reserved', at('10.0.0.1')],
+    ['the network address', { ip: '10.0.0.0' }, 'address_reserved', at('10.0.0.0')],
+    ['the broadcast address', { ip: '10.0.0.255' }, 'address_reserved', at('10.0.0.255')],
+    ['outside the allocation ranges', { ip: '10.0.0.200' }, 'address_reserved', aside('10.0.0.200', 'outside_ranges')],
+    [
+      'the start of a block that extends beyond the allocation ranges',
+      { ip: '10.0.0.198', count: 4 },
+      'address_reserved',
+      aside('10.0.0.200', 'outside_ranges'),
+    ],
+  ];
+  for (const [what, wish, code, details] of refused) {
+    it(`an allocation is refused if the requested address is ${what}`, () => {
+      const { setting, network } = busy();
+      assert.deepEqual(
+        refusalOf(() => setting.decide(network, 'x', wish)),
+        { code, details },
+      );
+    });
+  }
+
+  it('an allocation is refused if a concurrent request has already chosen the requested address', () => {
+    const { setting, network } = busy();
+    network.freeSpace.earmark(20n, 23n);
+    assert.equal(refusalOf(() => setting.decide(network, 'x', { ip: '10.0.0.22' })).code, 'conflict');
+  });
+
+  it('addresses chosen by requests in progress still count as available, but addresses in their cool-down do not', () => {
+    const { setting, network } = busy();
+    const before = network.available;
+    setting.release(network, 'a');
+    network.freeSpace.earmark(4n, 6n); // for the owner of .5, by name: .4 was free, .5 and .6 are cooling
+    assert.equal(network.available, before);
+    network.freeSpace.clearEarmark(4n);
+    assert.equal(network.available, before);
+    assert.equal(network.free.has(4n), true);
+    assert.equal(network.free.has(5n), false);
+  });
+
+  it('an owner can request an address that is reserved for it, or that it released and is still in its cool-down', () => {
+    const { setting, network } = busy();
+    assert.equal(setting.allocate(network, 'b', { ip: '10.0.0.6' }), '10.0.0.6');
+    assert.equal(setting.allocate(network, 'c', { ip: '10.0.0.7' }), '10.0.0.7');
+    assert.equal(network.cooldown.cooling, 0n);
+  });
+
+  it('a VM that already has an allocation in a network is refused if it asks for a different address or a different number of addresses', () => {
+    const { setting, network } = busy();
+    setting.allocate(network, 'r', { count: 3 });
+    const details = { network: 'n', ip: '10.0.0.5', vm_id: 'a' };
+    const held = { network: 'n', ip: '10.0.0.2', vm_id: 'r' };
+    const table: readonly [string, Partial<AllocationSpec>, object][] = [
+      ['a', { ip: '10.0.0.50' }, { field: 'ip', ...details }],
+      ['a', { count: 2 }, { field: 'count', ...details }],
+      ['r', { ip: '10.0.0.3' }, { field: 'ip', ...held }],
+      ['r', { count: 1 }, { field: 'count', ...held }],
+    ];
+    for (const [owner, wish, expected] of table) {
+      const refusal = refusalOf(() => setting.decide(network, owner, wish));
+      assert.deepEqual(refusal, { code: 'address_mismatch', details: expected });
+    }
+    assert.deepEqual(setting.decide(network, 'r', { ip: '10.0.0.2', count: 3 }), []);
+    assert.deepEqual(setting.decide(network, 'r'), []);
+  });
+});
+
+describe('decideAllocate, a prefix', () => {
+  const six = () => {
+    const setting = new Setting();
+    return { setting, network: setting.add('n', 'fd00::/112') };
+  };
+
+  it('a request for a specific IPv6 prefix is refused if its first address is not aligned to the prefix length', () => {
+    const { setting, network } = six();
+    assert.deepEqual(
+      refusalOf(() => setting.decide(network, 'x', { ip: 'fd00::12', prefixLength: 126 })),
+      { code: 'invalid_address', details: { field: 'ip', ip: 'fd00::12', network: 'n' } },
+    );
+  });
+
+  it('only IPv6 networks delegate prefixes', () => {
+    const { setting, network } = busy();
+    for (const prefixLength of [24, 30, 32]) {
+      assert.deepEqual(
+        refusalOf(() => setting.decide(network, 'x', { prefixLength })),
+        { code: 'invalid_request', details: { field: 'prefix_length' } },
+      );
+    }
+  });
+
+  it('an allocation request with both a prefix length and a count of addresses is rejected', () => {
+    const { setting, network } = six();
+    assert.deepEqual(
+      refusalOf(() => setting.decide(network, 'x', { prefixLength: 126, count: 4 })),
+      { code: 'invalid_request', details: { field: 'count' } },
+    );
+  });
+
+  it('after an IPv6 network is resized to a /112, a request for a host address with prefix length 112 allocates one address, not a prefix', () => {
+    const setting = new Setting();
+    const network = setting.add('n', 'fd00::100/120');
+    const resize = (cidr: string) =>
+      setting.apply(decideUpdateNetwork(setting.pool, network, { cidr: parseCidr(cidr)! }, setting.origin));
+    resize('fd00::/112');
+    assert.equal(setting.allocate(network, 'a', { ip: 'fd00::100', prefixLength: 112 }), 'fd00::100');
+    setting.release(network, 'a');
+    resize('fd00::180/121');
+    assert.equal(setting.allocate(network, 'b', { ip: 'fd00::180', prefixLength: 121 }), 'fd00::180-fd00::1ff');
+  });
+
+  it('a VM that has a delegated IPv6 prefix gets "address_mismatch" if it asks for a plain range of the same size, and vice versa', () => {
+    const { setting, network } = six();
+    setting.allocate(network, 'prefix', { prefixLength: 126 });
+    setting.allocate(network, 'range', { count: 4 });
+    setting.allocate(network, 'one');
+    const table: readonly [string, Partial<AllocationSpec>, string][] = [
+      ['prefix', {}, 'prefix_length'],
+      ['prefix', { count: 4 }, 'count'],
+      ['prefix', { prefixLength: 125 }, 'prefix_length'],
+      ['range', { prefixLength: 126 }, 'prefix_length'],
+      ['one', { prefixLength: 128 }, 'prefix_length'],
+    ];
+    for (const [owner, wish, field] of table) {
+      const { code, details } = refusalOf(() => setting.decide(network, owner, wish));
+      assert.deepEqual([code, details.field], ['address_mismatch', field]);
+    }
+    assert.deepEqual(setting.decide(network, 'prefix', { prefixLength: 126 }), []);
+    assert.deepEqual(setting.decide(network, 'range', { count: 4 }), []);
+    assert.deepEqual(setting.decide(network, 'one'), []);
+  });
+});
+
+describe('decideAllocate, when there is none', () => {
+  it('the error for an exhausted network says how many addresses are allocated or in cool-down, and when to retry', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/29', { cooldown_seconds: 60 });
+    for (const vm of ['a', 'b', 'c', 'd', 'e', 'f']) setting.allocate(network, vm);
+    const full = { network: 'n', vrf: 'default', cidr: '10.0.0.0/29', vm_id: 'x', nic: '', allocated: 6 };
+    const refusal = () => refusalOf(() => setting.decide(network, 'x'));
+    assert.deepEqual(refusal(), { code: 'pool_exhausted', details: full });
+    setting.release(network, 'c');
+    setting.pass(20);
+    setting.release(network, 'd');
+    const details = { ...full, allocated: 4, cooling: 2, retry_after: 40 };
+    assert.deepEqual(refusal(), { code: 'pool_exhausted', details });
+    setting.pass(41);
+    assert.equal(setting.allocate(network, 'x'), '10.0.0.3');
+  });
+
+  it('a request for consecutive addresses fails with "pool_exhausted" if no gap is large enough, and allocates none of them', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/29');
+    setting.allocate(network, 'a', { ip: '10.0.0.4' });
+    assert.equal(refusalOf(() => setting.decide(network, 'x', { count: 4 })).code, 'pool_exhausted');
+    assert.equal(setting.allocate(network, 'x', { count: 3 }), '10.0.0.1-10.0.0.3');
+  });
+
+  it('a network that is being drained refuses new allocations, and keeps existing ones', () => {
+    const { setting, network } = busy();
+    setting.apply(decideUpdateNetwork(setting.pool, network, { drain: true }, setting.origin));
+    assert.deepEqual(
+      refusalOf(() => setting.decide(network, 'x')),
+      { code: 'network_draining', details: { network: 'n', status: 'deprecated' } },
+    );
+    assert.deepEqual(setting.decide(network, 'a'), []);
+  });
+
+  it('a request for an IPv6 prefix is rejected if the prefix is larger than the network or longer than /128', () => {
+    const setting = new Setting();
+    const network = setting.add('n', 'fd00::/56');
+    for (const prefixLength of [55, 129]) {
+      assert.deepEqual(
+        refusalOf(() => setting.decide(network, 'x', { prefixLength })),
+        { code: 'invalid_request', details: { field: 'prefix_length' } },
+      );
+    }
+    assert.equal(setting.allocate(network, 'x', { prefixLength: 64 }), 'fd00::-fd00::ffff:ffff:ffff:ffff');
+    assert.equal(setting.allocate(network, 'y', { prefixLength: 64 }), 'fd00:0:0:1::-fd00::1:ffff:ffff:ffff:ffff');
+  });
+});

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { describe, it, type TestContext } from 'node:test';
+import type { Recorded } from '../../../../../src/core/store/history.ts';
+import { event, found } from '../../history.conformance.ts';
+import { Place } from '../place.ts';
+import { ipOf } from '../segments.ts';
+
+const range = (first: number, last: number) => Array.from({ length: last - first + 1 }, (_, i) => first + i);
+
+describe('history: a large file', () => {
+  const COUNT = 12_000;
+  /** 1.7 MB, with a line in the middle that is longer than one read. */
+  async function large(t: TestContext) {
+    const place = await Place.make(t);
+    const journal = place.journal({});
+    await journal.open(() => undefined);
+    const events = range(1, COUNT).map((n) => event({ at: n, vm_id: `vm${n % 100}`, ip: ipOf(n) }));
+    events[6000] = event({ at: 6001, vm_id: 'x'.repeat(200_000), ip: ipOf(1) });
+    await journal.commit(events);
+    return { place, past: journal.history };
+  }
+
+  it('searches of a large history file find the right events by VM, by address, and from any cursor', async (t) => {
+    const { past } = await large(t);
+    assert.deepEqual(await found(past, {}), range(1, COUNT).reverse());
+    assert.deepEqual(
+      await found(past, { vm_id: 'vm7' }),
+      range(1, COUNT)
+        .reverse()
+        .filter((n) => n % 100 === 7),
+    );
+    assert.deepEqual(await found(past, { ip: ipOf(1) }), [6001, 1]);
+    for (const after of [
+      1,
+      2,
+      3,
+      5999,
+      6001,
+      6002,
+      6003,
+      9999,
+      COUNT,
+      COUNT + 1,
+      ...range(1, 20).map((n) => n * 577),
+    ]) {
+      const expected = range(Math.max(1, after - 3), after - 1).reverse();
+      assert.deepEqual(await found(past, { after: String(after) }, 3), after === 1 ? [] : expected.slice(0, 3));
+    }
+  });
+
+  it('a large history file is read only as far as needed, from the end or from a cursor', async (t) => {
+    const { place, past } = await large(t);
+    const name = 'journal-0.jsonl';
+    const bytes = readFileSync(place.path(name));
+    const whole = Buffer.from(bytes);
+    bytes.fill('x', 0, bytes.length - 200_000);
+    await writeFile(place.path(name), bytes);
+    assert.deepEqual(await found(past, {}, 100), range(COUNT - 99, COUNT).reverse());
+    const at = whole.indexOf('{"seq":3000,');
+    whole.fill('x', at + 400_000);
+    whole.fill('x', 0, at - 200_000);
+    await writeFile(place.path(name), whole);
+    assert.deepEqual(await found(past, { after: '3000' }, 100), range(2900, 2999).reverse());
+  });
+
+  it('searching a large history file does not block the event loop', async (t) => {
+    const { past } = await large(t);
+    let turns = 0;
+    let searching = true;
+    const tick = () => {
+      turns++;
+      if (searching) setImmediate(tick);
+    };
+    tick();
+    const all: Recorded[] = [];
+    for await (const recorded of past.search({})) all.push(recorded);
+    searching = false;
+    assert.ok(turns >= COUNT / 256, `${turns} turns of the event loop`);
+  });
+});

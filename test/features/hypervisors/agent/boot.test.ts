@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { Segment, type SegmentDnsmasq } from '../../../../src/features/hypervisors/agent/segment.ts';
+import type { DhcpEntry } from '../../../../src/api/schemas/hosts.ts';
+import { isStarting } from '../../../../src/api/values/starting-host.ts';
+
+const ENTRY = { ip: '10.1.0.2', network: '10.1.0.0/24' } as DhcpEntry;
+
+function booting(t: TestContext, problem?: string) {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const sync = () => Promise.resolve(problem);
+  const dnsmasq = { conflicts: [], unwritten: [], unreached: [ENTRY.network], isServing: true, sync, close: sync };
+  const warnings: string[] = [];
+  const log = { info: () => undefined, warn: (text: string) => warnings.push(text) };
+  const segment = new Segment({ dnsmasq: '/dnsmasq' }, dnsmasq as unknown as SegmentDnsmasq, log);
+  t.after(() => segment.keeper.close());
+  const pass = async (seconds: number) => {
+    for (let ms = 0; ms < seconds * 1000; ms += 250) t.mock.timers.tick(await nextTurn(250));
+  };
+  return { segment, dnsmasq, warnings, pass };
+}
+
+describe('a segment after a boot', () => {
+  it('just after a host has booted, the agent delays a VM start briefly until the bridge has an IP address', async (t) => {
+    const { segment, dnsmasq, pass } = booting(t);
+    const early = segment.confirm([ENTRY]);
+    await pass(6);
+    const late = segment.confirm([ENTRY]);
+    await pass(6);
+    dnsmasq.unreached = [];
+    await pass(1);
+    assert.match((await early) ?? '', /does not listen on an address in 10\.1\.0\.0\/24/);
+    assert.equal(await late, undefined);
+  });
+
+  it('after a host has booted, the agent waits two minutes before it warns that dnsmasq is not running', async (t) => {
+    const { segment, warnings, pass } = booting(t, 'not running');
+    await segment.keeper.start();
+    await pass(119);
+    assert.deepEqual(warnings, []);
+    await pass(2);
+    assert.deepEqual(warnings, ['not running']);
+  });
+
+  it('the agent reports its host as starting until dnsmasq has been missing for two minutes', async (t) => {
+    const { segment, pass } = booting(t, 'not running');
+    await segment.keeper.start();
+    await pass(119);
+    assert.match(segment.reportedProblems.join(), /^not running/);
+    assert.ok(isStarting(segment.reportedProblems));
+    assert.ok(!isStarting([...segment.reportedProblems, 'the disk is full']));
+    await pass(2);
+    assert.ok(!isStarting(segment.reportedProblems));
+  });
+});

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Client } from '../../../../src/client/client.ts';
+import { MemoryStore } from '../../../../src/core/store/memory.ts';
+import { TIME_LIMITS } from '../../../../src/base/timing/time-limits.ts';
+import { LIMIT_MS, timeScaleEnv } from '../../../support/limit.ts';
+import { missingEtcd } from '../../../support/programs/etcd-binary.ts';
+import { startEtcd } from '../../../support/programs/etcd.ts';
+import { type Server, startServer } from '../../../support/server.ts';
+import { eventually, until } from '../../../support/until.ts';
+import { machineOf, nicOf, startSite } from './site.ts';
+
+/** Less than usual, because a test outlasts the limits. */
+const SCALE = 5;
+const GROUP = { hosts: ['hv1', 'hv2'], vms: ['vm1'] };
+
+/** vm1 runs on hv1. hv2 starts it through another node, and etcd stalls. hv1 answers `answerMs` after the stall. */
+async function startDuringStall(t: TestContext, stallMs: number, answerMs: number) {
+  const etcd = await startEtcd();
+  const nodes: Server[] = [];
+  t.after(async () => {
+    await Promise.all(nodes.map((node) => node.kill('SIGKILL')));
+    await etcd.stop();
+  });
+  for (const id of 'ab')
+    nodes.push(await startServer({ args: ['--etcd', etcd.endpoints[0], '--node-id', id], env: timeScaleEnv(SCALE) }));
+  const [a, b] = nodes.map(({ url }) => new Client({ server: url, timeout: LIMIT_MS }));
+  const [hv1, hv2] = [a.hosts.as(machineOf(1)), b.hosts.as(machineOf(2))];
+  const bindings = [{ networks: ['lan'] }];
+  const start = { reason: 'start', nics: [nicOf(1)] };
+  const holds = async () => (await hv1.getVm('hv1', 'vm1')).held.map(({ id }) => id);
+  await a.networks.add({ name: 'lan', cidr: '10.9.0.0/24', unique_mac: true });
+  await hv1.report('hv1', { bindings });
+  await hv2.report('hv2', { bindings });
+  await hv1.declareVm('hv1', 'vm1', start);
+  await a.fencedGroups.set('ha', GROUP);
+
+  const refusal = hv2.declareVm('hv2', 'vm1', start).then(
+    () => 'none',
+    ({ code }) => code,
+  );
+  const hold = await until('hv1 is asked', async () => (await holds())[0]);
+  await etcd.members[0].kill('SIGSTOP');
+  await sleep(stallMs);
+  await etcd.members[0].kill('SIGCONT');
+  await sleep(answerMs);
+  await eventually(() => hv1.report('hv1', { bindings, confirmed: [hold] }));
+  return { refusal: await refusal, host: (await eventually(() => b.vms.get('vm1'))).host };
+}
+
+describe('a living host in a fenced group', () => {
+  const skip = missingEtcd();
+
+  it(
+    'a live host in a high-availability group keeps its VM if the store stalls while another host tries to start the VM',
+    { skip },
+    async (t) => {
+      const { refusal, host } = await startDuringStall(t, SCALE * TIME_LIMITS.takeoverMs + 300, 500);
+      assert.deepEqual([refusal, host], ['store_unavailable', 'hv1']);
+    },
+  );
+
+  it(
+    'when timeouts are raised for a slow store, a host has longer to prove that it is alive before its VM fails over to another host',
+    { skip },
+    async (t) => {
+      const { refusal, host } = await startDuringStall(t, 1000, TIME_LIMITS.takeoverMs + 500);
+      assert.deepEqual([refusal, host], ['host_mismatch', 'hv1']);
+    },
+  );
+
+  it('a host has longer to answer while writes are slow, because its answer may be waiting on another node', async (t) => {
+    const store = new MemoryStore();
+    const { app, admin, register } = await startSite(t, { store });
+    const [hv1, hv2] = [await register(1), await register(2)];
+    await hv1.declare(1);
+    await admin.fencedGroups.set('ha', GROUP);
+    const commit = store.commit.bind(store);
+    t.mock.method(store, 'commit').mock.mockImplementationOnce((events) => (app.pass(1000), commit(events)));
+    // Each poll catches up once. The answer comes just after the polls of a healthy store have ended.
+    const beforeQuestion = app.feed.position;
+    let polls = 0;
+    t.mock.method(store, 'barrier', async () => {
+      if (app.feed.position !== beforeQuestion && ++polls === TIME_LIMITS.takeoverMs / 200 + 3) await hv1.confirm(1);
+    });
+    await assert.rejects(hv2.declare(1), { code: 'host_mismatch' });
+  });
+
+  it('a host in a high-availability group keeps its VM if it proves that it is alive, even if the ippool node sees the proof late', async (t) => {
+    const store = new MemoryStore();
+    const { app, admin, register } = await startSite(t, { store });
+    const [hv1, hv2] = [await register(1), await register(2)];
+    await hv1.declare(1);
+    await admin.fencedGroups.set('ha', GROUP);
+    const beforeQuestion = app.feed.position;
+    const barrier = t.mock.method(store, 'barrier', async () => {
+      if (app.feed.position === beforeQuestion) return;
+      barrier.mock.restore();
+      await hv1.confirm(1);
+    });
+    await assert.rejects(hv2.declare(1), { code: 'host_mismatch' });
+    assert.equal((await admin.vms.get('vm1')).host, 'hv1');
+  });
+});

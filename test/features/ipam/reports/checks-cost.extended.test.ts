@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { RepeatedHashes } from '../../../../src/base/collections/repeated-hashes.ts';
+import type { AddressSpace } from '../../../../src/core/pool/address-space.ts';
+import { createTestApp, NOW } from '../../../support/app.ts';
+import { ELSEWHERE, SCOPE } from '../../../support/service.ts';
+
+const SETTINGS = { excluded: [], strategy: 'round-robin', at: NOW } as const;
+
+/** Adds networks of one part each. */
+function addNetworks(pool: AddressSpace, networks: number, allocations: number): void {
+  for (let index = 0; index < networks; index++) {
+    const [network, prefix] = [`n${index}`, `10.${index >> 8}.${index & 255}`];
+    pool.apply({ type: 'network_added', ...ELSEWHERE, ...SETTINGS, network, cidr: `${prefix}.0/24` });
+    for (let n = 1; n <= allocations; n++) {
+      const name = `vm-${index}-${n}`;
+      pool.apply({ type: 'ip_allocated', ...ELSEWHERE, network, ip: `${prefix}.${n}`, vm_id: name, hostname: name });
+    }
+  }
+}
+
+describe('what a check costs', () => {
+  it('the health check keeps no cache for finding duplicate names if all networks are small', async (t) => {
+    const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
+    addNetworks(pool, 300, 1);
+    const { mock } = t.mock.method(RepeatedHashes.prototype, 'find');
+    await checks.run(SCOPE, {});
+    await checks.run(SCOPE, {});
+    assert.equal(new Set(mock.calls.map((call) => call.this)).size, 2);
+  });
+
+  it('the health check keeps its cache for finding duplicate names on a large site, and drops the cache when the site shrinks', async (t) => {
+    const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
+    addNetworks(pool, 256, 64);
+    const { mock } = t.mock.method(RepeatedHashes.prototype, 'find');
+    await checks.run(SCOPE, {});
+    await checks.run(SCOPE, {});
+    const network = pool.network('n0');
+    for (const allocation of network.allocations()) network.remove(allocation);
+    pool.apply({ type: 'network_removed', ...ELSEWHERE, network: network.id, cidr: network.cidrText });
+    await checks.run(SCOPE, {});
+    addNetworks(pool, 1, 64);
+    await checks.run(SCOPE, {});
+    const searches = mock.calls.map((call) => call.this);
+    assert.deepEqual([searches[1] === searches[0], searches[3] === searches[0]], [true, false]);
+  });
+
+  it('the health check pauses for other requests after every few hundred allocations, even in a sparsely used /8', async () => {
+    const { checks, pool } = await createTestApp({ cidr: '10.0.0.0/8' });
+    for (let n = 0; n < 2000; n++)
+      pool.apply({ type: 'ip_allocated', ...ELSEWHERE, ip: `10.${n >> 6}.${4 * (n & 63)}.5`, vm_id: `vm-${n}` });
+    let turns = 0;
+    let next = setImmediate(function count() {
+      turns++;
+      next = setImmediate(count);
+    });
+    await checks.run(SCOPE, {});
+    clearImmediate(next);
+    assert.ok(turns >= 2000 / 300, `${turns} turns`);
+  });
+});

@@ -1,7 +1,0 @@
-import assert from 'node:assert/strict';
-import { it } from 'node:test';
-import { ATTRIBUTE_NAMES, attributesOf } from '../../../src/pool/allocation/allocation.ts';
-
-it('attributesOf keeps every known allocation attribute of an object, and drops unknown fields', () => {
-  for (const name of ATTRIBUTE_NAMES) assert.deepEqual(attributesOf({ [name]: 1, other: 2 }), { [name]: 1 });
-});

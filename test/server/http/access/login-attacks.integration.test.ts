@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { after, before, describe, it } from 'node:test';
+import { Browser, signInAt } from '../../../support/browser.ts';
+import { LIMIT_MS } from '../../../support/limit.ts';
+import { freePorts } from '../../../support/programs/etcd.ts';
+import { type OidcSite, startProvider } from '../../../support/oidc.ts';
+import { type Server, startServer } from '../../../support/server.ts';
+import { untilLoginWorks } from './until-login.ts';
+
+const SESSION = '__Host-ippool';
+
+describe('attacks on people who sign in', () => {
+  let provider: OidcSite;
+  let server: Server;
+  let start: (...more: string[]) => Promise<Server>;
+  before(async () => {
+    const [port = 0] = await freePorts(1);
+    const url = `http://127.0.0.1:${port}`;
+    provider = await startProvider(`${url}/login/callback`, (name) => ({ preferred_username: name, roles: 'admin' }));
+    const { issuer, audience, clientId, clientSecret } = provider;
+    start = (...more) => {
+      const oidc = ['--oidc-issuer', issuer, '--oidc-audience', audience, '--oidc-client-id', clientId];
+      const args = ['--memory', '--public-url', url, ...oidc, ...more];
+      return startServer({ port, args, env: { IPPOOL_OIDC_CLIENT_SECRET: clientSecret } });
+    };
+    server = await start('--debug');
+    await untilLoginWorks(url);
+  });
+  after(async () => {
+    await server.stop();
+    provider.stop();
+  });
+
+  const statusWith = async (headers: Record<string, string>) =>
+    (await fetch(`${server.url}/api/v1/networks`, { headers })).status;
+
+  it('sign-in leaks no secret into the log or the sign-out URL', async () => {
+    const { browser, response } = await signInAt(server.url, 'alice');
+    const { csrf_token } = (await response.json()) as { csrf_token: string };
+    const session = browser.cookiesOf(server.url).get(SESSION) ?? '';
+    assert.equal(await statusWith({ Cookie: `${SESSION}=${session}` }), 200);
+    const options = { method: 'POST', headers: { 'X-CSRF-Token': csrf_token } };
+    const { location } = (await (await browser.open(`${server.url}/logout`, options)).json()) as { location: string };
+    assert.doesNotMatch(location, /eyJ/, 'whoever reads the log of the provider would have the session');
+    assert.equal((await fetch(location)).status, 200);
+    assert.equal(await statusWith({ Cookie: `${SESSION}=${session}` }), 401, 'a copy of the cookie ends too');
+    assert.equal((await fetch(`${server.url}/api/v1/networks?token=ipp_secret`)).status, 401);
+    assert.equal(await statusWith({ Authorization: 'Bearer ipp_secret' }), 401);
+    assert.match(server.stdout(), /login\/callback/);
+    assert.doesNotMatch(server.stdout(), /eyJ|code=|state=|__Host|ipp_/);
+  });
+
+  it('a server that starts with single sign-on but without any API token logs advice to use --admin-token-file', () => {
+    assert.match(server.stdout(), /no token.*--admin-token-file/);
+  });
+
+  it('the server rejects an OIDC ID token sent as a bearer token, and an access token sent as a session cookie', async () => {
+    const { browser } = await signInAt(server.url, 'alice');
+    const idToken = browser.cookiesOf(server.url).get(SESSION) ?? '';
+    const accessToken = await provider.accessToken({ roles: 'admin' });
+    assert.equal(await statusWith({ Authorization: `Bearer ${accessToken}` }), 200);
+    assert.equal(await statusWith({ Authorization: `Bearer ${idToken}` }), 401);
+    assert.equal(await statusWith({ Cookie: `${SESSION}=${accessToken}` }), 401);
+    assert.equal(await statusWith({ Cookie: `${SESSION}=${idToken}`, Authorization: 'Bearer wrong' }), 401);
+  });
+
+  it('a browser can still sign in after it has started and abandoned 40 sign-ins', async () => {
+    const browser = new Browser();
+    browser.avoids = provider.issuer;
+    for (let n = 0; n < 40; n++) await browser.open(`${server.url}/login?next=/${'x'.repeat(n * 20)}`);
+    browser.avoids = undefined;
+    assert.equal((await signInAt(server.url, 'alice', '/login/session', browser)).response.status, 200);
+  });
+
+  it('a wrong OIDC client secret makes sign-in fail with 503, and the log names the cause', async () => {
+    await server.stop();
+    server = await start('--oidc-client-secret', 'wrong');
+    await untilLoginWorks(server.url);
+    const { response } = await signInAt(server.url, 'alice');
+    assert.deepEqual([response.status, response.headers.get('Retry-After')], [503, '10']);
+    const reason = /is unavailable: .*WWW-Authenticate.*--oidc-client-secret/;
+    const signal = AbortSignal.timeout(LIMIT_MS);
+    while (!reason.test(server.stdout()))
+      await once(server.child.stdout, 'data', { signal }).catch(() => assert.match(server.stdout(), reason));
+  });
+});

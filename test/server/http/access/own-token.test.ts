@@ -1,0 +1,145 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { NewToken } from '../../../../src/api/schemas/tokens.ts';
+import type { NetworkAllocation } from '../../../../src/api/schemas/allocations.ts';
+import { startSite } from '../../../support/site.ts';
+
+/** Two hypervisors with tokens of their own, each with a VM, and a VM on neither of them. */
+async function start() {
+  const site = await startSite({ cidr: '10.0.0.0/24' });
+  const secrets = new Map<string, string>();
+  const send = async (name: string, method: 'get' | 'post' | 'delete', path: string, body?: object) => {
+    const call = site.api[method](`/api/v1${path}`).set('Authorization', `Bearer ${secrets.get(name) ?? ''}`);
+    return body === undefined ? call : call.send(body);
+  };
+  for (const [name, role, own] of [
+    ['root', 'admin', false],
+    ['a', 'allocator', true],
+    ['b', 'allocator', true],
+  ]) {
+    const response = await send('root', 'post', '/tokens', { name, role, own });
+    assert.equal(response.status, 201, response.text);
+    secrets.set(String(name), (response.body as NewToken).secret);
+  }
+  const allocate = async (name: string, body: object) =>
+    send(name, 'post', '/allocations', { network: 'default', ...body });
+  const ids = new Map<string, string>();
+  for (const [name, vm_id] of [
+    ['a', 'vm-a'],
+    ['b', 'vm-b'],
+    ['root', 'vm-c'],
+  ] as const) {
+    ids.set(vm_id, ((await allocate(name, { vm_id, mac: 'auto' })).body as NetworkAllocation).id);
+  }
+  const vmsOf = async (name: string, query = '') =>
+    ((await send(name, 'get', `/allocations${query}`)).body as NetworkAllocation[]).map(({ vm_id }) => vm_id);
+  return { ...site, send, allocate, ids, vmsOf };
+}
+
+describe('the own token of a hypervisor', () => {
+  it("POST /reconcile with a host's token checks and releases only the VMs of that host", async () => {
+    const { send, vmsOf } = await start();
+    const body = { live: [], allow_empty: true, grace_seconds: 0, dry_run: false };
+    assert.equal((await send('a', 'post', '/reconcile', { ...body, host: 'b' })).status, 403);
+    await send('a', 'post', '/reconcile', body);
+    const { missing, ...counts } = (await send('a', 'post', '/reconcile', body)).body as { missing: unknown[] };
+    assert.deepEqual([missing.length, counts], [1, { dry_run: false, checked: 1, released: 1 }]);
+    assert.deepEqual(await vmsOf('root'), ['vm-b', 'vm-c']);
+  });
+
+  it('a host\'s token cannot clear the "missing" flag of another host\'s VM by listing that VM as running in POST /reconcile', async () => {
+    const { send, vmsOf } = await start();
+    await send('b', 'post', '/reconcile', { live: [], allow_empty: true });
+    const { body } = await send('a', 'post', '/reconcile', { live: ['vm-a', 'vm-b'] });
+    assert.deepEqual(body, { dry_run: true, checked: 1, missing: [], released: 0 });
+    assert.deepEqual(await vmsOf('root', '?missing=true'), ['vm-b']);
+  });
+
+  it("a host's token sees its own allocations, and none of another host", async () => {
+    const { send, ids, vmsOf } = await start();
+    assert.deepEqual(await vmsOf('a'), ['vm-a']);
+    assert.deepEqual(await vmsOf('root'), ['vm-a', 'vm-b', 'vm-c']);
+    assert.equal((await send('a', 'get', '/ip/vm-a')).status, 200);
+    for (const vm of ['vm-b', 'vm-c', 'nobody']) {
+      const id = ids.get(vm) ?? 'ac100002-1';
+      for (const path of [`/ip/${vm}`, `/allocations/${id}`]) {
+        const response = await send('a', 'get', path);
+        assert.deepEqual(
+          [response.status, (response.body as { code: string }).code],
+          [404, 'allocation_not_found'],
+          path,
+        );
+      }
+    }
+    await send('b', 'delete', '/ip/release/vm-b');
+    assert.deepEqual([await vmsOf('a', '?all=true'), await vmsOf('b', '?all=true')], [['vm-a'], ['vm-b']]);
+    assert.equal((await send('a', 'get', `/allocations/${ids.get('vm-b') ?? ''}`)).status, 404, 'nor what has ended');
+  });
+
+  it("a host's token cannot release or renew another host's allocations", async () => {
+    const { send, ids, vmsOf } = await start();
+    const id = ids.get('vm-b') ?? '';
+    const attempts = [
+      await send('a', 'delete', '/ip/release/vm-b'),
+      await send('a', 'delete', '/ip/release/vm-b?network=*'),
+      await send('a', 'delete', '/ip/release/vm-b?host=b'),
+      await send('a', 'delete', '/ip/release-by-ip/10.0.0.3'),
+      await send('a', 'post', `/allocations/${id}/release`),
+      await send('a', 'post', `/allocations/${id}/renew`, { ttl: 60 }),
+    ];
+    assert.deepEqual(
+      attempts.map(({ status }) => status),
+      [404, 404, 404, 404, 404, 404],
+    );
+    assert.deepEqual(await vmsOf('b'), ['vm-b']);
+  });
+
+  it("a host's token gets 409 when it requests an allocation for another host's VM or address, and the error does not name the owner", async () => {
+    const { allocate, send, vmsOf } = await start();
+    for (const body of [
+      { vm_id: 'vm-b' },
+      { vm_id: 'vm-b', host: 'a', migrating: true },
+      { vm_id: 'x', ip: '10.0.0.3' },
+    ]) {
+      const { status, text } = await allocate('a', body);
+      assert.equal(status, 409, text);
+      assert.doesNotMatch(text, /vm-b|"b"/);
+    }
+    assert.equal((await send('a', 'post', '/ip/allocate', { vm_id: 'vm-b' })).status, 409);
+    assert.equal((await allocate('a', { vm_id: 'x', host: 'b' })).status, 403);
+    assert.deepEqual(await vmsOf('b'), ['vm-b']);
+  });
+
+  it("a host's token can record the migration of one of its VMs to another host", async () => {
+    const { allocate, send, vmsOf } = await start();
+    assert.equal((await allocate('a', { vm_id: 'vm-a', host: 'b', migrating: true })).status, 200);
+    assert.deepEqual([await vmsOf('a'), await vmsOf('b')], [['vm-a'], ['vm-a', 'vm-b']]);
+    assert.equal((await send('a', 'delete', '/ip/release/vm-a')).status, 409, 'it runs on b now');
+    assert.deepEqual([await vmsOf('a'), await vmsOf('b')], [[], ['vm-a', 'vm-b']]);
+    assert.equal((await send('b', 'delete', '/ip/release/vm-a')).status, 200);
+  });
+
+  it("a host's token moves a floating address among its own VMs, but not from another host's", async () => {
+    const { allocate, vmsOf } = await start();
+    const floating = { ip: '10.0.0.99', nic: 'vip', floating: true };
+    for (const vm_id of ['vm-a', 'vm-a2', 'vm-a2']) {
+      const { status, text } = await allocate('a', { vm_id, ...floating });
+      assert.ok(status < 300, text);
+      assert.deepEqual(await vmsOf('a', '?ip=10.0.0.99'), [vm_id]);
+    }
+    for (const more of [{}, { host: 'b', migrating: true }]) {
+      const { status, text } = await allocate('b', { vm_id: 'vm-b', ...floating, ...more });
+      assert.equal(status, 409, text);
+      assert.doesNotMatch(text, /vm-a/);
+    }
+    assert.deepEqual(await vmsOf('a', '?ip=10.0.0.99'), ['vm-a2']);
+  });
+
+  it("a host's token cannot make any call that shows other hosts' allocations", async () => {
+    const { send } = await start();
+    const counts = ['/ip/stats', '/networks/default/stats', '/networks?stats=true'];
+    for (const path of ['/export', ...counts, '/networks/default/reservations']) {
+      assert.equal((await send('a', 'get', path)).status, 403, path);
+    }
+  });
+});

@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import request from 'supertest';
+import { TokenTable } from '../../../src/core/access/token-table.ts';
+import { AddressSpace } from '../../../src/core/pool/address-space.ts';
+import { type DocumentListener, EngineError } from '../../../src/features/cluster/log/engine.ts';
+import { MemoryEngine, Shelf } from '../../features/cluster/log/memory-engine.ts';
+import { logStore } from '../../features/cluster/log/node.ts';
+import { createTestApp } from '../../support/app.ts';
+import { RAISED_LIMITS } from '../../support/limit.ts';
+import { reducersOf } from '../../support/reducers.ts';
+import { seededRandom } from '../../support/site.ts';
+
+const STALE = '110 - "Response is Stale"';
+const LIST = '/api/v1/allocations';
+
+/** Delivers records only after its node has asked for the end of the log. */
+class LaggingEngine extends MemoryEngine {
+  readonly #deliveries: (() => void)[] = [];
+
+  override watch(after: number, listener: DocumentListener) {
+    return super.watch(after, { ...listener, put: (document) => this.#deliveries.push(() => listener.put(document)) });
+  }
+
+  override last() {
+    setImmediate(() => this.#deliveries.splice(0).forEach((deliver) => deliver()));
+    return super.last();
+  }
+}
+
+/** Two nodes without heartbeats. The reader lags. */
+async function start(t: TestContext) {
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const shelf = new Shelf();
+  const time = { elapsed: 0 };
+  const startNode = async (node: string, engine: MemoryEngine) => {
+    const [pool, tokens] = [new AddressSpace(), new TokenTable()];
+    const options = { node, reducers: reducersOf(pool, tokens), clock: () => time.elapsed };
+    const store = logStore(t, engine, options);
+    return request((await createTestApp({ store, revisions: store, pool, tokens, random: seededRandom() })).handler);
+  };
+  const engine = new LaggingEngine(shelf);
+  const [writer, reader] = [await startNode('a', new MemoryEngine(shelf)), await startNode('b', engine)];
+  const allocate = (vm_id: string) => writer.post('/api/v1/ip/allocate').send({ vm_id }).expect(201);
+  const list = async () => {
+    const { body, headers } = await reader.get(LIST).expect(200);
+    return [body.length, headers.warning];
+  };
+  return { writer, reader, allocate, list, time, query: t.mock.method(engine, 'last').mock };
+}
+
+const fail = () => Promise.reject(new EngineError('unknown', 'no leader'));
+
+describe('a read on a node that lags', () => {
+  it('a read on a lagging node sees every write that another node has acknowledged', async (t) => {
+    const { allocate, list } = await start(t);
+    for (let count = 1; count <= 10; count++) {
+      await allocate(`vm${count}`);
+      assert.deepEqual(await list(), [count, undefined]);
+    }
+  });
+
+  it('a lagging node returns current data to a token with limited access, and refuses the token as soon as it is revoked', async (t) => {
+    const { writer, reader } = await start(t);
+    const bearer = ({ body }) => ({ Authorization: `Bearer ${body.secret}` });
+    const admin = bearer(await writer.post('/api/v1/tokens').send({ name: 'root', role: 'admin' }));
+    await reader.get(LIST).expect(401);
+    for (const [index, path] of [LIST, '/api/v1/ip/vm0'].entries()) {
+      const token = { name: `guest${index}`, role: 'viewer', networks: ['default'] };
+      const guest = bearer(await writer.post('/api/v1/tokens').set(admin).send(token).expect(201));
+      await reader.get(LIST).set(admin).expect(200);
+      await writer
+        .post('/api/v1/ip/allocate')
+        .set(admin)
+        .send({ vm_id: `vm${index}` });
+      assert.equal((await reader.get(LIST).set(guest)).body.length, index + 1);
+      await writer.delete(`/api/v1/tokens/${token.name}`).set(admin).expect(204);
+      await reader.get(path).set(guest).expect(401);
+    }
+  });
+
+  it('a cluster node that cannot reach the store serves lists with a stale-data warning, but answers GET /ip/{vm_id} with 503', async (t) => {
+    const { reader, list, query } = await start(t);
+    query.mockImplementation(fail);
+    assert.deepEqual(await list(), [0, STALE]);
+    await reader.get('/api/v1/ip/vm1').expect(503);
+    assert.equal(query.callCount(), 2);
+    query.restore();
+    assert.deepEqual(await list(), [0, undefined]);
+  });
+
+  it('during a known outage of the store, a node serves a list with a warning instead of waiting for the store', async (t) => {
+    const { list, time, query } = await start(t);
+    query.mockImplementation(fail);
+    await list();
+    time.elapsed += RAISED_LIMITS.commitMs + 1;
+    t.mock.timers.reset();
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    query.mockImplementation(() => new Promise(() => undefined));
+    assert.deepEqual(await list(), [0, STALE]);
+  });
+
+  it('a node that was paused for a long time still fetches the latest changes before it serves a read', async (t) => {
+    const { allocate, list, time } = await start(t);
+    await allocate('vm1');
+    time.elapsed += RAISED_LIMITS.commitMs + 1;
+    assert.deepEqual(await list(), [1, undefined]);
+  });
+});

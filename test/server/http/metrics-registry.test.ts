@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { registryOf } from '../../../src/server/http/metrics/registry.ts';
+
+it('the metrics registry does not keep a discarded service object from being garbage collected', async () => {
+  const scrapeOnce = async () => {
+    const service = { value: 7 };
+    const registry = await registryOf([
+      { name: 'size', help: 'Size', type: 'gauge', read: () => [{ labels: {}, value: service.value }] },
+    ]);
+    assert.match(await registry.metrics(), /^nodejs_heap_size_used_bytes \d+$[^]*^size 7$/m);
+    return new WeakRef(service);
+  };
+  const service = await scrapeOnce();
+  await turn();
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc')();
+  assert.equal(service.deref(), undefined);
+});

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { loadBackup, restoreFolder } from '../../../src/server/migration/restore.ts';
+import { formatPosition } from '../../../src/core/store/position.ts';
+import { allocated } from '../../core/store/journal/history.ts';
+import { FIXTURE } from '../../core/store/backup/fixture.ts';
+import { Place } from '../../core/store/journal/place.ts';
+import { reducersOf } from '../../support/reducers.ts';
+
+describe('a restored data folder', () => {
+  it('after a backup is restored, a client that resumes the event stream from a position in the lost history is refused with "position_gone"', async (t) => {
+    const place = await Place.make(t);
+    const backup = await loadBackup(FIXTURE, reducersOf());
+    await restoreFolder(backup, place.dir, 0, undefined);
+    const reducers = reducersOf();
+    const journal = place.journal({ reducers });
+    t.after(() => journal.close());
+    await journal.open(({ events }) => events.forEach((event) => reducers.apply(event)));
+    for (let n = 0; n < 30; n++) await journal.commit([allocated(100 + n)]);
+    const { position } = backup.head;
+    for (const lost of [position, formatPosition(Number(position) + 1), formatPosition(Number(position) + 20)]) {
+      const read = async () => {
+        for await (const each of journal.history.after(lost)) assert.fail(each.position);
+      };
+      await assert.rejects(read, { code: 'position_gone' });
+    }
+    let count = 0;
+    for await (const { events } of journal.history.after()) count += events.length;
+    assert.equal(count, backup.counts.history + 30);
+  });
+});

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { chmodSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { runCli } from '../../support/cli.ts';
+import { startServer } from '../../support/server.ts';
+
+const dir = mkdtempSync(join(tmpdir(), 'ippool-callers-'));
+after(() => rmSync(dir, { recursive: true }));
+
+const DANGER = /anyone who can connect to 0\.0\.0\.0 can change everything/;
+const ALL = ['--host', '0.0.0.0'];
+
+describe('a service without a token that others can reach', () => {
+  it('a service with data from an earlier release still starts on all interfaces without a token, and logs a warning', async (t) => {
+    const data = join(dir, 'earlier');
+    cpSync(fileURLToPath(new URL('../../core/store/journal/fixture-v5', import.meta.url)), data, { recursive: true });
+    const server = await startServer({ args: ['--data', data, ...ALL] });
+    t.after(() => server.kill('SIGKILL'));
+    assert.match(server.stdout(), DANGER);
+  });
+
+  it('with --require-token, a server that has no token yet starts only on loopback, even if its data comes from an earlier release', async (t) => {
+    const data = join(dir, 'restored');
+    cpSync(fileURLToPath(new URL('../../core/store/journal/fixture-v5', import.meta.url)), data, { recursive: true });
+    const args = ['--data', data, '--require-token', '--insecure-no-auth'];
+    const { code, stderr } = await runCli(['serve', '--port', '0', ...args, ...ALL]);
+    assert.equal(code, 2);
+    assert.match(stderr, /no token exists.*ippool setup server/);
+    const server = await startServer({ args });
+    t.after(() => server.kill('SIGKILL'));
+  });
+
+  it('a new service without a token refuses to listen on all interfaces, unless --insecure-no-auth is given', async (t) => {
+    const data = ['--data', join(dir, 'new')];
+    for (let times = 0; times < 2; times++) {
+      const { code, stderr } = await runCli(['serve', '--port', '0', ...data, ...ALL]);
+      assert.equal(code, 2);
+      assert.match(stderr, /^ippool: [^\n]*--insecure-no-auth[^\n]*\n$/);
+    }
+    const server = await startServer({ args: [...data, ...ALL, '--insecure-no-auth'] });
+    t.after(() => server.kill('SIGKILL'));
+    assert.match(server.stdout(), DANGER);
+  });
+
+  it('a new service listens on all interfaces and requires authentication if --admin-token-file provides the first token', async (t) => {
+    const file = join(dir, 'secret');
+    const secret = 'a'.repeat(64);
+    writeFileSync(file, `${secret}\n`);
+    const server = await startServer({ args: ['--data', join(dir, 'own'), ...ALL, '--admin-token-file', file] });
+    t.after(() => server.kill('SIGKILL'));
+    assert.doesNotMatch(server.stdout(), DANGER);
+    const url = new URL('/api/v1/networks', server.url.replace('0.0.0.0', '127.0.0.1'));
+    assert.equal((await fetch(url)).status, 401);
+    assert.equal((await fetch(url, { headers: { Authorization: `Bearer ${secret}` } })).status, 200);
+  });
+});
+
+describe('a data folder that every user can change', () => {
+  it('the server warns at startup about a data folder that every user can change', async (t) => {
+    const data = mkdtempSync(join(dir, 'open-'));
+    chmodSync(data, 0o777);
+    const server = await startServer({ args: ['--data', data] });
+    t.after(() => server.kill('SIGKILL'));
+    assert.ok(server.stdout().includes(`chmod o-w ${data}`), server.stdout());
+  });
+});
