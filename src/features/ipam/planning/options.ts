@@ -1,10 +1,10 @@
-import type { Core } from '../core/core.ts';
-import type { DhcpServersOptions } from '../holds/dhcp-servers.ts';
-import type { RenumberingTable } from '../../plan/renumbering/table.ts';
-import type { GrowthGuard } from '../holds/growth-guard.ts';
+import type { Core } from '../../../core/engine/core.ts';
+import type { DhcpServersOptions } from '../../hypervisors/holds/dhcp-servers.ts';
+import type { RenumberingTable } from '../../../core/renumbering/table.ts';
+import type { GrowthGuard } from '../../hypervisors/holds/growth-guard.ts';
 import type { CarvingOptions } from '../networks/carving.ts';
-import type { PlanTable } from '../../plan/plan-table.ts';
-import type { Realizations } from '../cloud/realization/realizations.ts';
+import type { PlanTable } from '../plan/plan-table.ts';
+import type { Realizations } from '../../clouds/service/realization/realizations.ts';
 
 /** The dependencies that the use cases of planning share. */
 export interface PlanningOptions extends Core, CarvingOptions, DhcpServersOptions {
