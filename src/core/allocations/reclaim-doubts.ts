@@ -4,7 +4,6 @@ import type { Attributes } from '../pool/allocation/attributes.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
 import { isUuid } from '../pool/owner/uuid.ts';
-import type { HostTable } from '../../features/hypervisors/host-state/table.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 
 /** The findings that suggest that a list of live VMs was compared with the wrong allocations. */
@@ -19,6 +18,12 @@ export interface ReclaimDoubts {
   readonly hasNoMatch: boolean;
 }
 
+/** What reclaiming must know about the hosts that run an agent. */
+export interface GuardingHosts {
+  /** Whether a host's guests may have addresses in the network with this ID, because the host serves it or used to. */
+  guards(host: string, network: string): boolean;
+}
+
 const MAX_NAMES = 5;
 
 /** Whether vm-run.sh, a container runtime, or OVN releases an allocation. A hypervisor's list of VMs usually lacks these guests. */
@@ -30,7 +35,7 @@ export function hasOwnCleanup({ lifetime, meta }: Attributes): boolean {
  * Whether an agent releases an allocation: it has started or linked the VM, or the VM is in a network that it serves and looks like one of
  * its domains. The second test covers VMs that have yet to start, and those that a hook or an earlier release has registered.
  */
-export function isReleasedByAgent(hosts: HostTable, located: LocatedAllocation): boolean {
+export function isReleasedByAgent(hosts: GuardingHosts, located: LocatedAllocation): boolean {
   const { vm_id, attributes } = located.allocation;
   const { host, mac, epoch, linked_uuid } = attributes;
   if ((epoch ?? linked_uuid) !== undefined) return true;

@@ -10,15 +10,20 @@ import type { Network } from '../pool/network/network.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { guestIdOf, outlivesDomain } from '../pool/owner/link.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
-import { describeRelease, type DestructionApprovals, type Permit } from '../../features/clouds/service/destructions.ts';
+import { describeRelease, type Approvals, type Permit } from '../engine/approvals.ts';
 import { isLimited, type Scope } from '../engine/scope.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { Transactions } from '../engine/transactions.ts';
 import type { Visibility } from '../engine/visibility.ts';
 import { ownerLockKey } from '../engine/inflight.ts';
 import type { Core } from '../engine/core.ts';
-import type { HostTable } from '../../features/hypervisors/host-state/table.ts';
-import { hasOwnCleanup, isReleasedByAgent, type ReclaimDoubts, unlistedHostsWarning } from './reclaim-doubts.ts';
+import {
+  type GuardingHosts,
+  hasOwnCleanup,
+  isReleasedByAgent,
+  type ReclaimDoubts,
+  unlistedHostsWarning,
+} from './reclaim-doubts.ts';
 import { VmAddresses } from './vm-addresses.ts';
 
 export interface ReclaimRequest {
@@ -107,12 +112,12 @@ export class Reclaim {
   readonly #pool: AddressSpace;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
-  readonly #destructions: DestructionApprovals;
-  readonly #hosts: HostTable;
+  readonly #destructions: Approvals;
+  readonly #hosts: GuardingHosts;
   readonly #vms: VmAddresses;
   readonly #batch: number;
 
-  constructor(core: Core, destructions: DestructionApprovals, hosts: HostTable) {
+  constructor(core: Core, destructions: Approvals, hosts: GuardingHosts) {
     const { pool, transactions, visibility, batch } = core;
     this.#hosts = hosts;
     this.#vms = new VmAddresses(core);
@@ -132,7 +137,7 @@ export class Reclaim {
    * an unsafe list, not even in a dry run, so that a broken list does not start the grace period.
    *
    * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; `invalid_request` for a complete list without hosts;
-   *   `forbidden`; as {@link DestructionApprovals.run}
+   *   `forbidden`; as {@link Approvals.run}
    */
   async run(scope: Scope, requested: ReclaimRequest): Promise<ReclaimResult> {
     const request = { ...requested, hosts: hostsOf(scope, requested) };

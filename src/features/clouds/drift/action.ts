@@ -62,21 +62,3 @@ export interface RemoveRange extends OnSubnet {
 
 /** A change at a provider. No action creates or deletes a VPC. */
 export type ProviderAction = CreateSubnet | DeleteSubnet | TagSubnet | AddRange | RemoveRange;
-
-export const DESTRUCTIONS = ['delete_network', 'purge_network', 'release_addresses'] as const;
-
-/** A destructive change to ippool's own state. Approval only permits the change, which happens when the request is repeated. */
-export interface Destruction {
-  readonly kind: (typeof DESTRUCTIONS)[number];
-  /** Always undefined, because no provider is involved. */
-  readonly provider?: undefined;
-  /** The target of the request: the ID of a network or container, or the criteria that select the addresses. */
-  readonly subject: string;
-  /** The maximum number of allocations that it removes. If absent, the number is unknown and policies for every size apply. */
-  readonly size?: number;
-  /** A digest of the exact allocations to remove. Absent if `subject` already identifies them. */
-  readonly digest?: string;
-  /** The account and the CIDR of the affected network, if there is one. */
-  readonly account?: string;
-  readonly cidr?: string;
-}

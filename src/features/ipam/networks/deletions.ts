@@ -4,14 +4,14 @@ import type { Containers } from './containers.ts';
 import type { DeletedNetworks } from './deleted-networks.ts';
 import type { Network, Networks } from './networks.ts';
 import type { Precondition } from '../../../core/engine/precondition.ts';
-import { deletionOf, type DestructionApprovals, type Permit, purgeOf } from '../../clouds/service/destructions.ts';
+import { deletionOf, type Approvals, type Permit, purgeOf } from '../../../core/engine/approvals.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 
 export interface DeletionsOptions {
   readonly networks: Networks;
   readonly containers: Containers;
   readonly deleted: DeletedNetworks;
-  readonly destructions: DestructionApprovals;
+  readonly destructions: Approvals;
 }
 
 export interface DeletionRequest {
@@ -33,7 +33,7 @@ export class NetworkDeletions {
     this.#options = options;
   }
 
-  /** @throws PoolError as {@link Networks.remove}, {@link Containers.remove}, and {@link DestructionApprovals.run} */
+  /** @throws PoolError as {@link Networks.remove}, {@link Containers.remove}, and {@link Approvals.run} */
   delete(scope: Scope, request: DeletionRequest): Promise<void> {
     const { networks, containers, deleted, destructions } = this.#options;
     const { network: text, vrf, force = false, purge = false, precondition } = request;

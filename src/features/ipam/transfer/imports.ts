@@ -17,7 +17,7 @@ import { ALL } from '../../../core/engine/inflight.ts';
 import { InconclusiveRehearsal } from './rehearsal.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import type { DestructionApprovals } from '../../clouds/service/destructions.ts';
+import type { Approvals } from '../../../core/engine/approvals.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Core } from '../../../core/engine/core.ts';
@@ -29,7 +29,7 @@ export type { RestoreRow } from './restore-draft.ts';
 export interface ImportsOptions extends Core {
   /** The IDs of the networks that have subnets at a provider. */
   readonly realized: Pick<ReadonlySet<string>, 'has'>;
-  readonly destructions: Pick<DestructionApprovals, 'needsApproval'>;
+  readonly destructions: Pick<Approvals, 'needsApproval'>;
   /** The maximum number of changes in one commit. Undefined if the store has no limit. */
   readonly atOnce?: number | undefined;
 }

@@ -17,7 +17,7 @@ import { importContainer } from './import-container.ts';
 import { importDeleted } from './import-deleted.ts';
 import { newId } from '../../../core/engine/id.ts';
 import type { RowOutcome } from './import-report.ts';
-import { deletionOf, type DestructionApprovals, purgeOf } from '../../clouds/service/destructions.ts';
+import { deletionOf, type Approvals, purgeOf } from '../../../core/engine/approvals.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
@@ -26,7 +26,7 @@ export interface RestoreNetworksOptions extends Core {
   readonly origin: Origin;
   /** The IDs of the networks that have subnets at a provider, and so are in use. */
   readonly realized: Pick<ReadonlySet<string>, 'has'>;
-  readonly destructions: Pick<DestructionApprovals, 'needsApproval'>;
+  readonly destructions: Pick<Approvals, 'needsApproval'>;
   /** Maps each network ID in the export to the ID on this server. It is filled by {@link RestoreNetworks.add}. */
   readonly ids: Map<string, string>;
 }

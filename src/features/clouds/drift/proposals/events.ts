@@ -1,4 +1,5 @@
-import type { Destruction, ProviderAction } from '../action.ts';
+import type { ProviderAction } from '../action.ts';
+import type { Destruction } from '../../../../core/engine/approvals.ts';
 import type { ControlEvent } from '../execution/control-events.ts';
 import type { DriftSeverity } from '../../../../core/observed/kind.ts';
 import type { ProviderSpec } from '../../../../core/observed/events.ts';

@@ -1,4 +1,4 @@
-import type { DestructionApprovals } from '../destructions.ts';
+import type { Approvals } from '../../../../core/engine/approvals.ts';
 import type { DesiredPool } from './desired.ts';
 import type { DriftReports } from './reports.ts';
 import type { CloudOptions } from '../options.ts';
@@ -7,5 +7,5 @@ import type { CloudOptions } from '../options.ts';
 export interface DriftOptions extends CloudOptions {
   readonly desired: DesiredPool;
   readonly reports: DriftReports;
-  readonly destructions: DestructionApprovals;
+  readonly destructions: Approvals;
 }

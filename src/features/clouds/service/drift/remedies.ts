@@ -10,7 +10,7 @@ import { violation } from '../../../../core/pool/rules/invariants.ts';
 import { AddressSpace } from '../../../../core/pool/address-space.ts';
 import { nextSlice } from '../../../../base/timing/time-slicer.ts';
 import { type Affected, type Decision, hasEvents } from '../../../../core/engine/decision.ts';
-import { describeRelease, type Permit } from '../destructions.ts';
+import { describeRelease, type Permit } from '../../../../core/engine/approvals.ts';
 import { regionMatcherOf } from '../../../../core/engine/network-filter.ts';
 import type { Scope } from '../../../../core/engine/scope.ts';
 import { AddressRemedy } from './decide-address.ts';
@@ -67,7 +67,7 @@ export class Remedies {
    * Applies a remedy, to containers and networks before addresses. An import then lists the drifts again, to find the addresses that
    * are in use in the networks that it has added.
    *
-   * @throws the errors of {@link Drifts.list}, and of `DestructionApprovals.run` for a release; PoolError `store_unavailable` or
+   * @throws the errors of {@link Drifts.list}, and of `Approvals.run` for a release; PoolError `store_unavailable` or
    * `storage_full`, in which case the remedies applied so far stay in effect
    */
   apply(scope: Scope, request: DriftsToRemedy): Promise<RemedyTally> {
