@@ -1,4 +1,4 @@
-import { lostQuorumIn } from '../api/wording/lost-quorum.ts';
+import { lostQuorumIn } from '../base/lost-quorum.ts';
 import { ApiError, bodyWithLostQuorum, Unreachable } from '../client/errors.ts';
 import type { Command, Context } from './command.ts';
 import type { ClientConnection } from './connect/connection.ts';

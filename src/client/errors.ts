@@ -1,4 +1,4 @@
-import { describeLostQuorum, type LostQuorum } from '../api/wording/lost-quorum.ts';
+import { describeLostQuorum, type LostQuorum } from '../base/lost-quorum.ts';
 import type { ErrorBody } from '../api/schema.ts';
 
 /** The service refused a request. The code is for programs, the message for people. */

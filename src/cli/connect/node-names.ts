@@ -1,7 +1,7 @@
 // Adds the names of the nodes to a lost quorum. A node that has booted alone cannot verify tokens, and so names nobody.
 import { nodesPath } from '../../features/hypervisors/agent/nodes.ts';
 import { serversOf } from '../../features/hypervisors/agent/settings.ts';
-import type { LostQuorum } from '../../api/wording/lost-quorum.ts';
+import type { LostQuorum } from '../../base/lost-quorum.ts';
 import { withKnownNames } from '../../client/known-nodes.ts';
 import { readNodes } from '../../client/nodes-file.ts';
 import { localAgent } from './agent-target.ts';

@@ -12,7 +12,7 @@ import { release } from 'node:os';
 import { resolve } from 'node:path';
 import { knownServers } from '../../features/hypervisors/agent/nodes.ts';
 import { DEFAULT_SETTINGS_FILE, readSettings } from '../../features/hypervisors/agent/settings.ts';
-import type { LostQuorum } from '../../api/wording/lost-quorum.ts';
+import type { LostQuorum } from '../../base/lost-quorum.ts';
 import { Client } from '../../client/client.ts';
 import { bestNode } from '../../client/node-choice.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';

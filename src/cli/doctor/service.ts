@@ -1,4 +1,4 @@
-import { explainLostQuorum, type LostQuorum } from '../../api/wording/lost-quorum.ts';
+import { explainLostQuorum, type LostQuorum } from '../../base/lost-quorum.ts';
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { plural } from '../../base/plural.ts';

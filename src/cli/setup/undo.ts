@@ -2,7 +2,7 @@ import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFAULT_SETTINGS_FILE } from '../../features/hypervisors/agent/settings.ts';
 import { STATE_FILES } from '../../features/hypervisors/agent/state-folder.ts';
-import { describeLostQuorum } from '../../api/wording/lost-quorum.ts';
+import { describeLostQuorum } from '../../base/lost-quorum.ts';
 import { type Network, Unreachable } from '../../client/client.ts';
 import { readAgentStatus } from './agent-status.ts';
 import { agentUnit } from './agent.ts';

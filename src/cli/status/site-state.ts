@@ -1,5 +1,5 @@
 // Reads what the list of problems needs from the service. `status`, `status --check`, and `doctor` share it.
-import { describeLostQuorum, lostQuorumIn } from '../../api/wording/lost-quorum.ts';
+import { describeLostQuorum, lostQuorumIn } from '../../base/lost-quorum.ts';
 import { type Attention, causesOf, type SiteState, type StrandedHost } from '../../client/attention.ts';
 import { ApiError, type Client, type HealthReport, type Host, type Summary } from '../../client/client.ts';
 

@@ -1,5 +1,5 @@
 // A caller with a join secret sees that the addresses of other hosts' VMs are taken, but not by which VM. See Visibility.hidesOwner.
-import { HIDDEN_VM } from '../../api/values/hidden-vm.ts';
+import { HIDDEN_VM } from '../pool/owner/hidden-vm.ts';
 import { Allocation } from '../pool/allocation/allocation.ts';
 import type { Reservation } from '../pool/reservation/reservation.ts';
 

@@ -1,4 +1,4 @@
-import { describeLostQuorum, type LostQuorum, withoutNodeNames } from '../../api/wording/lost-quorum.ts';
+import { describeLostQuorum, type LostQuorum, withoutNodeNames } from '../../base/lost-quorum.ts';
 import type { ReadProgress, StoreHealth } from '../store/store.ts';
 
 export type Phase = 'loading' | 'ready' | 'draining';

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Context, Middleware, Next } from 'koa';
-import { withoutNodeNames } from '../../api/wording/lost-quorum.ts';
+import { withoutNodeNames } from '../../base/lost-quorum.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { AppOptions } from './app-options.ts';
 import { lostQuorumError } from './lost-quorum.ts';

@@ -1,5 +1,5 @@
 import type { Middleware } from 'koa';
-import { describeLostQuorum, type LostQuorum, withoutNodeNames } from '../../api/wording/lost-quorum.ts';
+import { describeLostQuorum, type LostQuorum, withoutNodeNames } from '../../base/lost-quorum.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Health } from '../../core/engine/health.ts';
 import { type Scope, seesHosts } from '../../core/engine/scope.ts';

@@ -6,7 +6,7 @@ import { goneOf, type Webhook, type Webhooks } from '../../features/ipam/history
 import type { Event } from '../../api/schemas/events.ts';
 import { PoolError } from '../../base/errors.ts';
 import { published } from '../http/streams/event-streams.ts';
-import { EventViews } from '../http/views/event-view.ts';
+import { EventViews } from '../event-view.ts';
 import { WebhookDelivery } from './delivery.ts';
 import type { WebhookSender } from './sender.ts';
 

@@ -1,4 +1,4 @@
-import { describeLostQuorum, type LostQuorum } from '../../api/wording/lost-quorum.ts';
+import { describeLostQuorum, type LostQuorum } from '../../base/lost-quorum.ts';
 import type { Config } from '../../config/config.ts';
 import { noteApiUrl } from '../../features/cluster/etcd-member/api-url.ts';
 import { memberEndpointOf } from '../../config/cluster-settings.ts';

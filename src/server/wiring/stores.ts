@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { Logger } from 'pino';
-import type { LostQuorum } from '../../api/wording/lost-quorum.ts';
+import type { LostQuorum } from '../../base/lost-quorum.ts';
 import type { Config } from '../../config/config.ts';
 import type { PoolError } from '../../base/errors.ts';
 import type { SearchOrigin } from '../../core/engine/search-origin.ts';

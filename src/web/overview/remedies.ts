@@ -1,5 +1,5 @@
 import { HOST_PROBLEM_CODES } from '../../api/values/vm-problems.ts';
-import { explainLostQuorum } from '../../api/wording/lost-quorum.ts';
+import { explainLostQuorum } from '../../base/lost-quorum.ts';
 import type { Attention, AttentionKind } from '../../client/attention.ts';
 import type { Summary } from '../../client/client.ts';
 import { counted } from '../parts.tsx';

@@ -1,4 +1,4 @@
-import { describeLostQuorum } from '../../../api/wording/lost-quorum.ts';
+import { describeLostQuorum } from '../../../base/lost-quorum.ts';
 import type { ClusterStatus } from '../../../client/client.ts';
 import { DEFAULT_FILE } from '../../../config/cluster-file.ts';
 import type { ConnectedNode } from '../../connect/cluster-node.ts';

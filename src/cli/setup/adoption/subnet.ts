@@ -1,4 +1,4 @@
-import { HIDDEN_VM } from '../../../api/values/hidden-vm.ts';
+import { HIDDEN_VM } from '../../../core/pool/owner/hidden-vm.ts';
 import type { Reservation } from '../../../api/schemas/reservations.ts';
 import { VM_ID } from '../../../api/values/vm-id.ts';
 import type { Client, Network, NetworkAllocation, NetworkRequest } from '../../../client/client.ts';

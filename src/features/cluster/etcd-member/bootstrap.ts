@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { request as plain } from 'node:http';
 import { request as secure } from 'node:https';
 import { join } from 'node:path';
-import type { LostQuorum } from '../../../api/wording/lost-quorum.ts';
+import type { LostQuorum } from '../../../base/lost-quorum.ts';
 import { memberUrlOf } from '../../../config/cluster-file.ts';
 import { folderOf, type InitialCluster } from './arguments.ts';
 import type { MemberSettings } from '../../../config/member-settings.ts';

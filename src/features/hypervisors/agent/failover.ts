@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type LostQuorum, lostQuorumIn } from '../../../api/wording/lost-quorum.ts';
+import { type LostQuorum, lostQuorumIn } from '../../../base/lost-quorum.ts';
 import { bodyWithLostQuorum, fetchFailureOf } from '../../../client/errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from '../../../client/fetch.ts';
 import { SIGN_OF_LIFE_MS } from '../../../client/node-choice.ts';

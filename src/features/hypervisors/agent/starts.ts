@@ -1,5 +1,5 @@
 import { Semaphore } from 'async-mutex';
-import { lostQuorumIn } from '../../../api/wording/lost-quorum.ts';
+import { lostQuorumIn } from '../../../base/lost-quorum.ts';
 import type { DhcpEntry, HostVm, HostVmRequest } from '../../../api/schemas/hosts.ts';
 import { ApiError, Unreachable, type Vm } from '../../../client/client.ts';
 import { currentEpochOf, type HostsClient } from '../../../client/hosts.ts';

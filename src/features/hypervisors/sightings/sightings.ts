@@ -1,5 +1,5 @@
 import type { Steps } from '../../../base/collections/steps.ts';
-import type { DesiredBlock } from '../../clouds/drift/diff/desired.ts';
+import type { DesiredBlock } from '../../../core/observed/desired.ts';
 import { driftIdOf } from '../../clouds/drift/diff/diff.ts';
 import type { WireFinding, WireState } from '../../clouds/drift/diff/drift.ts';
 import { hostOfGuest, LAPSE_MS } from '../../../core/observed/agents.ts';

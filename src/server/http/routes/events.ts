@@ -10,7 +10,7 @@ import type { CallerIds } from '../caller-ids.ts';
 import type { Handlers } from '../endpoints.ts';
 import { acceptsStream, type EventStream, STREAM_TYPE } from '../streams/event-stream.ts';
 import { EventStreams, published } from '../streams/event-streams.ts';
-import { EventViews } from '../views/event-view.ts';
+import { EventViews } from '../../event-view.ts';
 import { ENDLESS } from '../limits/load.ts';
 import type { RateLimits } from '../limits/rate-limits.ts';
 import { OpenStreams } from '../streams/open-streams.ts';

@@ -7,7 +7,7 @@ import { hasSameRights, type Scope } from '../../../core/engine/scope.ts';
 import { canCall } from '../access.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { EventStream } from './event-stream.ts';
-import { EventViews } from '../views/event-view.ts';
+import { EventViews } from '../../event-view.ts';
 import { type OpenStreams, RETRY_MS } from './open-streams.ts';
 import { EventTally } from './tally.ts';
 

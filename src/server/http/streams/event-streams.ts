@@ -6,7 +6,7 @@ import { hasSameLimits, isLimited, type Scope } from '../../../core/engine/scope
 import { isNewerRecord } from '../../../features/ipam/history/events.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { EventStream } from './event-stream.ts';
-import { EventViews } from '../views/event-view.ts';
+import { EventViews } from '../../event-view.ts';
 import { type OpenStreams, RETRY_MS } from './open-streams.ts';
 
 /** Streams that get the same events, which are encoded and filtered once for all of them. */

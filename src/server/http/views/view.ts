@@ -25,7 +25,7 @@ import {
   usedBlocksOf,
 } from '../../../features/ipam/networks/networks.ts';
 import type { LocatedReservation } from '../../../core/allocations/reservations.ts';
-import { TimeFormatter } from './time-formatter.ts';
+import { TimeFormatter } from '../../../base/time-formatter.ts';
 
 /*
  * The files in views/ convert the objects of the service to response bodies, whose types come from api/schemas/. `Views`, in this file,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { HIDDEN_VM } from '../../../../src/api/values/hidden-vm.ts';
+import { HIDDEN_VM } from '../../../../src/core/pool/owner/hidden-vm.ts';
 import { parseJoinSecret } from '../../../../src/api/joining/join-secret.ts';
 import { nodeFetch } from '../../../../src/client/node-fetch.ts';
 import { newSecret } from '../../../../src/server/http/secret.ts';

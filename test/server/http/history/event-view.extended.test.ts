@@ -4,7 +4,7 @@ import { METADATA_FIELDS } from '../../../../src/api/metadata/metadata-fields.ts
 import { Network } from '../../../../src/api/schemas/networks.ts';
 import { REALIZATION } from '../../../../src/api/schemas/realization.ts';
 import { TenantRequest, TokenRequest } from '../../../../src/api/schemas/tokens.ts';
-import { EventViews } from '../../../../src/server/http/views/event-view.ts';
+import { EventViews } from '../../../../src/server/event-view.ts';
 import type { DomainEvent } from '../../../../src/core/store/reducers.ts';
 
 describe('the data of an event', () => {

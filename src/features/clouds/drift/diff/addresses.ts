@@ -4,7 +4,7 @@ import { isSighted } from '../../../../core/observed/agents.ts';
 import type { ResourceLink } from '../../../../core/observed/records/events.ts';
 import { findEffect } from '../../../../core/observed/records/rules.ts';
 import type { Observation, ObservedAddress } from '../../../../core/observed/resource.ts';
-import type { DesiredAllocation, DesiredBlock } from './desired.ts';
+import type { DesiredAllocation, DesiredBlock } from '../../../../core/observed/desired.ts';
 import { isUntouched, type MappedDomain } from './domain.ts';
 import type { Difference, DiffInput, DiffSteps } from './drift.ts';
 

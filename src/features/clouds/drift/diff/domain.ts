@@ -8,7 +8,7 @@ import type {
   ObservedNetwork,
   ObservedSubnet,
 } from '../../../../core/observed/resource.ts';
-import type { DesiredBlock } from './desired.ts';
+import type { DesiredBlock } from '../../../../core/observed/desired.ts';
 import type { DiffInput, DiffSteps } from './drift.ts';
 import { toName } from './naming.ts';
 

@@ -3,7 +3,7 @@ import type { RealizationTable } from '../realizations/table.ts';
 import type { AddressDeclined, ResourceLink } from '../../../../core/observed/records/events.ts';
 import type { DriftRecords } from '../../../../core/observed/records/records.ts';
 import type { Observation, ObservedAddress, ObservedState } from '../../../../core/observed/resource.ts';
-import type { DesiredAllocation, DesiredBlock, DesiredState } from './desired.ts';
+import type { DesiredAllocation, DesiredBlock, DesiredState } from '../../../../core/observed/desired.ts';
 
 /** The inputs of a comparison. */
 export interface DiffInput {

@@ -4,7 +4,7 @@ import { firstHost, overlaps, parseCidr } from '../../../../base/net/cidr.ts';
 import { isAwaited } from '../realizations/realization.ts';
 import type { ResourceLink } from '../../../../core/observed/records/events.ts';
 import type { Observation } from '../../../../core/observed/resource.ts';
-import type { DesiredBlock } from './desired.ts';
+import type { DesiredBlock } from '../../../../core/observed/desired.ts';
 import type { Difference, DiffInput } from './drift.ts';
 import { candidateNamesOf, labelsOf, toName } from './naming.ts';
 

@@ -1,5 +1,5 @@
 import { shellWord } from '../../../../base/shell-quote.ts';
-import { lostQuorumIn } from '../../../../api/wording/lost-quorum.ts';
+import { lostQuorumIn } from '../../../../base/lost-quorum.ts';
 import { ApiError, Unreachable } from '../../../../client/client.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { DEFAULT_VRF } from '../../../../base/net/vrf.ts';

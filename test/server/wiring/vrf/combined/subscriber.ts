@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Event } from '../../../../../src/api/schemas/events.ts';
-import { EventViews } from '../../../../../src/server/http/views/event-view.ts';
+import { EventViews } from '../../../../../src/server/event-view.ts';
 import type { Recorded } from '../../../../../src/core/store/history.ts';
 import type { TestApp } from '../../../../support/app.ts';
 import { SCOPE } from '../../../../support/service.ts';

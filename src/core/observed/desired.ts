@@ -1,5 +1,5 @@
-import type { Address } from '../../../../base/net/address.ts';
-import type { Cidr } from '../../../../base/net/cidr.ts';
+import type { Address } from '../../base/net/address.ts';
+import type { Cidr } from '../../base/net/cidr.ts';
 
 /** A network or container of the plan. */
 export interface DesiredBlock {

@@ -1,17 +1,11 @@
-import type { Since } from '../../../core/access/events.ts';
-import type { Event, EventType } from '../../../api/schemas/events.ts';
-import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
-import { AllocationIds } from '../../../core/pool/allocation/allocation-id.ts';
-import { networkStatusOf } from '../../../features/ipam/networks/networks.ts';
-import type { NetworkPart } from '../../../features/ipam/planning/reshaping.ts';
-import {
-  type IpUpdated,
-  isMove,
-  isReshape,
-  type Recorded,
-  resourceOf,
-} from '../../../features/ipam/history/history.ts';
-import { TimeFormatter } from './time-formatter.ts';
+import type { Since } from '../core/access/events.ts';
+import type { Event, EventType } from '../api/schemas/events.ts';
+import { DEFAULT_VRF } from '../base/net/vrf.ts';
+import { AllocationIds } from '../core/pool/allocation/allocation-id.ts';
+import { networkStatusOf } from '../features/ipam/networks/networks.ts';
+import type { NetworkPart } from '../features/ipam/planning/reshaping.ts';
+import { type IpUpdated, isMove, isReshape, type Recorded, resourceOf } from '../features/ipam/history/history.ts';
+import { TimeFormatter } from '../base/time-formatter.ts';
 
 const ADDRESS = [
   'ip',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { TimeFormatter } from '../../../../src/server/http/views/time-formatter.ts';
+import { TimeFormatter } from '../../src/base/time-formatter.ts';
 
 describe('TimeFormatter', () => {
   it("the API's caching timestamp formatter gives the same text as Date.toISOString for consecutive timestamps in any order", () => {

@@ -1,7 +1,14 @@
 // The one wording of a lost quorum, for the service, the agent, the command line, and the console.
-import type { LostQuorum } from '../schemas/cluster.ts';
 
-export type { LostQuorum };
+/** The view of a node that reaches no majority. The API sends it as `lost_quorum`. */
+export interface LostQuorum {
+  /** The number of voting nodes that this node reaches, including itself. */
+  reached: number;
+  total: number;
+  /** The names of this node and of the nodes that it does not reach. Only verified callers get them. */
+  node?: string;
+  missing?: string[];
+}
 
 /** Returns the problem and its remedy, each without a final period. */
 export function explainLostQuorum({ reached, total, node, missing }: LostQuorum): { problem: string; advice: string } {

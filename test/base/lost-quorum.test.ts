@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { describeLostQuorum } from '../../src/api/wording/lost-quorum.ts';
+import { describeLostQuorum } from '../../src/base/lost-quorum.ts';
 import { withKnownNames } from '../../src/client/known-nodes.ts';
 
 describe('a lost quorum', () => {
