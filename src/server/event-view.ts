@@ -1,10 +1,11 @@
 import type { Since } from '../core/access/events.ts';
-import type { Event, EventType } from '../api/schemas/events.ts';
+import { type Event, type EventType, isEventType } from '../api/schemas/events.ts';
 import { DEFAULT_VRF } from '../base/net/vrf.ts';
 import { AllocationIds } from '../core/pool/allocation/allocation-id.ts';
 import { networkStatusOf } from '../features/ipam/networks/networks.ts';
 import type { NetworkPart } from '../features/ipam/planning/reshaping.ts';
 import { type IpUpdated, isMove, isReshape, type Recorded, resourceOf } from '../features/ipam/history/history.ts';
+import type { Selects } from '../features/ipam/history/events.ts';
 import { TimeFormatter } from '../base/time-formatter.ts';
 
 const ADDRESS = [
@@ -132,6 +133,13 @@ const TIMES: ReadonlySet<string> = new Set([
 const WITH_STATUS: ReadonlySet<string> = new Set([
   ...['network_added', 'network_updated', 'container_added', 'container_updated'],
 ]);
+
+export const isPublished: Selects = ({ type }) => isEventType(type);
+
+/** Restricts a selector to published event types. Some types are stored but not published. */
+export function published(selects: Selects): Selects {
+  return (event) => isPublished(event) && selects(event);
+}
 
 const isUpdate = (event: { readonly type: string }): event is IpUpdated => event.type === 'ip_updated';
 

@@ -42,3 +42,10 @@ export function shownTagsOf({
   const isShown = (key: string) => provider !== AGENTS_PROVIDER || key === 'host';
   return Object.fromEntries(Object.entries(tags).filter(([key]) => isShown(key)));
 }
+
+/** Says how to end a conflict at an allocated address. @param rival whether the other device is a VM that ippool knows */
+export function conflictRemedyOf(ip: string, rival: 'guest' | 'device'): string {
+  return rival === 'guest'
+    ? `Remove ${ip} from the network configuration inside that guest`
+    : 'Give that device or the VM another address, or correct the MAC of the VM';
+}

@@ -41,6 +41,10 @@ interface RenumberingRemoved extends Origin {
 
 export type RenumberingEvent = RenumberingSet | RenumberingRemoved;
 
+export function isRenumberingSet(event: { readonly type: string }): event is RenumberingSet {
+  return event.type === 'renumbering_set';
+}
+
 /** Whether VMs may hold two addresses because of a renumbering. */
 export function isRenumberingUnderWay({ status }: Renumbering): boolean {
   return status !== 'aborted' && status !== 'completed';

@@ -5,8 +5,7 @@ import { type Recorded, resourceOf } from '../../features/ipam/history/history.t
 import { goneOf, type Webhook, type Webhooks } from '../../features/ipam/history/webhooks.ts';
 import type { Event } from '../../api/schemas/events.ts';
 import { PoolError } from '../../base/errors.ts';
-import { published } from '../http/streams/event-streams.ts';
-import { EventViews } from '../event-view.ts';
+import { EventViews, published } from '../event-view.ts';
 import { WebhookDelivery } from './delivery.ts';
 import type { WebhookSender } from './sender.ts';
 

@@ -1,7 +1,7 @@
 import type { Steps } from '../../../base/collections/steps.ts';
 import type { DesiredBlock } from '../../../core/observed/desired.ts';
-import { driftIdOf } from '../../clouds/drift/diff/diff.ts';
-import type { WireFinding, WireState } from '../../clouds/drift/diff/drift.ts';
+import { driftIdOf } from '../../../core/observed/drift-id.ts';
+import type { WireFinding, WireState } from '../../../core/observed/wire.ts';
 import { hostOfGuest, LAPSE_MS } from '../../../core/observed/agents.ts';
 import type { AgentSighting } from '../../../core/observed/observed.ts';
 import type { DriftIgnored } from '../../../core/observed/records/events.ts';

@@ -1,5 +1,5 @@
 // The findings about two guests at one address.
-import { conflictRemedyOf } from '../../clouds/drift/diff/problem.ts';
+import { conflictRemedyOf } from '../../../api/wording/drift-words.ts';
 import { conflictRenewalMs } from '../../../core/observed/agents.ts';
 import type { AgentSighting } from '../../../core/observed/observed.ts';
 import { isAboutSecondGuest, vmNamedIn } from '../../../api/values/lost-address-words.ts';

@@ -15,11 +15,6 @@ const PLANS = 'plans';
 /** Renumberings claim a separate aspect, so that their many commits do not delay a plan. */
 const RENUMBERINGS = 'renumberings';
 
-/** Whether an event belongs to this family. */
-export function isPlanEvent(event: { readonly type: string }): event is PlanEvent {
-  return Object.hasOwn(KINDS, event.type);
-}
-
 /** The event family of plans; see {@link ../store/reducers.ts}. */
 export class PlanReducer {
   readonly name = 'plan';

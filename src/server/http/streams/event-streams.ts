@@ -1,4 +1,3 @@
-import { isEventType } from '../../../api/schemas/events.ts';
 import type { EventCriteria, Events, EventStart, Selects } from '../../../features/ipam/history/events.ts';
 import type { FeedSubscription } from '../../../core/engine/feed.ts';
 import type { Recorded } from '../../../features/ipam/history/history.ts';
@@ -6,7 +5,7 @@ import { hasSameLimits, isLimited, type Scope } from '../../../core/engine/scope
 import { isNewerRecord } from '../../../features/ipam/history/events.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { EventStream } from './event-stream.ts';
-import { EventViews } from '../../event-view.ts';
+import { EventViews, isPublished, published } from '../../event-view.ts';
 import { type OpenStreams, RETRY_MS } from './open-streams.ts';
 
 /** Streams that get the same events, which are encoded and filtered once for all of them. */
@@ -164,13 +163,6 @@ export class EventStreams {
     const id = this.#callerIds.show(scope, recorded.id);
     return `id: ${id}\ndata: ${JSON.stringify(this.#views.view({ id, event: recorded.event }))}\n\n`;
   }
-}
-
-const isPublished: Selects = ({ type }) => isEventType(type);
-
-/** Restricts a selector to published event types. Some types are stored but not published. */
-export function published(selects: Selects): Selects {
-  return (event) => isPublished(event) && selects(event);
 }
 
 function isSame(a: Group, b: Group): boolean {

@@ -5,7 +5,8 @@ import type { ResourceLink } from '../../../../core/observed/records/events.ts';
 import { findEffect } from '../../../../core/observed/records/rules.ts';
 import type { Observation, ObservedAddress } from '../../../../core/observed/resource.ts';
 import type { DesiredAllocation, DesiredBlock } from '../../../../core/observed/desired.ts';
-import { isUntouched, type MappedDomain } from './domain.ts';
+import { isUntouched } from './domain.ts';
+import type { MappedDomain } from '../../../../core/observed/routing-domain.ts';
 import type { Difference, DiffInput, DiffSteps } from './drift.ts';
 
 /** An allocated address is reported as unseen after this many days without use, unless a rule sets another number. */

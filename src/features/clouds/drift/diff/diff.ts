@@ -1,5 +1,5 @@
 /*
- * Compares the observed state with the plan, which here means the networks, containers, and allocations in ippool (desired.ts). The result
+ * Compares the observed state with the plan, which here means the networks, containers, and allocations in ippool (`DesiredState`). The result
  * is a list of `Drift`s (drift.ts), each with a kind, a severity, and its possible remedies.
  *
  * `diff` first groups the observations by routing domain and assigns a VRF to each domain (domain.ts). blocks.ts and linked.ts then compare
@@ -7,12 +7,13 @@
  * a drift in words.
  */
 
-import { shortDigestOf } from '../../../../core/observed/digest.ts';
+import { driftIdOf } from '../../../../core/observed/drift-id.ts';
 import { DEFAULT_SEVERITIES } from '../../../../core/observed/kind.ts';
 import { findEffect } from '../../../../core/observed/records/rules.ts';
 import { AddressDiff, type Unplanned } from './addresses.ts';
 import { BlockDiff } from './blocks.ts';
-import { findDomains, mapDomain, type MappedDomain } from './domain.ts';
+import { findDomains } from './domain.ts';
+import { mapDomain, type MappedDomain } from '../../../../core/observed/routing-domain.ts';
 import type { Difference, DiffInput, DiffSteps, Drift, ObservedPrefix } from './drift.ts';
 import { findOverlaps } from './overlaps.ts';
 
@@ -70,22 +71,4 @@ function toDrift({ records }: DiffInput, difference: Difference): Drift {
   const usual = difference.isDoubted ? 'info' : DEFAULT_SEVERITIES[kind];
   const severity = findEffect(records.rules, 'severity', subject, kind) ?? usual;
   return Object.assign(difference, { id: driftIdOf(difference), severity });
-}
-
-export function driftIdOf(difference: Identified): string {
-  // Use join(), because a concatenated string keeps its parts alive, which takes several times the memory.
-  return ['drift-', shortDigestOf(`${difference.kind} ${identityOf(difference)}`)].join('');
-}
-
-type Identified = Pick<Difference, 'kind' | 'subject' | 'observation' | 'block' | 'link'>;
-
-/**
- * Returns the text that, together with the kind, determines a drift's ID. The text does not depend on which provider reports an address,
- * or on the current CIDR of a linked resource.
- */
-function identityOf({ kind, subject, observation, block, link }: Identified): string {
-  if (kind === 'default_network') return observation?.key ?? '';
-  if (kind === 'missing') return block?.id ?? '';
-  if (!subject.includes('/') && observation?.resource.kind !== 'subnet') return `${block?.id ?? ''} ${subject}`;
-  return `${observation?.key ?? ''} ${link?.block ?? subject}`;
 }

@@ -2,7 +2,8 @@ import type { DriftKind, DriftSeverity, Remedy } from '../../../../core/observed
 import type { RealizationTable } from '../realizations/table.ts';
 import type { AddressDeclined, ResourceLink } from '../../../../core/observed/records/events.ts';
 import type { DriftRecords } from '../../../../core/observed/records/records.ts';
-import type { Observation, ObservedAddress, ObservedState } from '../../../../core/observed/resource.ts';
+import type { Observation, ObservedState } from '../../../../core/observed/resource.ts';
+import type { WireFinding, WireState } from '../../../../core/observed/wire.ts';
 import type { DesiredAllocation, DesiredBlock, DesiredState } from '../../../../core/observed/desired.ts';
 
 /** The inputs of a comparison. */
@@ -14,25 +15,6 @@ export interface DiffInput {
   readonly realizations?: Pick<RealizationTable, 'all' | 'expected'>;
   /** The addresses and MACs that agents have seen on the network. If absent, agents are assumed to have seen none. */
   readonly wire?: WireState;
-}
-
-/** The devices that agents have seen on the network. A sighting counts only until its address changes its owner. */
-export interface WireState {
-  findings(): Iterable<WireFinding>;
-  /** Milliseconds since 1970, or 0 if the address was not seen. */
-  lastSeen(network: DesiredBlock, ip: string): number;
-}
-
-/** A device that uses an address which is free in ippool, or is allocated to another MAC. */
-export interface WireFinding {
-  readonly observation: Observation<ObservedAddress>;
-  readonly block: DesiredBlock;
-  /** Whether the sighting probably comes from proxy ARP or from a faulty host. */
-  readonly isDoubted: boolean;
-  /** Whether the owner of the address answers too. */
-  readonly isOwnerSeen: boolean;
-  /** If the device is a known VM: the display names of that VM and of the address's owner. */
-  readonly vms?: { readonly user: string; readonly owner: string | undefined } | undefined;
 }
 
 /** A difference between the real network and the plan, before rules apply to it. */

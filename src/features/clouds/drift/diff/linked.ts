@@ -6,7 +6,8 @@ import type { ResourceLink } from '../../../../core/observed/records/events.ts';
 import type { Observation } from '../../../../core/observed/resource.ts';
 import type { DesiredBlock } from '../../../../core/observed/desired.ts';
 import type { Difference, DiffInput } from './drift.ts';
-import { candidateNamesOf, labelsOf, toName } from './naming.ts';
+import { candidateNamesOf, labelsOf } from './naming.ts';
+import { toName } from '../../../../core/observed/names.ts';
 
 /** A link whose block exists. */
 export interface Linked {

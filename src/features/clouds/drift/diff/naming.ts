@@ -1,31 +1,17 @@
 import { isMarkLabel, MAX_LABELS } from '../../../../core/own-labels.ts';
 import { MARK_TAG } from '../action.ts';
-import { shortDigestOf } from '../../../../core/observed/digest.ts';
+import { toName, withSuffix } from '../../../../core/observed/names.ts';
 import type { Observation, Resource } from '../../../../core/observed/resource.ts';
 
-// The names and labels of the plan have stricter rules than those of providers; see api/schema.ts and api/schemas/metadata.ts.
+// The labels of the plan have stricter rules than the tags of providers; see api/schemas/metadata.ts.
 
-const NAME_LENGTH = 64;
-const SUFFIX_LENGTH = 6;
-const VALID_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$/;
 const LABEL_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9._/-]{0,61}[A-Za-z0-9])?$/;
 const LABEL_VALUE = /^[^\p{C}\u2028\u2029\ufffd]{0,255}$/u;
-
-/** Converts a text to the closest valid name for a network or VRF. Returns undefined if the text has no ASCII letter or digit. */
-export function toName(text: string): string | undefined {
-  if (VALID_NAME.test(text)) return text;
-  const name = /[A-Za-z0-9](?:.*[A-Za-z0-9])?/.exec(text.replace(/[^\w.]+/g, '-'))?.[0];
-  return name === undefined || name.length <= NAME_LENGTH ? name : withSuffix(name, text);
-}
 
 /** Returns the names that one CIDR of a resource may have in the plan: the resource's name, and a suffixed name for when that is taken. */
 export function candidateNamesOf({ key, resource }: Observation, cidr: string): readonly string[] {
   const name = resource.name === undefined ? undefined : toName(resource.name);
   return name === undefined ? [] : [name, withSuffix(name, `${key} ${cidr}`)];
-}
-
-function withSuffix(name: string, source: string): string {
-  return `${name.slice(0, NAME_LENGTH - SUFFIX_LENGTH - 1)}-${shortDigestOf(source).slice(-SUFFIX_LENGTH)}`;
 }
 
 /**

@@ -1,3 +1,4 @@
+import { conflictRemedyOf } from '../../../../api/wording/drift-words.ts';
 import { shellWord } from '../../../../base/shell-quote.ts';
 import type { DriftKind } from '../../../../core/observed/kind.ts';
 import type { Location, Observation } from '../../../../core/observed/resource.ts';
@@ -37,13 +38,6 @@ const PROBLEMS: Readonly<Record<DriftKind, (drift: Drift) => string>> = {
 /** Describes a drift briefly for users. */
 export function describeDrift(drift: Drift): string {
   return PROBLEMS[drift.kind](drift);
-}
-
-/** Says how to end a conflict at an allocated address. @param rival whether the other device is a VM that ippool knows */
-export function conflictRemedyOf(ip: string, rival: 'guest' | 'device'): string {
-  return rival === 'guest'
-    ? `Remove ${ip} from the network configuration inside that guest`
-    : 'Give that device or the VM another address, or correct the MAC of the VM';
 }
 
 /** Returns what to do about a conflict, which no change of ippool's records can end. It is empty for other kinds of drift. */

@@ -1,4 +1,4 @@
-import type { MappedDomain } from '../../drift/diff/domain.ts';
+import type { MappedDomain } from '../../../../core/observed/routing-domain.ts';
 import { blockKindOf } from '../../drift/diff/drift.ts';
 import type { ResourceLink } from '../../../../core/observed/records/events.ts';
 import { PoolError } from '../../../../base/errors.ts';

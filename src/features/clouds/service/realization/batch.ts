@@ -1,5 +1,5 @@
 import type { ProviderAction } from '../../drift/action.ts';
-import type { MappedDomain } from '../../drift/diff/domain.ts';
+import type { MappedDomain } from '../../../../core/observed/routing-domain.ts';
 import { decidePropose, type ProposalDraft } from '../../drift/proposals/decide-proposal.ts';
 import type { ProposalEvent } from '../../drift/proposals/events.ts';
 import type { Proposal } from '../../drift/proposals/proposal.ts';

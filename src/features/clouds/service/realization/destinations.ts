@@ -1,4 +1,4 @@
-import type { MappedDomain } from '../../drift/diff/domain.ts';
+import type { MappedDomain } from '../../../../core/observed/routing-domain.ts';
 import { resolveSource } from '../../../../core/observed/decide.ts';
 import type { Destination } from '../../drift/realizations/events.ts';
 import type { Location } from '../../../../core/observed/resource.ts';

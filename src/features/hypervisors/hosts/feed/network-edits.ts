@@ -1,5 +1,4 @@
-import { isPlanEvent } from '../../../ipam/plan/reducer.ts';
-import type { Renumbering } from '../../../../core/renumbering/events.ts';
+import { isRenumberingSet, type Renumbering } from '../../../../core/renumbering/events.ts';
 import type { NetworkUpdated } from '../../../../core/pool/events/events.ts';
 import { type NetworkSettings, networkSettingsOf } from '../../../../core/pool/network/network-settings.ts';
 import type { Network } from '../../../../core/pool/network/network.ts';
@@ -37,7 +36,7 @@ export class NetworkEdits {
   }
 
   #isMinor(event: DomainEvent): boolean {
-    if (isPlanEvent(event) && event.type === 'renumbering_set') {
+    if (isRenumberingSet(event)) {
       const before = this.#followed.get(event.source)?.renumbering;
       return before?.target === event.target && before.status === event.status;
     }
