@@ -1,8 +1,10 @@
 import { PoolError } from '../../base/errors.ts';
+import type { DEFAULT_GRACE_SECONDS } from '../../core/allocations/reclaim.ts';
 import type { OperationId } from '../endpoints.ts';
 
-// Some fields decide which addresses a clean-up releases. If such a field arrives under another name, or in the URL, ignoring it would
-// release the addresses of running VMs, or never release anything. So the clean-up refuses it, although it is a lenient call.
+// Some fields limit which addresses a clean-up releases. If such a field arrives under another name, or in the URL, ignoring it could
+// release the addresses of running VMs. So the clean-up refuses it, although it is a lenient call. A field whose loss releases no more than
+// the caller meant, such as `commit`, is ignored like any other.
 
 const CLEAN_UP = 'POST /api/v1/reconcile' satisfies OperationId;
 
@@ -12,22 +14,24 @@ const SPELLINGS: Readonly<Record<string, RegExp>> = {
   'scope.tag': /^(?:vm)?tags?$/,
   host: /^(?:(?:if|only)?(?:hosts?|hostid)|(?:node|hypervisor|hv)s?(?:id|name)?|server|machine)$/,
   network: /^(?:net|network|subnet)(?:id|name)?$/,
-  complete: /^(?:is|list)?compl?ete?(?:d|list)?$/,
+  // A complete list skips the VMs that other programs release.
+  complete: /^(?:is|list)?compl?ete?(?:list)?$/,
   grace_seconds: /^grace(?:period|time)?(?:s|secs?|seconds?|ms|mins?|minutes|hours)?$/,
-  dry_run: /^(?:apply|commit|execute)$/,
 };
 
 /** The fields whose name alone does not tell what to write. */
 const EXAMPLES: Readonly<Record<string, string>> = {
   'scope.vm_id_prefix': '"scope":{"vm_id_prefix":"PREFIX"}',
   'scope.tag': '"scope":{"tag":"TAG"}',
-  dry_run: '"dry_run":false',
 };
 
 /** Longer names are not compared. */
 const MAX_NAME_LENGTH = 40;
 /** Values that ask for nothing. */
 const UNSET: readonly unknown[] = [null, false, 'false'];
+const DEFAULT_GRACE = 600 satisfies typeof DEFAULT_GRACE_SECONDS;
+const YES = /^(?:true|yes|y|on|1)$/i;
+const SECONDS_BY_SUFFIX: Readonly<Record<string, number>> = { ms: 0.001, min: 60, mins: 60, minutes: 60, hours: 3600 };
 
 interface UnknownName {
   readonly name: string;
@@ -36,28 +40,40 @@ interface UnknownName {
   readonly value: unknown;
 }
 
-/** Whether ignoring this value of a known field would change what the call releases. */
+/** Whether ignoring this value of a known field could release more than the caller meant. */
 export function decidesRelease(id: string, path: string, value: unknown): boolean {
-  return id === CLEAN_UP && Object.hasOwn(SPELLINGS, path) && !UNSET.includes(value);
+  return id === CLEAN_UP && Object.hasOwn(SPELLINGS, path) && limitsRelease(path, path, value);
 }
 
 /**
- * Refuses an unknown name that stands for a field that decides what the call releases, unless the body also has that field.
+ * Refuses an unknown name that stands for a field that limits what the call releases, unless the body also has that field.
  *
  * @param body is omitted for a name in the URL
  * @throws PoolError `invalid_request`
  */
 export function refuseMisnamed(id: string, { name, path = name, value }: UnknownName, body?: unknown): void {
-  if (id !== CLEAN_UP || name.length > MAX_NAME_LENGTH || UNSET.includes(value)) return;
+  if (id !== CLEAN_UP || name.length > MAX_NAME_LENGTH) return;
   const plain = name.toLowerCase().replaceAll(/[-_.]/g, '');
   const [suggestion] = Object.entries(SPELLINGS).find(([, names]) => names.test(plain)) ?? [];
   if (suggestion === undefined || valueAt(body, suggestion) !== undefined) return;
+  if (!limitsRelease(suggestion, plain, value)) return;
   const remedy = `write ${EXAMPLES[suggestion] ?? suggestion} in the body`;
   const problem = body === undefined ? 'is not read in the URL' : 'is unknown';
   throw new PoolError('invalid_request', `${path} ${problem}, so nothing was released: ${remedy}`, {
     field: path,
     suggestion,
   });
+}
+
+/** @param name the caller's name for the field, whose suffix may be a unit */
+function limitsRelease(field: string, name: string, value: unknown): boolean {
+  if (UNSET.includes(value)) return false;
+  if (field === 'complete') return typeof value !== 'object' && YES.test(String(value));
+  if (field !== 'grace_seconds') return true;
+  const [, unit = 1] = Object.entries(SECONDS_BY_SUFFIX).find(([suffix]) => name.endsWith(suffix)) ?? [];
+  // A text such as "1h" is not a number, and may be longer than the default.
+  const seconds = typeof value === 'object' ? NaN : Number(value) * unit;
+  return Number.isNaN(seconds) || seconds > DEFAULT_GRACE;
 }
 
 function valueAt(fields: unknown, path: string): unknown {

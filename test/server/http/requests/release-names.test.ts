@@ -20,8 +20,7 @@ describe('a misnamed field that decides what a clean-up releases', () => {
       host: ['node', 'node_name', 'nodeId', 'hypervisor', 'hosts', 'server'],
       network: ['net', 'subnet'],
       grace_seconds: ['grace', 'grace_period', 'gracePeriodSeconds', 'grace_minutes'],
-      dry_run: ['apply', 'Apply', 'commit'],
-      complete: ['completed', 'is_complete', 'compete'],
+      complete: ['is_complete', 'compete'],
     };
     for (const [right, names] of Object.entries(spellings)) {
       for (const name of names) {
@@ -31,9 +30,11 @@ describe('a misnamed field that decides what a clean-up releases', () => {
         assertError(await post(`/reconcile?${name}=true`, list), 400, 'invalid_request', name);
       }
     }
+    for (const [name, value] of Object.entries({ grace: 601, grace_minutes: 11, grace_hours: 1, gracePeriod: '1h' }))
+      assertError(await post('/reconcile', { ...list, [name]: value }), 400, 'invalid_request', name);
     for (const name of ['vm_prefix', 'node', 'complete'])
       assertError(
-        await post('/reconcile', { ...list, scope: { [name]: 'x' } }),
+        await post('/reconcile', { ...list, scope: { [name]: 'yes' } }),
         400,
         'invalid_request',
         `scope.${name}`,
@@ -47,11 +48,17 @@ describe('a misnamed field that decides what a clean-up releases', () => {
     assert.deepEqual(await ips('?missing=true'), []);
   });
 
-  it('POST /reconcile only warns about a name whose value or absence changes nothing', async () => {
+  it('POST /reconcile only warns about a name whose loss releases no more than the caller meant', async () => {
     const { post } = await start();
     for (const more of [
       { apply: true, dry_run: false },
-      { apply: false },
+      { apply: true },
+      { commit: '159e2ed3' },
+      { completed: true },
+      { complete: '2027-01-01T10:00:00Z' },
+      { grace: 600 },
+      { grace_minutes: '10' },
+      { grace_ms: 60_000 },
       { node: 'n1', host: 'hv1' },
       { node: null },
       { complete: null },
