@@ -1,5 +1,5 @@
 import type { AllocateRequest, Allocation, Released, Stats } from '../api/schema.ts';
-import { type IfExists, ignoringNotFound } from './if-exists.ts';
+import { type IfExists, ignoringNotFound, type MustExist } from './if-exists.ts';
 import type { Transport } from './transport.ts';
 
 /** Selects a network by id, name, or CIDR. The default is the network `default`, or for `releaseByIp`, the address's network. */
@@ -35,11 +35,12 @@ export class Addresses {
   }
 
   /** Releases the VM's address. With `ifExists`, the result is undefined if the VM has no address left. */
+  release(vmId: string, options?: InNetwork & ReleaseConditions & MustExist): Promise<Released>;
   release(vmId: string, options: InNetwork & ReleaseConditions & IfExists): Promise<Released | undefined>;
   release(vmId: string, options?: InNetwork & ReleaseConditions): Promise<Released>;
   release(
     vmId: string,
-    options: InNetwork & ReleaseConditions & Partial<IfExists> = {},
+    options: InNetwork & ReleaseConditions & (IfExists | MustExist) = {},
   ): Promise<Released | undefined> {
     const { network, ip, host, if_lifetime, ifExists } = options;
     const released = this.#transport.json('DELETE /api/v1/ip/release/{vm_id}', {

@@ -5,6 +5,14 @@ export interface IfExists {
   readonly ifExists: boolean;
 }
 
+/**
+ * The options of a release that has a result. TypeScript chooses the first overload for options of the type `any`, and the last one for
+ * `ReturnType`, so an overload without `ifExists` has to be in both places.
+ */
+export interface MustExist {
+  readonly ifExists?: undefined;
+}
+
 /** Turns "not found" into undefined, unless the VM still has addresses in other networks or on other NICs. */
 export async function ignoringNotFound<T>(release: Promise<T>): Promise<T | undefined> {
   try {

@@ -13,7 +13,7 @@ import type {
 } from '../api/schemas/vms.ts';
 import type { Chain } from '../api/schemas/why.ts';
 import { ApiError } from './errors.ts';
-import { type IfExists, ignoringNotFound } from './if-exists.ts';
+import { type IfExists, ignoringNotFound, type MustExist } from './if-exists.ts';
 import type { Page, Transport } from './transport.ts';
 
 interface VmFilter {
@@ -175,9 +175,12 @@ export class VmsClient {
   }
 
   /** Releases all addresses of a VM, and returns the VM as it was. With `ifExists`, the result is undefined if it has no address. */
+  delete(vmId: string, options?: DeleteOptions & MustExist): Promise<DeletedVm>;
   delete(vmId: string, options: DeleteOptions & IfExists): Promise<DeletedVm | undefined>;
   delete(vmId: string, options?: DeleteOptions): Promise<DeletedVm>;
-  delete(vmId: string, { ifExists, ...query }: DeleteOptions & Partial<IfExists> = {}): Promise<DeletedVm | undefined> {
+  delete(vmId: string, options?: DeleteOptions & (IfExists | MustExist)): Promise<DeletedVm | undefined> {
+    // A caller in JavaScript may pass null.
+    const { ifExists, ...query } = options ?? {};
     const call = { params: { vm_id: vmId }, query, isRepeatable: true };
     const deleted = this.#transport.json('DELETE /api/v1/vms/{vm_id}', call);
     return ifExists ? ignoringNotFound(deleted) : deleted;

@@ -121,6 +121,12 @@ describe("a release's option ifExists", () => {
     await assert.rejects(vms.delete('a'), { code: 'allocation_not_found' });
   });
 
+  it('vms.delete accepts null for its options', async () => {
+    const { ip, vms } = new Client({ server: (await startSite()).url });
+    await ip.allocate({ vm_id: 'a' });
+    assert.equal((await vms.delete('a', null)).vm_id, 'a');
+  });
+
   it('with ifExists, a release still fails if the VM has other addresses, or the network is unknown', async () => {
     const { url, give } = await startSite();
     const { ip } = new Client({ server: url });

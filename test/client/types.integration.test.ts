@@ -32,10 +32,19 @@ const MISTAKES = [
   ],
 ] as const;
 
+const CALLER = `
+  import type { Client } from './client.ts';
+  export async function release(client: Client, options: any): Promise<string[]> {
+    // @ts-expect-error With ifExists, there may be no result.
+    (await client.ip.release('a', { ifExists: true })).ip;
+    const typed: Awaited<ReturnType<Client['ip']['release']>> = await client.ip.release('a');
+    return [typed.ip, (await client.ip.release('a', options)).ip, (await client.vms.delete('a', options)).vm_id];
+  }`;
+
 const pathOf = (file: string) => join(ROOT, 'src/client', file);
 
 function programWithMistakes(): ts.Program {
-  const texts = new Map<string, string>();
+  const texts = new Map([[pathOf('caller.ts'), CALLER]]);
   for (const [, file, right, wrong] of MISTAKES) {
     const text = readFileSync(pathOf(file), 'utf8');
     assert.ok(text.includes(right), `${file} no longer contains ${right}`);
@@ -47,7 +56,7 @@ function programWithMistakes(): ts.Program {
   const { options } = ts.convertCompilerOptionsFromJson(compilerOptions, ROOT);
   const host = ts.createCompilerHost(options);
   host.readFile = (path) => texts.get(path) ?? ts.sys.readFile(path);
-  return ts.createProgram([pathOf('client.ts')], options, host);
+  return ts.createProgram([pathOf('caller.ts')], options, host);
 }
 
 describe('the compiler', () => {
@@ -62,6 +71,9 @@ describe('the compiler', () => {
 
   it('the type-checking test of the API client reports no errors for a module into which it has injected no mistake', () =>
     assert.deepEqual(errorsIn('providers.ts'), []));
+
+  it('a release has a result unless its options have ifExists, also if their type is any', () =>
+    assert.deepEqual(errorsIn('caller.ts'), []));
 
   for (const [mistake, file] of MISTAKES)
     it(`the TypeScript compiler rejects API client code that contains ${mistake}`, () =>
