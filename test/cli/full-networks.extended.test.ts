@@ -267,4 +267,13 @@ describe('ippool list --free', () => {
     await must('network update vms --status deprecated');
     assert.deepEqual(await free(), []);
   });
+
+  it('list --free in a pipe names the cause on standard error, but only if it lists nothing', async (t) => {
+    const { must, lease, run } = await start(t);
+    await lease(['10.1.0.7']);
+    assert.equal((await run('list vms --free')).stderr, '');
+    await must('network update vms --status reserved');
+    for (const format of ['table', 'name', 'json'])
+      assert.match((await run(`list vms --free -o ${format}`)).stderr, /The network is not active/);
+  });
 });

@@ -1,4 +1,4 @@
-import { WITHHELD_TITLES, type WithheldCause } from '../../api/values/withheld.ts';
+import { WITHHELD_TITLES } from '../../api/values/withheld.ts';
 import { ALLOCATIONS, SEEN_ALLOCATIONS, withShortTable } from '../views/allocation.ts';
 import type { Network, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
@@ -6,7 +6,7 @@ import { PoolError } from '../../base/errors.ts';
 import { commandLine, connectionFlagsOf, didYouMeanLines } from '../advice/command-line.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { flagError } from '../parse/input.ts';
-import { FREE_RANGES, freeRangesIn } from '../views/free-ranges.ts';
+import { FREE_RANGES, type FreeFindings, freeRangesIn } from '../views/free-ranges.ts';
 import { vmFilterOf } from '../find/find-vm.ts';
 import { selectedHostOf } from '../flags/host-flag.ts';
 import { sortColumnsOf, viewFlags } from '../output/view.ts';
@@ -99,10 +99,10 @@ async function listFree(context: Context): Promise<number> {
   const [service, name] = [await client(), input.operand ?? input.text('network')];
   const networks =
     name === undefined ? await service.networks.list({ vrf: input.text('vrf') }) : [await networkNamed(context, name)];
-  const withheld = new Set<WithheldCause>();
-  await out.list(freeRangesIn(service, networks, withheld), FREE_RANGES);
-  const causes = Array.from(withheld, (cause) => WITHHELD_TITLES[cause]).join('; ');
-  if (withheld.size > 0 && out.isTable && out.stdout.isTTY)
+  const found: FreeFindings = { ranges: 0, withheld: new Set() };
+  await out.list(freeRangesIn(service, networks, found), FREE_RANGES);
+  const causes = Array.from(found.withheld, (cause) => WITHHELD_TITLES[cause]).join('; ');
+  if (causes !== '' && (found.ranges === 0 || (out.isTable && out.stdout.isTTY)))
     out.note(`Left out, because no new VM gets them: ${causes}.`);
   return 0;
 }

@@ -43,11 +43,18 @@ export const FREE_RANGES: ListLayout<FreeRange> = {
   terminal: { usual: [...COLUMNS, { name: 'pool', head: 'Pool', rank: 2, cell: ({ pool = '' }) => pool }], others: [] },
 };
 
-/** Yields the addresses that ippool would give to a new VM. @param withheld receives the causes for which it has left others out */
+export interface FreeFindings {
+  /** The number of ranges that have been listed. */
+  ranges: number;
+  /** The causes for which other addresses are left out. */
+  readonly withheld: Set<WithheldCause>;
+}
+
+/** Yields the addresses that ippool would give to a new VM, and updates `found`. */
 export async function* freeRangesIn(
   client: Client,
   networks: readonly Network[],
-  withheld: Set<WithheldCause>,
+  found: FreeFindings,
 ): AsyncGenerator<FreeRange, void> {
   for (const { id, cidr, name, vrf } of networks) {
     let cursor: string | undefined;
@@ -55,8 +62,9 @@ export async function* freeRangesIn(
       const { rows, next } = await client.networks.addresses(id, { state: 'free', cursor, limit: PAGE });
       for (const { ip, end_ip = ip, count, pool, withheld: cause } of rows) {
         const range = end_ip === ip ? ip : `${ip}-${end_ip}`;
-        if (cause) withheld.add(cause);
-        else
+        if (cause) found.withheld.add(cause);
+        else {
+          found.ranges++;
           yield {
             range,
             ip,
@@ -68,6 +76,7 @@ export async function* freeRangesIn(
             vrf,
             ...(pool && { pool }),
           };
+        }
       }
       cursor = next;
     } while (cursor !== undefined);
