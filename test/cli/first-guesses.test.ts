@@ -1,6 +1,6 @@
 // Types what a new user would type. Each line must work, or print a line that does.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
@@ -152,6 +152,15 @@ describe('a first guess', () => {
         assert.deepEqual([ip, vm_id], expected, guess);
       }
       assert.equal((await run('allocate 10.1.0.500')).code, 2);
+    });
+
+    it('"ippool export -o csv" on a terminal advises --format and writes no file, but a script gets its file', async () => {
+      const args = ['export', '-o', 'csv', '--server', server.url];
+      const { code, stderr } = await ippool(args, { cwd: dir, columns: 200 });
+      assert.deepEqual([code, existsSync(join(dir, 'csv'))], [2, false]);
+      const line = /Did you mean: ippool (.*)/.exec(stripVTControlCharacters(stderr))?.[1] ?? assert.fail(stderr);
+      assert.match((await ippool(wordsOf(line), { columns: 200 })).stdout, /^network,ip,/);
+      assert.deepEqual([(await ippool(args, { cwd: dir })).code, existsSync(join(dir, 'csv'))], [0, true]);
     });
 
     it('"ippool list NETWORK" lists the network\'s allocations, or its free ranges with --free', async () => {

@@ -1,3 +1,4 @@
+import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
 import { type Command, NETWORK_FLAG } from '../command.ts';
 import { flagError } from '../parse/input.ts';
 
@@ -26,6 +27,11 @@ export const exporting: Command = {
   examples: ['export --out ippool.json', 'export --format csv -n default', 'export --networks -o networks.csv'],
   run: async ({ input, out, client }) => {
     const [file, network, isOfNetworks] = [input.text('out'), input.text('network'), input.on('networks')];
+    // In other commands, -o chooses the format.
+    if (out.stdout.isTTY && input.text('format') === undefined && FORMATS.some((each) => each === file)) {
+      const line = commandLine('export', { operands: [], flags: { ...input.flags, out: undefined, format: file } });
+      throw flagError('out', `names a file, such as ./${file}, and not the format. ${didYouMeanLines([line])}`);
+    }
     const format = input.oneOf('format', FORMATS) ?? (isOfNetworks || file?.endsWith('.csv') ? 'csv' : 'json');
     if (isOfNetworks && format === 'json')
       throw flagError('networks', 'needs --format csv; a JSON export always includes the networks');
