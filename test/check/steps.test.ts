@@ -64,7 +64,10 @@ describe('the tests of npm run check', () => {
     'test/http/limits/fixtures/a.json': ['http/limits'],
   })) {
     it(`npm run check selects ${['the general tests', ...folders].join(', ')} when ${path} has changed`, (t) => {
-      assert.deepEqual(quickTestsOf(makeRepository(t, FILES).root, [path]), ['.', 'docs', ...folders].map(testIn));
+      assert.deepEqual(
+        quickTestsOf(makeRepository(t, FILES).root, [path]),
+        ['.', 'docs', ...folders].map(testIn).sort(),
+      );
     });
   }
 

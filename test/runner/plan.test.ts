@@ -60,8 +60,8 @@ describe('the plan of a run', () => {
   it('the test runner runs large-ranges.extended.test.ts and the simulation tests in separate processes', () => {
     const files = [
       'a.test.ts',
-      'test/server/http/large-ranges.extended.test.ts',
       'test/features/cluster/log/simulation/s.test.ts',
+      'test/server/http/large-ranges.extended.test.ts',
     ];
     const batches = plan(
       files.map((file) => task(file)),
