@@ -1,127 +1,88 @@
-// Enforces the tables of scripts/lint/layers.js. Imports of types and dynamic imports count, too.
-import { posix } from 'node:path';
-import {
-  BASE,
-  FORBIDDEN_PARTS,
-  LAYERS,
-  NEIGHBORS,
-  PART_EXCEPTIONS,
-  partOf,
-  PARTS,
-  ROOMS,
-  WIRING,
-} from './scripts/lint/layers.js';
+// Enforces the lists of scripts/lint/layers.js. Imports of types and dynamic imports count, too.
+import { BROWSER, CALLERS, IO, ORDER, OUTSIDE_SERVICE, PACKAGES, PORTS } from './scripts/lint/layers.js';
 
-const PACKAGES = 'node_modules/';
-const below = (path) => `^${posix.join('src', path).replaceAll('.', '[.]')}`;
-const room = (name) => below(`service/${name}/`);
-/** An import of types may resolve to the declarations in @types. */
-const packageNamed = (name) => `${PACKAGES}(?:${name}|@types/${name.replace(/^@(.*)\//, '$1__')})/`;
+const MODULES = 'node_modules/';
+/** @param {string[]} paths */
+const inSrc = (...paths) => paths.map((path) => `^src/${path.replaceAll('.', '[.]').replace('*', '[^/]*')}`);
+/**
+ * An import of types may resolve to the declarations in `@types`.
+ *
+ * @param {string} name
+ */
+const packageNamed = (name) => `${MODULES}(?:${name}|@types/${name.replace(/^@(.*)\//, '$1__')})/`;
+/** @type {(name: string, comment: string, from: object, to: object) => object} */
 const forbid = (name, comment, from, to) => ({ name, comment, severity: 'error', from, to });
+/** @param {string} list */
+const see = (list) => `See ${list} in scripts/lint/layers.js.`;
 
-const layerRules = Object.entries(LAYERS).map(([folder, { imports, packages = [], node = false }]) => {
-  const from = { path: below(folder) };
-  const allowed = [
-    ...[folder, BASE, ...imports, ...(NEIGHBORS[folder] ?? [])].map(below),
-    ...packages.map(packageNamed),
+const orderRules = Object.entries(ORDER).flatMap(([folder, entries]) => {
+  const whole = inSrc(folder);
+  const paths = inSrc(...entries.map((entry) => folder + entry));
+  return [
+    forbid(
+      'unlisted',
+      `Add this entry of src/${folder} to its list. ${see('ORDER')}`,
+      { path: whole, pathNot: paths },
+      {},
+    ),
+    ...paths.map((path, index) =>
+      forbid(
+        'order',
+        `Imports point one way. ${see('ORDER')}`,
+        { path },
+        { path: whole, pathNot: paths.slice(0, index + 1) },
+      ),
+    ),
   ];
-  const to = { pathNot: allowed, ...(node && { dependencyTypesNot: ['core'] }) };
-  return forbid(
-    `layer-${folder.replace(/[/.].*/, '')}`,
-    `See what ${folder} may import in scripts/lint/layers.js.`,
-    from,
-    to,
-  );
 });
 
-const roomRules = Object.entries(ROOMS).map(([name, others]) =>
-  forbid(
-    `room-${name}`,
-    `See which rooms service/${name}/ may import in scripts/lint/layers.js.`,
-    { path: room(name) },
-    { path: below('service/'), pathNot: [name, ...others].map(room) },
-  ),
-);
-
-/**
- * Returns patterns for the files below each path of some parts, without those below a longer path.
- *
- * @param {string[]} parts
- */
-function filesOf(parts) {
-  const all = Object.values(PARTS).flat();
-  return parts
-    .flatMap((part) => PARTS[part])
-    .map((path) => {
-      const inner = all.filter((other) => other !== path && other.startsWith(path));
-      return `^${inner.map((other) => `(?!${below(other)})`).join('')}${below(path)}`;
-    });
-}
-
-const partRule = (part, from, exceptions = []) =>
-  forbid(
-    `part-${part.toLowerCase()}`,
-    `${part} must not import ${FORBIDDEN_PARTS[part].join(', ')}. See PARTS in scripts/lint/layers.js.`,
-    from,
-    { path: filesOf(FORBIDDEN_PARTS[part]), ...(exceptions.length > 0 && { pathNot: exceptions.map(below) }) },
-  );
-
-const partRules = [
-  ...Object.keys(FORBIDDEN_PARTS).map((part) =>
-    partRule(part, { path: filesOf([part]), pathNot: Object.keys(PART_EXCEPTIONS).map(below) }),
-  ),
-  ...Object.entries(PART_EXCEPTIONS).map(([file, exceptions]) =>
-    partRule(partOf(file), { path: below(file) }, exceptions),
+const packageRules = [
+  forbid('packages', see('PACKAGES'), { pathNot: inSrc(...Object.keys(PACKAGES)) }, { path: MODULES }),
+  ...Object.entries(PACKAGES).map(([folder, names]) =>
+    forbid('packages', see('PACKAGES'), { path: inSrc(folder) }, { path: MODULES, pathNot: names.map(packageNamed) }),
   ),
 ];
 
-const staleExceptionRules = Object.entries(PART_EXCEPTIONS).flatMap(([file, exceptions]) =>
-  exceptions.map((exception) => ({
-    name: `stale-exception-${exception}`,
-    comment: 'This import is gone. Delete it from PART_EXCEPTIONS in scripts/lint/layers.js.',
-    severity: 'error',
-    module: { path: below(file) },
-    to: { path: below(exception) },
-  })),
-);
-
 export default {
-  required: staleExceptionRules,
   forbidden: [
-    ...layerRules,
-    ...roomRules,
-    ...partRules,
+    ...orderRules,
+    ...packageRules,
+    forbid('no-io', see('IO'), { pathNot: inSrc(...IO) }, { dependencyTypes: ['core'] }),
+    forbid('no-io', see('IO'), { pathNot: inSrc(...IO, ...BROWSER) }, { path: inSrc(...IO), pathNot: inSrc(...PORTS) }),
     forbid(
-      'unknown-layer',
-      'Add the new folder of src/ to LAYERS in scripts/lint/layers.js.',
-      { path: '^src/', pathNot: Object.keys(LAYERS).map(below) },
+      'browser',
+      see('BROWSER'),
+      { path: inSrc(...BROWSER) },
+      { path: '^src/', pathNot: inSrc(...BROWSER, 'client/') },
+    ),
+    forbid(
+      'browser',
+      'Load client/nodejs/ with import(), and only in Node.js.',
+      { path: inSrc(...BROWSER) },
+      { path: inSrc('client/nodejs/'), dynamic: false },
+    ),
+    forbid(
+      'through-client',
+      see('OUTSIDE_SERVICE'),
+      { path: inSrc(...CALLERS) },
+      { path: '^src/', pathNot: inSrc(...OUTSIDE_SERVICE) },
+    ),
+    forbid(
+      'client-without-core',
+      'The client loads nothing of the core.',
+      { path: inSrc('client/') },
+      { path: inSrc('core/') },
+    ),
+    forbid(
+      'outside-src',
+      'Of the rest of the repository, src/ imports only package.json and the files in config/.',
       {},
-    ),
-    forbid(
-      'unknown-room',
-      'Move the file into a room, or add its room to ROOMS in scripts/lint/layers.js.',
-      { path: below('service/'), pathNot: [...Object.keys(ROOMS).map(room), ...WIRING.map(below)] },
-      {},
-    ),
-    forbid(
-      'database-clients',
-      'Of store/, only etcd/ and postgres/ import packages.',
-      { path: below('store/'), pathNot: ['store/etcd/', 'store/postgres/'].map(below) },
-      { path: PACKAGES },
-    ),
-    forbid(
-      'client-in-browsers',
-      "The client also runs in browsers: only node-fetch.ts, its TLS errors, and nodes-file.ts import Node's own modules.",
-      {
-        path: below('client/'),
-        pathNot: ['node-fetch.ts', 'tls-error.ts', 'nodes-file.ts'].map((file) => below(`client/${file}`)),
-      },
-      { dependencyTypes: ['core'] },
+      { pathNot: ['^src/', '^config/', '^package[.]json$', MODULES], dependencyTypesNot: ['core'] },
     ),
     forbid('no-cycle', 'Files must not import each other in a cycle.', {}, { circular: true }),
   ],
   options: {
-    doNotFollow: { path: PACKAGES },
+    doNotFollow: { path: MODULES },
     exclude: { path: '^src/bin[.]cjs$' },
     tsPreCompilationDeps: true,
     skipAnalysisNotInRules: true,

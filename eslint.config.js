@@ -64,10 +64,11 @@ export default defineConfig(
   // Code that answers requests never ends the process.
   {
     files: [
-      'src/{api,base/{net,collections},core/{pool,engine,allocations}}/**/*.ts',
+      'src/{api,base/{net,collections},core}/**/*.ts',
       'src/features/{hypervisors/{vms,hosts,holds,sightings,why},ipam,clouds/service,cluster/members}/**/*.ts',
-      'src/{core/tokens,server/{use-cases,policies}}.ts',
+      'src/server/*.ts',
     ],
+    ignores: ['src/core/store/**'],
     rules: { 'ippool/no-start-error': 'error' },
   },
 );

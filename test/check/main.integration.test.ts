@@ -62,7 +62,7 @@ describe('npm run check', () => {
       '[warn] src/base/net/[ä]',
       'no-date-now',
       'no-floating-promises',
-      'layer-net',
+      'no-io',
       'web/main.ts(2,',
     ]) {
       assert.ok(output.includes(finding), `${finding} is missing in:\n${output}`);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { ESLint } from 'eslint';
-import { LAYERS, PART_EXCEPTIONS, partOf, ROOMS } from '../../scripts/lint/layers.js';
+import { ORDER, PACKAGES } from '../../scripts/lint/layers.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -23,10 +23,10 @@ describe('the ESLint rules of src/', () => {
   const rows = [
     ['no-environment', 'process.env.HOME', 'config/environment.ts'],
     ['no-environment', "process['env']", 'config/environment.ts'],
-    ['no-date-now', 'Date.now()', 'compose/a.ts'],
+    ['no-date-now', 'Date.now()', 'server/wiring/a.ts'],
     ['no-new-date', 'new Date()', 'cli/a.ts'],
-    ['no-performance', 'performance.now()', 'http/a.ts'],
-    ['no-random', 'Math.random()', 'compose/a.ts'],
+    ['no-performance', 'performance.now()', 'server/http/a.ts'],
+    ['no-random', 'Math.random()', 'server/wiring/a.ts'],
     ['no-console', 'console.log(1)'],
     ['no-unfiltered-lookup', 'space.findById(id)', 'core/engine/visibility.ts'],
     ['no-unfiltered-vrf', 'space.inVrf(vrf)', 'core/engine/own-blocks.ts'],
@@ -49,7 +49,7 @@ describe('the ESLint rules of src/', () => {
   ];
   for (const [rule, code = '', exempt] of rows) {
     it(`the project's ESLint rule ${rule} reports a violation in the code ${code}`, async () => {
-      assert.deepEqual(await broken('service/allocations/a.ts', code), [rule]);
+      assert.deepEqual(await broken('core/allocations/a.ts', code), [rule]);
       if (exempt) assert.deepEqual(await broken(exempt, code), []);
     });
   }
@@ -57,7 +57,7 @@ describe('the ESLint rules of src/', () => {
   it('the ESLint rules accept read-only constants, and state inside functions', async () => {
     const code = `const A = [1] as const, B: readonly number[] = [], C: ReadonlyMap<1, 1> = new Map(), D = /a/i;
       function f(A) { let b = []; A.push(new Date(0), B[0], C.get(1)); }`;
-    assert.deepEqual(await broken('service/allocations/a.ts', code), []);
+    assert.deepEqual(await broken('core/allocations/a.ts', code), []);
   });
 });
 
@@ -72,50 +72,65 @@ describe('the rules of dependency-cruiser', () => {
       writeFileSync(join(folder, 'src', path), code);
       expected.push(...rules.map((rule) => `src/${path}: ${rule}`));
     };
-    for (const entry of Object.keys(LAYERS).filter((name) => name !== 'service/')) {
-      const rules = [`layer-${entry.replace(/[/.].*/, '')}`, ...(entry === 'store/' ? ['database-clients'] : [])];
-      write(entry.replace(/\/$/, '/package.ts'), "import 'tsx';", ...rules);
+    const imports = (from: string, to: string, ...rules: string[]) => {
+      if (!existsSync(join(folder, 'src', to))) write(to, 'export type A = 1;');
+      write(from, `import './${relative(dirname(from), to)}';`, ...rules);
+    };
+
+    // Each entry of each list imports the next one. Other limits may forbid that too.
+    const fileIn = (entry: string, name: string): string =>
+      entry.endsWith('/')
+        ? fileIn(entry + (ORDER[entry]?.findLast((each) => each.endsWith('/')) ?? name), name)
+        : entry.replace('*.ts', name);
+    const upward: string[] = [];
+    for (const [index, [parent, entries]] of Object.entries(ORDER).entries()) {
+      for (const [next, entry] of entries.slice(0, -1).entries()) {
+        const from = fileIn(parent + entry, `up-${index}.ts`);
+        imports(from, fileIn(parent + entries[next + 1], 'empty.ts'));
+        upward.push(`src/${from}`);
+      }
     }
-    write('server/use-cases.ts', "import './core/empty.ts';");
-    const partRules = { core: ['part-core'], allocations: ['part-core'], access: ['part-shared'] };
-    for (const room of Object.keys(ROOMS))
-      write(`service/${room}/up.ts`, "import '../use-cases.ts';", `room-${room}`, ...(partRules[room] ?? []));
-    for (const empty of ['service/core', 'service/cloud', 'http']) write(`${empty}/empty.ts`, 'export type A = 1;');
-    write(
-      'service/allocations/type.ts',
-      "import type { A } from '../cloud/empty.ts';",
-      'room-allocations',
-      'part-core',
-    );
-    write('service/core/dynamic.ts', "await import('../../http/empty.ts');", 'layer-service', 'part-core');
-    for (const [index, feature] of ['drift', 'plan', 'provider', 'guest', 'system/hosts'].entries()) {
-      write(`${feature}/empty.ts`, 'export type A = 1;');
-      write(`service/core/feature-${index}.ts`, `import '../../${feature}/empty.ts';`, 'part-core');
-      write(`pool/feature-${index}.ts`, `import '../${feature}/empty.ts';`, 'part-core', 'layer-pool');
-    }
-    for (const empty of ['drift/observed', 'store/etcd']) write(`${empty}/empty.ts`, '');
-    write('store/journal/cluster.ts', "import '../etcd/empty.ts';", 'part-core');
-    write('drift/observed/clouds.ts', "import '../empty.ts';", 'part-shared');
-    write('service/vms/clouds.ts', "import '../../drift/empty.ts';", 'part-hypervisors');
-    write('service/vms/others.ts', "import '../../drift/observed/empty.ts'; import '../../plan/empty.ts';");
-    // An exception allows only the import that it names, and must be deleted with that import.
-    const [file, [gone, ...kept]] = Object.entries(PART_EXCEPTIONS)[0];
-    for (const path of kept) write(path, '');
-    const imports = [...kept, 'drift/empty.ts'].map((path) => `import '${relative(dirname(file), path)}';`);
-    write(file, imports.join(''), `part-${partOf(file).toLowerCase()}`, `stale-exception-${gone}`);
-    write('service/loose.ts', "import './core/empty.ts';", 'unknown-room');
-    write('other/a.ts', "import '../http/empty.ts';", 'unknown-layer');
-    write('pool/node.ts', "import 'node:fs';", 'layer-pool');
-    write('client/node.ts', "import 'node:fs';", 'client-in-browsers');
-    write('store/journal/pg.ts', "import 'pg';", 'database-clients');
-    write('store/postgres/pg.ts', "import 'pg'; import 'node:fs';");
-    write('net/a.ts', "import type { B } from './b.ts';", 'no-cycle');
-    write('net/b.ts', "import './a.ts';");
+    write('core/pool/type.ts', "import type { A } from '../renumbering/empty.ts';", 'order');
+    write('core/pool/dynamic.ts', "await import('../renumbering/empty.ts');", 'order');
+    imports('core/allocations/down.ts', 'core/pool/empty.ts');
+    for (const parent of Object.keys(ORDER)) imports(`${parent}other/a.ts`, 'base/empty.ts', 'unlisted');
+
+    write('core/pool/node.ts', "import 'node:fs';", 'no-io');
+    write('client/node.ts', "import 'node:fs';", 'no-io');
+    write('core/store/node.ts', "import 'node:fs';");
+    imports('core/pool/process.ts', 'base/process/empty.ts', 'no-io');
+    imports('core/engine/journal.ts', 'core/store/journal/empty.ts', 'no-io');
+    imports('core/engine/port.ts', 'core/store/empty.ts');
+
+    imports('web/config.ts', 'config/empty.ts', 'browser');
+    imports('api/pool.ts', 'core/pool/empty.ts', 'browser');
+    imports('client/static.ts', 'client/nodejs/empty.ts', 'browser');
+    write('client/dynamic.ts', "await import('./nodejs/empty.ts');");
+
+    write('core/store/pg.ts', "import 'pg';", 'packages');
+    write('features/cluster/postgres/pg.ts', "import 'pg';");
+    for (const path of Object.keys(PACKAGES)) write(fileIn(path, 'package.ts'), "import 'tsx';", 'packages');
+
+    imports('cli/use-case.ts', 'core/allocations/empty.ts', 'through-client');
+    imports('cli/route.ts', 'server/http/empty.ts', 'through-client');
+    imports('features/hypervisors/agent/store.ts', 'core/store/empty.ts', 'through-client');
+    imports('features/hypervisors/agent/client.ts', 'client/empty.ts');
+
+    imports('client/roles.ts', 'core/access/empty.ts', 'client-without-core');
+    imports('client/nodejs/pool.ts', 'core/pool/empty.ts', 'client-without-core');
+
+    imports('base/outside.ts', '../test/empty.ts', 'outside-src');
+    write('base/net/a.ts', "import type { B } from './b.ts';", 'no-cycle');
+    write('base/net/b.ts', "import './a.ts';");
 
     const program = join(ROOT, 'node_modules/.bin/depcruise');
     const args = [program, 'src', '--config', join(ROOT, '.dependency-cruiser.js'), '--output-type', 'json'];
     const { stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
     const { summary } = JSON.parse(stdout) as { summary: { violations: { from: string; rule: { name: string } }[] } };
-    assert.deepEqual(summary.violations.map(({ from, rule }) => `${from}: ${rule.name}`).sort(), expected.sort());
+    const found = summary.violations.filter(({ from, rule }) => rule.name === 'order' || !upward.includes(from));
+    assert.deepEqual(
+      found.map(({ from, rule }) => `${from}: ${rule.name}`).sort(),
+      [...expected, ...upward.map((from) => `${from}: order`)].sort(),
+    );
   });
 });
