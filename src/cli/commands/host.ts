@@ -44,12 +44,7 @@ const HOSTS: ListLayout<Host> = {
     { name: 'networks', head: 'Networks', rank: 7, shrinksTo: 18, cell: networksOf, readable: namedNetworksOf },
     { name: 'agent_version', head: 'Agent', rank: 6, cell: versionOf },
   ],
-};
-
-/** Adds the settings column for `-o wide`. The other formats keep their columns, because scripts read them. */
-const WIDE_HOSTS: ListLayout<Host> = {
-  ...HOSTS,
-  columns: [...HOSTS.columns, { name: 'settings', head: 'Settings', rank: 8, cell: describeSettings }],
+  wide: [{ name: 'settings', head: 'Settings', rank: 8, cell: describeSettings }],
 };
 
 function show({ out }: Context, host: Host, title: string): Promise<void> {
@@ -76,7 +71,7 @@ const list: Command = {
   flags: viewFlags(HOSTS.columns),
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
-    await out.list(await (await client()).hosts.list(), input.text('output') === 'wide' ? WIDE_HOSTS : HOSTS);
+    await out.list(await (await client()).hosts.list(), HOSTS);
     return 0;
   },
 };

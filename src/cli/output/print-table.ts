@@ -48,18 +48,20 @@ export async function printTable<T>(
   if (first.length === 0) return print(listed.none);
   const { head, linesOf } = isTTY
     ? forTerminal(terminalColumnsOf(listed, options), first, isWide ? Infinity : available || DEFAULT_WIDTH)
-    : forPipe(listed.columns, first);
+    : forPipe(columnsOf(listed, options), first);
   await print(head());
   for (const item of first) for (const line of linesOf(item)) await print(line);
   for await (const item of iterator) for (const line of linesOf(item)) await print(line);
 }
 
-function terminalColumnsOf<T>(
-  { columns, terminal }: ListLayout<T>,
-  { isWide, sort }: TableOptions,
-): readonly OutputColumn<T>[] {
-  if (!terminal) return columns;
-  const { usual, others } = terminal;
+function columnsOf<T>({ columns, wide = [] }: ListLayout<T>, { isWide }: TableOptions): readonly OutputColumn<T>[] {
+  return isWide ? [...columns, ...wide] : columns;
+}
+
+function terminalColumnsOf<T>(listed: ListLayout<T>, options: TableOptions): readonly OutputColumn<T>[] {
+  if (!listed.terminal) return columnsOf(listed, options);
+  const { isWide, sort } = options;
+  const { usual, others } = listed.terminal;
   if (isWide) return [...usual, ...others];
   // The column that the user sorts by gets a low rank, so that a narrow terminal drops other columns first.
   return [...usual, ...others.filter(({ name }) => name === sort).map((column) => ({ ...column, rank: 2 }))];

@@ -30,6 +30,8 @@ export interface OutputColumn<T> {
 /** How a list of items is printed. */
 export interface ListLayout<T> {
   readonly columns: readonly OutputColumn<T>[];
+  /** `-o wide` appends these to `columns`. The other formats keep their columns, because scripts read them. */
+  readonly wide?: readonly OutputColumn<T>[];
   /**
    * Replaces `columns` in a terminal's table, because scripts rely on those. The table has the `usual` columns and the one that it is sorted
    * by, and `-o wide` adds all the `others`.
