@@ -43,6 +43,14 @@ describe('ippool backup and restore', () => {
     }
   });
 
+  it('"ippool restore" says what to do first, unless it only checks the backup', async () => {
+    const file = join(dir, 'first.gz');
+    await output('backup', file);
+    const advice = /^Hint: .* First keep VMs from starting .* See "After a restore"/m;
+    assert.match(await output('restore', file, '--data', join(dir, 'first')), advice);
+    assert.doesNotMatch(await output('restore', file, '--dry-run'), advice);
+  });
+
   it('"ippool backup" and "restore" accept --data as the flag for the data folder, as "ippool serve" does', async () => {
     await output('allocate', '-n', 'default', '--vm', 'kept');
     const [file, folder] = [join(dir, 'data.gz'), join(dir, 'restored')];

@@ -106,7 +106,7 @@ export const restore: Command = {
       ]);
       if (place && !isDry && !out.isJson) {
         await out.line(
-          `Hint: what was allocated after ${created} is free now. Before new VMs start, allocate again what VMs use`,
+          `Hint: addresses allocated after ${created} are free again. First keep VMs from starting on each host without an agent, until its VMs have their addresses back. See "After a restore" in docs/operate/backup.md`,
         );
         if (changes.has('host_reported'))
           await out.line(
