@@ -55,6 +55,7 @@ export const ESSENTIAL: readonly string[] = [
   'test/container/image.',
   'test/docs/guides.',
   'test/docs/production.',
+  'test/real-host/cron.', // the cheapest test with real systemd and the package
   'test/setup/tarball.',
 
   // A sample of the other features

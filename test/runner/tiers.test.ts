@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
@@ -36,6 +36,11 @@ describe('the essential tests', () => {
     assert.ok(isEssential('test/faults/kill.faults.test.ts'));
     assert.ok(isEssential('test/compatibility/hook.integration.test.ts'));
     assert.ok(!isEssential('test/faults-elsewhere/a.faults.test.ts'));
+  });
+
+  it('CI always runs a test that installs the package on a host with real systemd', () => {
+    const files = filesOf('integration', 'quick', ['test/real-host']).filter(isEssential);
+    assert.ok(files.some((file) => readFileSync(file, 'utf8').includes('sharedPackage()')));
   });
 
   it('every entry in the list of tests that CI must always run matches an existing test file', () => {
