@@ -10,8 +10,9 @@ import type { MissedStops } from './missed-stops.ts';
 const [MAX_WAIT_MS, POLL_MS] = [1000, 20] as const;
 
 /**
- * Finds out why a guest has stopped. The hook `release` does not say, but the event that follows it does: the guest may have migrated
- * away, so that the VM must not start from the cache, or it may have been saved, so that a transient domain is not deleted.
+ * Finds out why a guest has stopped: it may have migrated away, so that the VM must not start from the cache, or it may have been saved,
+ * so that a transient domain is not deleted. The hook `release` names the reason only since libvirt 10.5, so this reads it from the
+ * event that follows the hook.
  */
 export class Stops {
   readonly #agent: Agent;
