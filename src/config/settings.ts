@@ -383,7 +383,7 @@ const GROUPS = {
     'log-level': {
       parser: PARSERS.logLevel,
       fallback: 'info',
-      help: 'Log level: error, warn, info, debug (logs each change), or trace (also logs each request)',
+      help: 'Log level: error, warn, info (logs allocations and releases), debug (logs every change), or trace (also logs each request)',
     },
     'log-format': {
       parser: PARSERS.logFormat,

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { runCli } from '../support/cli.ts';
-import { startServer } from '../support/server.ts';
+import { type Server, startServer } from '../support/server.ts';
 import { spawnCli } from '../support/spawn-cli.ts';
+import { until } from '../support/until.ts';
 
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';
 const TRACEPARENT = `00-${TRACE}-00f067aa0ba902b7-01`;
@@ -12,37 +13,87 @@ const READY = /ready on (http:\S+):/;
 
 type Line = Readonly<Record<string, unknown>>;
 
+/** Stops a server, and returns its log. */
+async function linesOf(server: Server): Promise<Line[]> {
+  await server.stop();
+  return server
+    .stdout()
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as Line);
+}
+
 describe('the log', () => {
-  it('the log has a line for each change at debug level, and none by default', async () => {
-    for (const [level, count] of [
-      ['debug', 2],
-      ['info', 0],
+  it('the log has a line for each allocation and release by default, and for other changes at debug level', async () => {
+    for (const [args, expected] of [
+      [[], ['ip_allocated', 'ip_released']],
+      [
+        ['--log-level', 'debug'],
+        ['ip_allocated', 'ip_updated', 'ip_released'],
+      ],
     ] as const) {
-      const server = await startServer({ args: ['--memory', '--log-level', level] });
+      const server = await startServer({ args: ['--memory', ...args] });
       const body = JSON.stringify({ vm_id: 'vm-1', hostname: 'web' });
       const headers = { ...JSON_TYPE, 'X-Actor': 'hook', traceparent: TRACEPARENT };
       const response = await fetch(`${server.url}/api/v1/ip/allocate`, { method: 'POST', headers, body });
       assert.equal(response.headers.get('X-Request-Id'), TRACE, 'the trace leads to the response');
-      await fetch(`${server.url}/api/v1/ip/vm-1`);
+      await runCli(['allocation', 'edit', '172.16.0.2', '--description', 'Shop', '--server', server.url]);
       await runCli(['release', '--vm', 'vm-1', '--server', server.url, '--actor', 'anna'], { env: { TRACEPARENT } });
-      await server.stop();
-      const lines = server
-        .stdout()
-        .trim()
-        .split('\n')
-        .map((line) => JSON.parse(line) as Line);
-      const changes = lines.filter(({ change, actor }) => change !== undefined && actor !== 'ippool');
-      assert.equal(changes.length, count, level);
-      if (count === 0) continue;
-      const [{ time: _, ms, ...made } = {}, { request_id, actor, msg } = {}] = changes;
+      const changes = (await linesOf(server)).filter(({ change, actor }) => change !== undefined && actor !== 'ippool');
+      assert.deepEqual(
+        changes.map(({ change }) => change),
+        expected,
+      );
+      const { time: _, ms, ...made } = changes[0] ?? {};
       assert.ok(typeof ms === 'number' && ms >= 0 && ms < 10_000, String(ms));
       assert.deepEqual(made, {
-        level: 20,
+        level: 30,
         change: 'ip_allocated',
         ...{ actor: 'hook', network: 'default', vrf: 'default', ip: '172.16.0.2', vm_id: 'vm-1', request_id: TRACE },
         msg: 'Allocated 172.16.0.2 to web',
       });
+      const { request_id, actor, msg } = changes.at(-1) ?? {};
       assert.deepEqual([request_id, actor, msg], [TRACE, 'anna', 'Released 172.16.0.2 of web']);
+    }
+  });
+
+  it('the log gives the reason of a release by a clean-up, and of one by the end of a lease', async (t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.stop());
+    const post = (path: string, body: object) =>
+      fetch(`${server.url}/api/v1/${path}`, { method: 'POST', headers: JSON_TYPE, body: JSON.stringify(body) });
+    for (const vm_id of ['running', 'crashed']) await post('ip/allocate', { vm_id });
+    await post('allocations', { network: 'default', vm_id: 'leased', ttl: 1 });
+    await until('the lease has ended', () => server.stdout().includes('expired'));
+    await until('the clean-up has released the VM', async () => {
+      await post('reconcile', { live: ['running'], dry_run: false, grace_seconds: 0 });
+      return server.stdout().includes('reconciled');
+    });
+    const releases = (await linesOf(server)).filter(({ change }) => change === 'ip_released');
+    assert.deepEqual(
+      releases.map(({ reason, msg }) => [reason, msg]),
+      [
+        ['expired', 'Released 172.16.0.4 of leased: expired'],
+        ['reconciled', 'Released 172.16.0.3 of crashed: reconciled'],
+      ],
+    );
+  });
+
+  it('the log counts the allocations beyond 20 a second by default, and has all of them at debug level', async () => {
+    for (const [level, logged, omitted] of [
+      ['info', 20, [{ allocation: 30 }]],
+      ['debug', 50, []],
+    ] as const) {
+      const server = await startServer({ args: ['--memory', '--log-level', level] });
+      const requests = Array.from({ length: 50 }, (_, index) => ({ network: 'default', vm_id: `vm-${index}` }));
+      const body = JSON.stringify({ requests });
+      await fetch(`${server.url}/api/v1/allocations/bulk`, { method: 'POST', headers: JSON_TYPE, body });
+      const lines = await linesOf(server);
+      assert.equal(lines.filter(({ change }) => change === 'ip_allocated').length, logged);
+      assert.deepEqual(
+        lines.flatMap((line) => line.omitted ?? []),
+        omitted,
+      );
     }
   });
 
@@ -53,12 +104,7 @@ describe('the log', () => {
       const body = JSON.stringify({ vm_id: `vm-${index}`, ...(path === 'allocations' && { network: 'default' }) });
       await fetch(`${server.url}/api/v1/${path}`, { method: 'POST', headers, body });
     }
-    await server.stop();
-    const lines = server
-      .stdout()
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line) as Line);
+    const lines = await linesOf(server);
     assert.deepEqual(
       lines.filter(({ trace_id }) => trace_id === TRACE).map(({ level, request_id }) => [level, request_id].join()),
       ['20,own-0', '20,own-1', '40,own-1', '20,own-2', '40,own-2'], // the network has one address

@@ -20,6 +20,7 @@ import { SUCCESSION_FILE, successionFolder } from '../../config/succession.ts';
 import type { PoolError } from '../../base/errors.ts';
 import { HeapGauge } from '../../base/process/heap.ts';
 import { createLog } from '../../base/process/log.ts';
+import { LogLimit } from '../../base/process/log-limit.ts';
 import { notify } from '../../base/process/systemd.ts';
 import { packageVersion } from '../../base/process/version.ts';
 import { anonymous, byToken } from '../http/access.ts';
@@ -253,6 +254,8 @@ async function build(
       { pool, renumberings: states.plans.renumberings, tenants: states.tokens.tenants },
       log,
     ));
+  const logLimit = new LogLimit(log);
+  const changeLog = log.isLevelEnabled('info') ? new ChangeLog(log, logLimit, time) : undefined;
   const cases = useCases({
     pool,
     ...states,
@@ -355,6 +358,7 @@ async function build(
     const receivers: Receivers = {
       applied: (delivered) => {
         changes.add(delivered);
+        changeLog?.add(delivered);
         levels?.add(delivered);
         dnsmasq?.add(delivered);
         siteDns?.add(delivered);
@@ -378,7 +382,6 @@ async function build(
     levels = new FillLevels(pool, log);
     levels.start();
     feed.keepRecent();
-    if (log.isLevelEnabled('debug')) feed.subscribe(new ChangeLog(log, time));
   };
   const sweep = () => sweepExpired({ config, cases, clock, log, isShared: cluster !== undefined });
   let sweeper: NodeJS.Timeout | undefined;
@@ -418,6 +421,7 @@ async function build(
     await store.close();
     await dnsmasq?.close();
     await node?.close();
+    logLimit.flush();
   };
   const parts = { cases, health, reducers, store, system, hosts: states.hosts };
   return { http, apis, parts, health, sweep, pool, defaultNetwork, open, run, drain, close };
