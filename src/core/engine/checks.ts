@@ -4,7 +4,7 @@ import type { Scope } from './scope.ts';
 
 /**
  * Lets features refuse or extend every decision about the pool, including a dry run, without the core knowing them.
- * {@link ../policies.ts} has the list of checks.
+ * server/policies.ts has the list of checks.
  */
 export interface DecisionChecks {
   /** Adds the locks that the checks need. A transaction calls it before it decides. */

@@ -4,7 +4,7 @@ import type { SerialChanges } from './serial-changes.ts';
 import type { DecisionChecks } from './checks.ts';
 import type { Strangers } from '../pool/network/strangers.ts';
 
-/** The state, services, and settings that all rooms share. A use case takes the core first, and then whatever else it needs. */
+/** The state, services, and settings that all use cases share. A use case takes the core first, and then whatever else it needs. */
 export interface Core extends CoreState {
   readonly transactions: Transactions;
   readonly changes: SerialChanges;

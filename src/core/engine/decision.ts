@@ -5,7 +5,7 @@ import { type Affected, ownerLockKey } from './inflight.ts';
 
 export type { Affected };
 
-/** The guarantees that the caller of a transaction gives to the agent guard and the quotas; see {@link ../holds/agent-guard.ts}. */
+/** The guarantees that the caller of a transaction gives to the quotas and to features/hypervisors/holds/agent-guard.ts. */
 export interface Assurances {
   /**
    * A host that gets no new hold, because it has already stopped serving any address that the transaction takes from it. If this is set,

@@ -1,5 +1,5 @@
 /*
- * The core provides what all use cases share, and knows no feature. This file is its center: a use case passes `Transactions` a function
+ * The engine provides what all use cases share, and knows no feature. This file is its center: a use case passes `Transactions` a function
  * that returns a `Decision` (decision.ts), and gets the result when the decision's events are durable.
  *
  * On the way, a change waits for its locks (inflight.ts), passes the checks of the features (checks.ts), earmarks its addresses

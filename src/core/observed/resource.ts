@@ -1,10 +1,7 @@
 /*
- * This folder holds the state and the decisions for comparing ippool with clouds and hypervisors; service/cloud/ does the I/O. Throughout
- * the folder, "the plan" means the networks and allocations in ippool, and a "block" is one of its networks or containers.
- *
- * A provider reports `Resource`s, which observed/ stores as `Observation`s. diff/ compares them with the plan, using the links and rules in
- * records/. To change a provider, an action (action.ts) becomes a proposal in proposals/, and execution/ decides its calls once it is
- * approved. realizations/ tracks the subnets that ippool creates for its networks.
+ * A provider or an agent reports `Resource`s, which this folder stores as `Observation`s. features/clouds/ compares them with the plan,
+ * using the links and rules in records/. In both folders, "the plan" means the networks and allocations in ippool, and a "block" is one of
+ * its networks or containers.
  */
 
 // The provider-independent description of the resources of a cloud or hypervisor. These objects are stored unchanged, so you may add fields

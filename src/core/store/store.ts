@@ -10,7 +10,7 @@ import type { History } from './history.ts';
  *
  * The stores reach the state in memory through `Reducers` (reducers.ts), which has one reducer for each family of event
  * types, and `Replay` (replay.ts) checks stored events while it loads them. memory.ts is the simplest store and the best place to start.
- * history-index/ has the search indexes that journal/ and replicated/ share, and backup/ has the file format of backups.
+ * history-index/ has the search indexes that journal/ and features/cluster/log/ share, and backup/ has the file format of backups.
  */
 
 /** How much of the stored data has been read while a store opens, in bytes. */
@@ -34,7 +34,7 @@ export interface Store {
   readonly history: History;
   /** Whether other nodes commit to it too, so that the state of this node may be out of date at any time. */
   readonly isShared?: boolean;
-  /** The log format that all nodes of a cluster understand; see {@link ./replicated/format.ts}. Absent in a store that is not shared. */
+  /** The log format that all nodes of a cluster understand; see features/cluster/log/format.ts. Absent in a store that is not shared. */
   readonly sharedFormat?: number;
   /** A queue in which the receiver of a delivery may defer applying it. If it is absent, every delivery must be applied immediately. */
   readonly backlog?: Backlog;
@@ -50,7 +50,7 @@ export interface Store {
   prepare?(events: readonly DomainEvent[]): Promise<void>;
   /**
    * Makes a batch durable, all or nothing, and resolves once the batch has been passed to `deliver`. Only the gate calls it
-   * ({@link ../service/core/gate.ts}).
+   * ({@link ../engine/gate.ts}).
    *
    * @throws PoolError `conflict` if the batch must be decided again, as when another node's change came first; `storage_full` if there is
    *   no room; `commit_too_large` if the batch exceeds a cluster's limit. The batch is then never delivered

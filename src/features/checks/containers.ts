@@ -25,7 +25,7 @@ interface Opened {
  *
  *     fragmentation = 1 - largest free CIDR / largest CIDR that the free addresses could form if they were contiguous
  *
- * @param blocks in the order of {@link ../pool/tree/network-order.ts}
+ * @param blocks in the order of core/pool/tree/network-order.ts
  * @returns undefined for each step without a finding
  */
 export function* checkContainers(blocks: Iterable<Block>): Generator<CheckFinding | undefined, void, void> {

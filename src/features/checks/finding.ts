@@ -1,8 +1,8 @@
 /*
  * The health checks. Each rule looks at the pool and returns `CheckFinding`s, which describe a problem and a command that helps.
- * features/ipam/reports/checks.ts runs the rules. networks.ts, containers.ts, fill.ts, overlaps.ts, and former-addresses.ts check networks and
+ * networks.ts, containers.ts, fill.ts, overlaps.ts, and former-addresses.ts check networks and
  * containers; allocations.ts, names.ts, and unknown-hosts.ts check allocations. Reading every allocation is slow, so survey.ts caches
- * counts and name hashes, and rereads only the parts of a network that have changed. switches.ts turns rules on and off.
+ * counts and name hashes, and rereads only the parts of a network that have changed.
  */
 
 import type { Network } from '../../core/pool/network/network.ts';

@@ -72,7 +72,7 @@ export interface ClusterSource {
  * Reads or writes the whole state of a cluster, for a migration while no node is running.
  *
  * The first segment's document holds the migration's unique word, and every write is conditional on it. So if two migrations run at once,
- * only the later one continues. The word also keeps nodes from starting on an incomplete state: see {@link ../store/replicated/load.ts}.
+ * only the later one continues. The word also keeps nodes from starting on an incomplete state: see features/cluster/log/load.ts.
  */
 export class ClusterState implements ClusterSource {
   /** Describes the cluster's database in error messages. */

@@ -1,7 +1,7 @@
 import { markOf, type MarksChange } from '../../own-labels.ts';
 import type { Attributes } from './attributes.ts';
 
-// A declaration is a request that lists all NICs of a VM. It sets marks (see ../../marks.ts) on the allocations of those NICs, because a
+// A declaration is a request that lists all NICs of a VM. It sets marks (see ../../own-labels.ts) on the allocations of those NICs, because a
 // later declaration may release only allocations that have these marks.
 
 /** Removes the marks of a declaration. */

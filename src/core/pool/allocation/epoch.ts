@@ -6,7 +6,7 @@ import type { LocatedAllocation } from './located-allocation.ts';
  *
  *     absent     no agent has started the VM with this address
  *     RETURNED   like absent, but the VM's old guest may still be running: the VM had lost the address, ippool was holding it back
- *                for that guest (see service/holds), and a user allocated it to the VM again
+ *                for that guest (see features/hypervisors/holds), and a user allocated it to the VM again
  *     positive   the VM's last start or migration; see features/hypervisors/hosts/epoch.ts
  */
 

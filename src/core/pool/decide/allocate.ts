@@ -70,7 +70,7 @@ export interface AllocationSpec {
   readonly isInUse?: boolean;
   /** Allows `ip` to lie outside the network's ranges, because a guest already uses it; see {@link ../network/ranges.ts}. */
   readonly outsideRanges?: boolean | undefined;
-  /** Allows `ip` to lie in a reservation for nobody in particular; see {@link ../../base/set-aside.ts}. */
+  /** Allows `ip` to lie in a reservation for nobody in particular; see base/set-aside.ts. */
   readonly inReservation?: boolean | undefined;
   /** Whether the same commit first releases the owner's current allocation. */
   readonly isReplacement?: boolean;

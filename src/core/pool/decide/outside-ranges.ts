@@ -1,4 +1,4 @@
-// The rules for addresses that are set aside; see ../../base/set-aside.ts and ../network/ranges.ts.
+// The rules for addresses that are set aside; see base/set-aside.ts and ../network/ranges.ts.
 import type { Span } from '../../../base/collections/span.ts';
 import type { AddressSpace } from '../address-space.ts';
 import type { Owner } from '../events/events.ts';

@@ -13,7 +13,7 @@ export interface Metadata extends GuestMetadata {
   readonly owner?: string;
   readonly account?: string;
   readonly vlan?: number;
-  /** Includes ippool's marks, which only marks.ts reads and writes. */
+  /** Includes ippool's marks, which only own-labels.ts reads and writes. */
   readonly labels?: Readonly<Record<string, string>>;
   /** Maps an address to the only MAC that may use it; see decide/fixed-macs.ts. */
   readonly fixed_macs?: Readonly<Record<string, string>>;

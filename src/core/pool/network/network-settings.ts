@@ -14,7 +14,7 @@ export const COOLDOWN_POLICIES = ['refuse', 'oldest'] as const;
 /** What to do when only cooling addresses are left: refuse the request, or allocate the address whose cool-down ends first. */
 export type CooldownPolicy = (typeof COOLDOWN_POLICIES)[number];
 
-/** The changeable settings of a network. Ranges use the text format of {@link ../../net/range.ts}. */
+/** The changeable settings of a network. Ranges use the text format of base/net/range.ts. */
 export interface NetworkSettings extends Lifecycle {
   readonly excluded: readonly string[];
   readonly strategy: StrategyName;

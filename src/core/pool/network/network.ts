@@ -157,7 +157,7 @@ export class Network {
     return this.#allocations.addresses;
   }
 
-  /** The number of allocated addresses that are set aside; see {@link ../../base/set-aside.ts}. They do not count towards the utilization. */
+  /** The number of allocated addresses that are set aside; see base/set-aside.ts. They do not count towards the utilization. */
   get allocatedAside(): bigint {
     const { settings, assignable, reservations } = this;
     if ((settings.ranges ?? settings.pools) === undefined && reservations.size === 0) return 0n;

@@ -5,7 +5,7 @@ import type { StrategyName } from '../space/strategy.ts';
 export interface PoolSettings {
   /** Unique in its network. */
   readonly name: string;
-  /** In the form of {@link ../../net/range.ts}. The pools of a network do not overlap. */
+  /** In the form of base/net/range.ts. The pools of a network do not overlap. */
   readonly range: string;
   /** A label such as dhcp, static, vip, or nat. It is informational only. */
   readonly purpose?: string;

@@ -4,7 +4,7 @@ import type { IpAllocated, IpReleased, PoolEvent } from '../events/events.ts';
 
 /**
  * The changes in one network during one hour, counted in addresses. The number allocated at any past time is computed backwards from the
- * current number; see {@link ../../service/reports/usage.ts}.
+ * current number; see features/ipam/reports/usage.ts.
  */
 export interface HourOfUse {
   allocated: number;

@@ -137,7 +137,7 @@ export class RecordCursor {
     return this.#records.read(this.#record);
   }
 
-  /** Locates the record's texts. It decodes them like {@link ../../collections/bytes.ts}, but inline, to avoid a call for each byte. */
+  /** Locates the record's texts. It decodes them like base/collections/bytes.ts, but inline, to avoid a call for each byte. */
   #parse(): number {
     const record = this.#record;
     const bytes = (this.#bytes = this.#slabs.bytesOf(record));

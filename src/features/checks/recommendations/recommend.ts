@@ -96,7 +96,7 @@ export function furtherNetwork(network: Network, container: FindingSubject, bloc
 /**
  * Finds pairs of networks that could be one, because both are old and nearly empty.
  *
- * @param networks in the order of {@link ../../pool/tree/network-order.ts}
+ * @param networks in the order of core/pool/tree/network-order.ts
  * @param now milliseconds since 1970
  * @returns undefined for each step without a recommendation
  */

@@ -14,10 +14,10 @@ import { etcdFailureOf } from './failure.ts';
 import type { Compare, KeyValue, RequestOp, WatchResponse } from './messages.ts';
 
 /*
- * This folder connects the shared log of ../replicated to etcd. `EtcdEngine` (below) maps the `Engine` interface to etcd's keys,
+ * This folder connects the shared log of ../log/ to etcd. `EtcdEngine` (below) maps the `Engine` interface to etcd's keys,
  * transactions, watches, and leases. It calls `EtcdClient` (client.ts), which fails over between several `EtcdEndpoint`s, each a gRPC
  * connection. proto.ts and messages.ts describe the part of etcd's API that ippool uses, and failure.ts classifies its errors.
- * legacy-keys.ts reads the key layout of earlier releases, for ../../migration.
+ * legacy-keys.ts reads the key layout of earlier releases, for server/migration/.
  */
 
 /** The lifetime of a document written by {@link Engine.announce}, in seconds. */

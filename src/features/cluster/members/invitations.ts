@@ -34,7 +34,7 @@ interface InvitationsOptions {
   readonly random: () => number;
 }
 
-/** The use cases with which a machine becomes a node; see {@link ../../access/decide-invitation.ts}. */
+/** The use cases with which a machine becomes a node; see core/access/decide-invitation.ts. */
 export class Invitations {
   readonly #options: InvitationsOptions;
   /** The invitations whose file is written, but whose token is not yet committed. */

@@ -17,7 +17,7 @@ import { migrateSchema, readSchemaState, refuseOther } from './migration.ts';
 import { NotificationSubscription } from './subscription.ts';
 
 /*
- * This folder connects the shared log of ../replicated to PostgreSQL. `PostgresEngine` (below) implements `Engine` by calling the SQL
+ * This folder connects the shared log of ../log/ to PostgreSQL. `PostgresEngine` (below) implements `Engine` by calling the SQL
  * functions in documents.sql.ts, through the connections of connection.ts, and follows the log with LISTEN and polling.
  *
  * Unlike etcd, the database also tests the claims of each record, which the code calls judging: judgement.ts encodes the units, and

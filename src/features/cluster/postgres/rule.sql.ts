@@ -1,5 +1,5 @@
 /**
- * The SQL functions that test and apply the units of a record, by the rule of {@link ../replicated/rule.ts}. {@link ./judgement.ts} encodes
+ * The SQL functions that test and apply the units of a record, by the rule of {@link ../log/rule.ts}. {@link ./judgement.ts} encodes
  * their input. The functions hold no data, so the newest step of the schema replaces them all.
  */
 export const RULE = `

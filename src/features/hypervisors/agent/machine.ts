@@ -5,7 +5,7 @@ import { join } from 'node:path';
 const MAX_MACS = 32;
 
 /**
- * Reads the hardware IDs (DMI UUID and MACs) that identify this machine; see {@link ../api/values/machine.ts}. They are hashed, because only root
+ * Reads the hardware IDs (DMI UUID and MACs) that identify this machine; see api/values/machine.ts. They are hashed, because only root
  * may read the DMI UUID.
  *
  * @param sys where sysfs is mounted

@@ -24,7 +24,7 @@ import type { HoldOptions } from './options.ts';
 
 /**
  * When a served network grows, its bridges, dnsmasq processes, and guests still have the old netmask. This guard sees every change of the
- * pool, and keeps VMs from the addresses that would not work yet; see {@link ../../pool/reservation/growth.ts}. It reserves the added range
+ * pool, and keeps VMs from the addresses that would not work yet; see core/pool/reservation/growth.ts. It reserves the added range
  * in the commit that grows the network. The reservation is removed once every host has reported that it serves the added range.
  *
  * In every network, served or not, the guard also retires addresses that older guests still use in their settings, such as a former

@@ -15,7 +15,7 @@ export function isHostEvent(event: { readonly type: string }): event is HostEven
   return (TYPES as readonly string[]).includes(event.type);
 }
 
-/** The event family of hosts; see {@link ../../store/reducers.ts}. */
+/** The event family of hosts; see core/store/reducers.ts. */
 export class HostReducer {
   readonly name = 'hosts';
   readonly types: readonly FamilyEvent['type'][] = [

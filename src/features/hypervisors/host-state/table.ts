@@ -3,7 +3,7 @@
  * `HostTable`, below, keeps the latest report of each host, and indexes which hosts serve which networks. It also holds each host's
  * `HostGuests` and `HostInventory`, the fenced groups, and the exemptions from the port filter.
  *
- * reducer.ts connects the table to the stores. The decisions that produce these events are in service/hosts/.
+ * reducer.ts connects the table to the stores. The decisions that produce these events are in ../hosts/.
  */
 
 import { SetMap } from '../../../base/collections/set-map.ts';

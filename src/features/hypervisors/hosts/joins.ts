@@ -39,7 +39,7 @@ interface OtherHost extends StoredHostSettings {
   readonly network: string;
 }
 
-/** The use cases of joining; see {@link ../../access/decide-join.ts}. */
+/** The use cases of joining; see core/access/decide-join.ts. */
 export class Joins {
   readonly #options: HostOptions;
 

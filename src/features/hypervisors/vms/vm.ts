@@ -1,6 +1,6 @@
 /*
  * This folder has the use cases that treat a VM as a whole. A `Vm` is not stored: `VmFinder`, in this file, assembles it from the
- * allocations that have the same ID. Tenants choose IDs independently, so an ID identifies a VM only within a realm (../core/realms.ts).
+ * allocations that have the same ID. Tenants choose IDs independently, so an ID identifies a VM only within a realm (core/engine/realms.ts).
  *
  * The main change is a `Declaration`, which lists all NICs that a VM should have. `VmChanges` (changes.ts) matches it with the existing
  * allocations (slots.ts), determines the VM's host (placement.ts), and collects the events in a `DeclarationDraft` (draft.ts) for one

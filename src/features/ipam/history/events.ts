@@ -42,7 +42,7 @@ export interface EventSubscriber {
   receive(events: readonly Recorded[]): Promise<void> | undefined;
   /** Called when the listener has received all events so far. */
   caughtUp?(): void;
-  /** As in {@link ../core/feed.ts}. */
+  /** As in core/engine/feed.ts. */
   ended(error?: unknown): void;
 }
 

@@ -14,7 +14,7 @@ export interface ResourceQuery {
 
 /**
  * Builds the history query for a resource. A resource is the subject of an event, as formatted by
- * {@link ../../pool/events/event-subject.ts}, or the name of a network.
+ * core/pool/events/event-subject.ts, or the name of a network.
  *
  * @throws PoolError `ambiguous_vrf`
  */

@@ -15,7 +15,7 @@ const PLANS = 'plans';
 /** Renumberings claim a separate aspect, so that their many commits do not delay a plan. */
 const RENUMBERINGS = 'renumberings';
 
-/** The event family of plans; see {@link ../store/reducers.ts}. */
+/** The event family of plans; see core/store/reducers.ts. */
 export class PlanReducer {
   readonly name = 'plan';
   readonly types = Object.keys(KINDS) as PlanEvent['type'][];

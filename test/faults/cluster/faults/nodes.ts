@@ -53,7 +53,7 @@ export const NODES: readonly Fault[] = [
       const { machine } = cluster.nodes[2]!;
       load.resetTally();
       const refusals = () => load.tally.get('store_unavailable') ?? 0;
-      // The node must refuse while it is still cut off. How soon it does is tested in store/replicated/cut-off.extended.test.ts.
+      // The node must refuse while it is still cut off. How soon it does is tested in features/cluster/log/cut-off.extended.test.ts.
       const dropped = await apart(machine, cluster.servers, async () => {
         await sleep(CUT_MS);
         await until('the node refuses a request', () => refusals() !== 0);

@@ -16,7 +16,7 @@ import { RandomLog } from '../log/random-log.ts';
 import { Reader } from '../log/reader.ts';
 import { Site } from './site.ts';
 
-/** A line of the fixture; see {@link ../replicated/fixture.extended.test.ts}. */
+/** A line of the fixture; see {@link ../log/fixture.extended.test.ts}. */
 interface Line {
   readonly name: string;
   readonly position: number;

@@ -164,17 +164,17 @@ describe('a scope that is limited to one network', () => {
       assert.ok(site.events.newest());
       // Of the page that signs people out, which is no operation of the API.
       await site.tokens.signOut({ actor: 'oidc:reader', requestId: 'r-5' }, 'session', Number.MAX_SAFE_INTEGER);
-      // A limited scope is refused before these: see service/cloud/proposals/roles.extended.test.ts.
+      // A limited scope is refused before these: see features/clouds/service/proposals/roles.extended.test.ts.
       for (const name of ['proposals.propose', 'proposals.drafter', 'reviews.statusOf', 'reviews.findHindrance'])
         called.add(name);
       called.add('reviews.findWait');
       // Only for changes that propose something.
       for (const name of ['plans.previewProposals', 'proposals.findWarning']) called.add(name);
-      called.add('vmChanges.add'); // for agents: see service/hosts/hosts.integration.test.ts
+      called.add('vmChanges.add'); // for agents: see features/hypervisors/hosts/hosts.integration.test.ts
       // Only an admin calls these, and a delivery, for which webhooks.extended.test.ts has the tests.
       for (const name of methodsOf(site.webhooks)) called.add(`webhooks.${name}`);
       called.add('jobs.runDue'); // by the service itself, which sees everything
-      // They need a drift that the scope sees: see service/cloud/drift/tenants.extended.test.ts.
+      // They need a drift that the scope sees: see features/clouds/service/drift/tenants.extended.test.ts.
       for (const name of ['findIgnored', 'lastSeen', 'countLast']) called.add(`drifts.${name}`);
       called.add('usage.forecasts'); // for the metrics, which a limited scope does not see
       called.add('accounts.hasCloudFields'); // for the console's session, which is no operation of the API

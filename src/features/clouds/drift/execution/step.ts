@@ -1,5 +1,5 @@
 /*
- * Decides how to carry out an approved proposal so that no call to a provider takes effect twice. The executor in service/cloud/execution/
+ * Decides how to carry out an approved proposal so that no call to a provider takes effect twice. The executor in ../../service/execution/
  * repeatedly reads the subnet from the provider and passes the `SubnetReading` to `decideStep`, which answers with an `ExecutionStep`: send
  * the next call, wait, undo, or end.
  *

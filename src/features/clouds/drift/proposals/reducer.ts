@@ -25,7 +25,7 @@ const KINDS: Readonly<Record<ProposalEvent['type'], string | undefined>> = {
 };
 const ASPECT = 'proposals';
 
-/** The event family of proposals, their approvals, and their calls; see {@link ../../store/reducers.ts}. */
+/** The event family of proposals, their approvals, and their calls; see core/store/reducers.ts. */
 export class ProposalReducer {
   readonly name = 'proposal';
   readonly types = Object.keys(KINDS) as ProposalEvent['type'][];
