@@ -6,7 +6,7 @@ import type { Owner } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import { isReservedFor } from '../pool/reservation/owners.ts';
-import type { Reservation } from '../pool/reservation/reservation.ts';
+import { isForNobody, type Reservation } from '../pool/reservation/reservation.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 
 /**
@@ -20,6 +20,7 @@ export function reservationWarningOf(
   ofVm: readonly LocatedAllocation[],
 ): string | undefined {
   const { owner, first, last } = reservation;
+  if (isForNobody(reservation)) return surroundedVmWarningOf(network, reservation);
   if (!owner || network.within(reservation)) return undefined;
   const linked = ofVm.find((each) => each.network.vrf === network.vrf && !isSameVm(each.allocation.vm_id, owner.vm_id));
   if (linked)
@@ -50,6 +51,14 @@ export function reservationWarningOf(
       ? `run: ${declarationOf(network, owner, ip)}`
       : 'name it when you declare all its NICs (vm set --ip or --nic)';
   return `${ip} is outside the ranges of the network, and will not be chosen. To give it to ${owner.vm_id}, ${remedy}`;
+}
+
+/** Devices need no warning, because a range is usually reserved for their sake. */
+function surroundedVmWarningOf(network: Network, reservation: Reservation): string | undefined {
+  for (const { vm_id, offset } of network.touching([network.assignable.around(reservation)])) {
+    if (vm_id !== '') return `VMs in this range keep their addresses, such as ${vm_id} at ${network.ipAt(offset)}`;
+  }
+  return undefined;
 }
 
 function declarationOf({ id }: Network, { vm_id, nic }: Owner, ip: string): string {

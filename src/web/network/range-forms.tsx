@@ -106,8 +106,8 @@ export function Reserve({
       <Range range={text} onInput={setText} />
       <Field label="Reason" value={reason} onInput={setReason} placeholder="load balancers" isRequired />
       <p>
-        {describeAddressCount(range)} will be allocated to nobody until you end the reservation. If one of them is in
-        use, nothing changes.
+        {describeAddressCount(range)} will be allocated to nobody until you end the reservation. Devices and VMs in the
+        range keep their addresses.
       </p>
       <CurlCommand method="POST" path={`/api/v1/networks/${current?.id ?? 'NETWORK'}/reservations`} body={body} />
     </Dialog>

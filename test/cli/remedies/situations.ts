@@ -246,6 +246,16 @@ const REPLACEMENTS: readonly Situation[] = [
     changes: [IP, FREE],
   },
   {
+    title: 'a device is in an excluded range',
+    advice: ['core/pool/decide/choice/demand.ts: reservation add', 'core/pool/decide/choice/demand.ts: network update'],
+    make: async ({ admin, office }) => {
+      await admin.networks.update(office, { excluded: ['10.1.0.60-10.1.0.69', '10.1.0.80'] });
+      const request = { network: office, ip: '10.1.0.61', in_reservation: true, outside_ranges: true };
+      return refusalOf(() => admin.allocations.create(request));
+    },
+    changes: ['10.1.0.60-10.1.0.69'],
+  },
+  {
     title: 'a reservation is outside the ranges',
     advice: ['core/allocations/reservation-warning.ts: vm set'],
     make: async ({ run }) => {

@@ -85,7 +85,7 @@ describe('an address that is set aside', () => {
   });
 
   it('is not given to setup, vm set, a replacement, a bulk request, an import, a wish, or an agent', async (t) => {
-    const { admin, allocate, register, restore, listed } = await start(t);
+    const { admin, allocate, register, listed } = await start(t);
     const nics = [{ name: 'eth0', networks: ['office'], ips: [ip(3)] }];
     const row = { network: 'office', vm_id: 'sw', ip: ip(3) };
     await assert.rejects(recordAddress(admin, { ...row, vrf: 'default' }), RESERVED);
@@ -100,9 +100,59 @@ describe('an address that is set aside', () => {
     const guest = [{ ...nicOf(1, 'office'), ips: [ip(3)] }];
     await assert.rejects(agent.declare(1, { nics: guest }), RESERVED);
     await assert.rejects(agent.declare(1, { reason: 'recover', nics: guest }), RESERVED);
-    restore();
-    await assert.rejects(agent.declare(1, { reason: 'recover', nics: guest }), RESERVED);
     assert.deepEqual(await listed(), [ip(21), ip(22)]);
+  });
+
+  it('is registered again by its agent after a restore, and its VM starts', async (t) => {
+    const { reserve, register, restore } = await start(t);
+    await reserve(ip(30), { vm_id: 'db' });
+    const agent = await register(1, { identity: machineOf(1), networks: ['office'] });
+    const done = restore();
+    const recover = (vm: number, number: number) =>
+      agent.declare(vm, { reason: 'recover', nics: [{ ...nicOf(vm, 'office'), ips: [ip(number)] }] });
+    await recover(1, 3);
+    await assert.rejects(recover(2, 30), RESERVED);
+    await agent.report(done);
+    assert.equal((await agent.declare(1, { nics: [nicOf(1, 'office')] })).dhcp[0].ip, ip(3));
+  });
+
+  it('can be reserved after it was allocated, so that a reservation can be deleted and added again, wider', async (t) => {
+    const { admin, allocate, reserve, refusal, register, switches, listed } = await start(t);
+    const agent = await register(1, { identity: machineOf(1), networks: ['office'] });
+    await allocate({ hostname: 'sw1', ip: ip(3), ...OPEN });
+    await allocate({ vm_id: 'birch', ip: ip(4), ...OPEN });
+    await agent.declare(1, { nics: [nicOf(1, 'office')] });
+    await admin.allocations.release((await admin.allocations.page({})).rows.at(-1).id);
+    const wider = `${ip(2)}-${ip(40)}`;
+    await assert.rejects(reserve(wider), { code: 'reservation_overlap', message: /delete it and reserve the whole/ });
+    await admin.networks.unreserve('office', switches.id);
+    await assert.rejects(reserve(ip(3)), { code: 'address_taken' });
+    await assert.rejects(reserve(ip(21)), { code: 'reservation_overlap' });
+    await assert.rejects(reserve(`${ip(2)}-${ip(20)}`, { vm_id: 'db' }), { code: 'address_taken' });
+    await reserve(wider);
+    assert.deepEqual(await listed(), [ip(3), ip(4)]);
+    assert.equal((await allocate({ vm_id: 'web' })).ip, ip(41));
+    assert.equal(await refusal({ ip: ip(21), ...OPEN }), undefined, 'the hold still protects its address');
+  });
+
+  it('returns to a VM that had it while the reservation existed, and to no other', async (t) => {
+    const { admin, allocate, reserve, app } = await start(t, { sticky_seconds: 600 });
+    const restart = async (vm_id: string) => (await allocate({ vm_id })).ip;
+    await allocate({ vm_id: 'recorded', ip: ip(3), ...OPEN });
+    await allocate({ vm_id: 'stopped', ip: ip(50) });
+    await allocate({ vm_id: 'surrounded', ip: ip(51) });
+    await allocate({ vm_id: 'also-stopped', ip: ip(52) });
+    for (const vm of ['recorded', 'stopped', 'also-stopped']) await admin.vms.delete(vm);
+    app.pass(10_000);
+    await reserve(`${ip(50)}-${ip(59)}`);
+    app.pass(10_000);
+    await admin.vms.delete('surrounded');
+    assert.equal(await restart('other'), ip(21));
+    assert.equal(await restart('recorded'), ip(3));
+    assert.equal(await restart('stopped'), ip(22));
+    assert.equal(await restart('surrounded'), ip(51));
+    await admin.networks.update('office', { sticky_seconds: 60 });
+    assert.equal(await restart('also-stopped'), ip(23));
   });
 
   it('is given to a device that moves with the advised field, unless it is reserved for a VM', async (t) => {
@@ -130,7 +180,7 @@ describe('an address that is set aside', () => {
     assert.equal((await admin.import({ allocations })).unchanged, 2);
   });
 
-  it('is set aside again after its release, also for its last owner and under the policy oldest', async (t) => {
+  it('is set aside again after its release, also under the policy oldest', async (t) => {
     const settings = { ranges: [`${ip(2)}-${ip(21)}`], cooldown_seconds: 60, sticky_seconds: 600 };
     const { admin, allocate, refusal, app, stats } = await start(t, { ...settings, cooldown_policy: 'oldest' });
     await allocate({ vm_id: 'web' });
@@ -139,9 +189,10 @@ describe('an address that is set aside', () => {
     await assert.rejects(allocate({ vm_id: 'other', ip: ip(3), ...OPEN }), { code: 'address_taken' });
     for (const seconds of [0, 61, 600]) {
       app.pass(seconds * 1000);
-      for (const vm_id of ['sw', 'other']) await assert.rejects(allocate({ vm_id }), { code: 'pool_exhausted' });
+      await assert.rejects(allocate({ vm_id: 'other' }), { code: 'pool_exhausted' });
       assert.deepEqual((await refusal({ vm_id: 'sw', ip: ip(3) })).fields, ['in_reservation']);
     }
+    await assert.rejects(allocate({ vm_id: 'sw' }), { code: 'pool_exhausted' });
     assert.deepEqual({ ...(await stats()), last_allocated: null }, { ...before, last_allocated: null });
   });
 
@@ -158,16 +209,19 @@ describe('an address that is set aside', () => {
     assert.equal(await boot(), ip(21));
   });
 
-  it('comes back with vm restore, unless the reservation is newer than the allocation', async (t) => {
+  it('comes back with vm restore, unless the reservation is newer than the deletion', async (t) => {
     const { admin, allocate, reserve, app, listed } = await start(t);
     await allocate({ vm_id: 'sw', ip: ip(3), ...OPEN });
     await allocate({ vm_id: 'web', ip: ip(30) });
     for (const vm of ['sw', 'web']) await admin.vms.delete(vm);
     app.pass(1000);
-    await reserve(ip(30));
-    await admin.vms.restore('sw');
+    await allocate({ vm_id: 'surrounded', ip: ip(31) });
+    await reserve(`${ip(30)}-${ip(31)}`);
+    app.pass(1000);
+    await admin.vms.delete('surrounded');
+    for (const vm of ['sw', 'surrounded']) await admin.vms.restore(vm);
     await assert.rejects(admin.vms.restore('web'), RESERVED);
-    assert.deepEqual(await listed(), [ip(3)]);
+    assert.deepEqual(await listed(), [ip(3), ip(31)]);
   });
 
   it('survives an export, the deletion of its network, a split, a merge, and a resize', async (t) => {

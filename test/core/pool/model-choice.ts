@@ -2,8 +2,7 @@ import { BITS } from '../../../src/base/net/address.ts';
 import { lastAddress, sizeOf } from '../../../src/base/net/cidr.ts';
 import type { ErrorCode } from '../../../src/base/errors.ts';
 import { strategyNamed } from '../../../src/core/pool/space/strategy.ts';
-import type { Former, ModelNetwork } from './model.ts';
-import { includes, isFor } from './model.ts';
+import { type Former, includes, isFor, ModelNetwork } from './model.ts';
 
 /** A request; see AllocationSpec. */
 export interface Asked {
@@ -53,6 +52,9 @@ export function choose(model: ModelNetwork, asked: Asked, now: number): Outcome 
     }
   }
   if (previous !== undefined) return { firsts: [previous], byStrategy: false };
+  const former = size === 1n && !isPrefix ? formerOf(model, owner, size, now) : undefined;
+  if (former && wasRecorded(model, former, now) && isUnclaimed(former.first))
+    return { firsts: [former.first], byStrategy: false };
 
   const isFree = (at: bigint) => model.isFree(at) || (isPrefix && size > 1n && at === cidr.base && isSpare(model));
   const fits = (first: bigint) => isAligned(first) && span(first).every(isFree);
@@ -69,6 +71,17 @@ function formerOf(model: ModelNetwork, owner: string | undefined, size: bigint, 
   const former = model.keptFor(owner);
   if (!former || former.last - former.first + 1n !== size) return undefined;
   return former.sticky_until > now || former.isCooling ? former : undefined;
+}
+
+/** Whether an address was released inside a reservation for nobody, going by the network's current periods. */
+function wasRecorded(
+  { settings, reserved }: ModelNetwork,
+  { first, cooling_until, sticky_until }: Former,
+  now: number,
+): boolean {
+  const at = sticky_until > 0 ? sticky_until - settings.sticky * 1000 : cooling_until - settings.cooldown * 1000;
+  if (at > now + 5000 || !new ModelNetwork({ ...settings, ranges: [] }).isOpen(first)) return false;
+  return reserved.some((one) => includes(one, first) && one.owner === undefined && one.at < at);
 }
 
 /** Whether the network address could be part of a prefix for a new owner. */

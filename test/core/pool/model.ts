@@ -34,6 +34,7 @@ export interface Reserved {
   readonly first: bigint;
   readonly last: bigint;
   readonly owner: string | undefined;
+  readonly at: number;
 }
 
 export interface Settings {

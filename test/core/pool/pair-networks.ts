@@ -79,7 +79,11 @@ export function reserve(pair: Pair, id: string, command: Of<'reserve'>): void {
   const refused: string[] = [];
   if (!isInside(cidr, range)) refused.push('invalid_address');
   if (model.reserved.some((one) => meet(one, range))) refused.push('reservation_overlap');
-  if (model.given.some((one) => meet(one, range) && !isFor({ owner: key }, one.owner))) refused.push('address_taken');
+  const isInTheWay = (one: (typeof model.given)[number]) =>
+    written
+      ? meet(one, range) && !isFor({ owner: key }, one.owner)
+      : one.first <= range.first && one.last >= range.last;
+  if (model.given.some(isInTheWay)) refused.push('address_taken');
   const name = `res-${pair.now}`;
   const expires_at = command.owner === undefined ? pair.now + 9000 : undefined;
   const wish = { range, reason: 'printer', owner: written, expires_at };
@@ -87,7 +91,7 @@ export function reserve(pair: Pair, id: string, command: Of<'reserve'>): void {
   assert.ok(code === undefined ? refused.length === 0 : refused.includes(code), `${code} for ${refused.join()}`);
   if (code !== undefined) return;
   pair.apply(events);
-  model.reserved.push({ id: name, first: range.first, last: range.last, owner: key });
+  model.reserved.push({ id: name, first: range.first, last: range.last, owner: key, at: events[0].at });
 }
 
 export function unreserve(pair: Pair, id: string, which: number): void {

@@ -1,3 +1,4 @@
+import type { Span } from '../../../base/collections/span.ts';
 import { formatAddress } from '../../../base/net/address.ts';
 import { lastAddress } from '../../../base/net/cidr.ts';
 import { formatRange, type Range } from '../../../base/net/range.ts';
@@ -5,7 +6,7 @@ import { PoolError } from '../../../base/errors.ts';
 import type { Origin, Owner, PoolEvent, ReservationAdded } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
 import { isReservedFor } from '../reservation/owners.ts';
-import type { Reservation } from '../reservation/reservation.ts';
+import { isForNobody, type Reservation } from '../reservation/reservation.ts';
 import { withKind } from '../reservation/reservation-kind.ts';
 import { isSameVm, storedOwner } from '../owner/normalize.ts';
 
@@ -25,6 +26,9 @@ export interface ReservationSpec {
  * Reserves addresses for one owner, or withholds them from all owners. The range must not overlap other reservations, except holds for the
  * owner's VM and the hypervisors' own addresses.
  *
+ * A range for nobody may also surround allocations and holds, as it does if they are recorded in it later. It must include more than one
+ * of them has, because a caller who reserves a single address relies on the refusal to learn that the address is in use.
+ *
  * @throws PoolError `invalid_address` outside the network; `reservation_overlap`; `address_taken` if an address is allocated to another
  * owner
  */
@@ -40,16 +44,22 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
     first: range.first - network.origin,
     last: range.last - network.origin,
   });
+  const surrounds = (used: Span) => {
+    const inner = network.assignable.around(used);
+    return isForNobody({ kind, owner }) && (first < inner.first || last > inner.last);
+  };
   for (const other of network.reservationIndex.overlapping({ first, last })) {
-    if (other.kind === 'host') continue;
+    if (other.kind === 'host' || (other.kind === 'hold' && surrounds(other))) continue;
     if (other.kind === 'hold' && other.owner && owner && isSameVm(other.owner.vm_id, owner.vm_id)) continue;
-    throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
-      field: 'range',
-      reservation: other.id,
-    });
+    const remedy =
+      isForNobody(other) && isForNobody({ kind, owner })
+        ? ': to widen that reservation, delete it and reserve the whole range. Its allocations stay'
+        : '';
+    const problem = `range ${text} overlaps reservation ${other.id} (${other.reason})${remedy}`;
+    throw new PoolError('reservation_overlap', problem, { field: 'range', reservation: other.id });
   }
   for (const allocation of network.allocations(first)) {
-    if (allocation.offset > last) break;
+    if (allocation.offset > last || surrounds({ first: allocation.offset, last: allocation.last })) break;
     if (isReservedFor({ kind, owner }, allocation)) continue;
     const ip = formatAddress(cidr.family, network.origin + allocation.offset);
     throw new PoolError(

@@ -33,8 +33,18 @@ export interface ReservedSpan extends Span {
 }
 
 /** Whether a user has reserved the addresses for nobody in particular; see {@link ../../base/set-aside.ts}. */
-export function isForNobody({ kind, owner }: Reservation): boolean {
+export function isForNobody({ kind, owner }: Pick<Reservation, 'kind' | 'owner'>): boolean {
   return kind === 'user' && owner === undefined;
+}
+
+/**
+ * Whether an owner may return to its released addresses in a reservation for nobody. It must have had them while the reservation existed,
+ * because a user who reserves free addresses wants them for something else.
+ *
+ * @param releasedAt milliseconds since 1970
+ */
+export function letsReturn(reservation: Reservation, releasedAt: number): boolean {
+  return isForNobody(reservation) && reservation.created_at < releasedAt;
 }
 
 /** For the reservation of a hypervisor's own address, returns the host's name. This kind of reservation may overlap any other. */

@@ -34,7 +34,8 @@ export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation
   } else if (lead === 0) refuseRegistered(hosts, restoredAt, situation);
   const force = request.force || isOrphan || (restoredAt !== undefined && holder !== undefined);
   const epoch = stored === undefined ? undefined : latestStartOf(stored, sent);
-  return { report: { host: local.name }, force, epoch, outsideRanges: true };
+  // The backup may be older than a VM that a user has recorded in a reservation.
+  return { report: { host: local.name }, force, epoch, outsideRanges: true, inReservation: restoredAt !== undefined };
 }
 
 /** Returns the host on which a VM started after it ran on this host, if deleting the VM has erased the epoch of that start. */

@@ -30,7 +30,10 @@ export interface VmSituation {
 }
 
 /** The fields of a declaration that depend on the request's reason. */
-export type DeclarationTerms = Pick<Declaration, 'report' | 'source' | 'force' | 'epoch' | 'outsideRanges'>;
+export type DeclarationTerms = Pick<
+  Declaration,
+  'report' | 'source' | 'force' | 'epoch' | 'outsideRanges' | 'inReservation'
+>;
 
 /** @throws PoolError as {@link vmOf} */
 export function situationOf(

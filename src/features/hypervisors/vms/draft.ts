@@ -141,6 +141,7 @@ export class DeclarationDraft {
       ip,
       demandedByOthers: ip === undefined ? demandsIn(network, this.#options.slots) : undefined,
       outsideRanges: declaration.outsideRanges,
+      inReservation: declaration.inReservation,
       ttl,
     };
     const strategy = strategyNamed(strategyIn(network, spec.pool), random);

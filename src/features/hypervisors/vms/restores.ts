@@ -9,7 +9,7 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import { pausedLifetime } from '../../../core/pool/allocation/lifetime.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
-import { isForNobody } from '../../../core/pool/reservation/reservation.ts';
+import { isForNobody, letsReturn } from '../../../core/pool/reservation/reservation.ts';
 import type { AllocationResult } from '../../../core/allocations/request-types.ts';
 import type { Affected, Decision } from '../../../core/engine/decision.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
@@ -138,10 +138,9 @@ export class VmRestores {
         owner: ownerOf(release),
         attributes,
         count: Number(last - first + 1n),
-        // The VM returns to a reservation in which it was recorded, but not to one that a user has added since.
         inReservation: network.reservationIndex
           .overlapping(network.assignable.around({ first, last }))
-          .every((each) => !isForNobody(each) || each.created_at <= (release.allocated_at ?? 0)),
+          .every((each) => !isForNobody(each) || letsReturn(each, release.at)),
       };
       const event = decideReallocation(this.#options, request, origin);
       return { event, network, allocation: allocationOf(network, event), created: true };

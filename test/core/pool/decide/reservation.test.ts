@@ -19,7 +19,7 @@ describe('decideReserve', () => {
       ['::1', undefined, 'invalid_address', { field: 'range' }],
       ['10.0.0.59-10.0.0.60', undefined, 'reservation_overlap', { field: 'range', reservation: 'r1' }],
       ['10.0.0.40-10.0.0.70', 'a', 'reservation_overlap', { field: 'range', reservation: 'r1' }],
-      ['10.0.0.13-10.0.0.20', undefined, 'address_taken', held],
+      ['10.0.0.11-10.0.0.13', undefined, 'address_taken', held],
       ['10.0.0.0-10.0.0.10', 'b', 'address_taken', held],
     ];
     for (const [range, owner, code, details] of table) {
@@ -30,6 +30,7 @@ describe('decideReserve', () => {
       );
     }
     assert.equal(decide('10.0.0.13-10.0.0.20', 'a').length, 1);
+    assert.equal(decide('10.0.0.13-10.0.0.20').length, 1);
     assert.equal(decide('10.0.0.60').length, 1);
     const none = refusalOf(() => decideUnreserve(network, 'r9', 'removed', setting.origin));
     assert.deepEqual(none, { code: 'reservation_not_found', details: { network: 'n' } });

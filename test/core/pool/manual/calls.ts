@@ -127,7 +127,7 @@ function free(model: Model, allocation: Allocation, defaultSticky: number): void
   const [{ cooldown }, sticky] = [poolOf(network, ip), network.stickySeconds || defaultSticky];
   network.allocations = network.allocations.filter((each) => each.ip !== ip);
   if (cooldown) network.cooling.push({ ip, vm_id, nic, until: model.now + cooldown });
-  network.previous.push(allocation);
+  network.previous.push({ ...allocation, releasedAt: model.now });
   if (sticky && vm_id) network.sticky.push({ ip, vm_id, nic, until: model.now + sticky });
 }
 
@@ -153,11 +153,13 @@ export function reserve(model: Model, reservation: Reservation): void {
   const network = networkAround(model, reservation.ips[0]!);
   const isInside = (ip: string) => reservation.ips.includes(ip);
   const isFor = (owner: Owner) => isSameVm(reservation, owner) && ['', owner.nic].includes(reservation.nic);
+  const surrounds = !reservation.vm_id && reservation.ips.length > 1;
   const overlaps = (other: Reservation) =>
-    other.ips.some(isInside) && !(other.kind === 'hold' && isSameVm(other, reservation));
+    other.ips.some(isInside) && !(other.kind === 'hold' && (surrounds || isSameVm(other, reservation)));
   if (network.reservations.some(overlaps)) throw new Refusal('reservation_overlap');
-  if (network.allocations.some((each) => isInside(each.ip) && !isFor(each))) throw new Refusal('address_taken');
-  network.reservations.push(reservation);
+  if (network.allocations.some((each) => isInside(each.ip) && !isFor(each) && !surrounds))
+    throw new Refusal('address_taken');
+  network.reservations.push({ ...reservation, addedAt: model.now });
 }
 
 export function unreserve(model: Model, matches: (reservation: Reservation) => boolean): void {

@@ -32,6 +32,7 @@ export interface Reservation extends Owner {
   readonly ips: readonly string[];
   readonly kind: 'user' | 'hold' | 'former_address';
   readonly expiresAt?: number;
+  readonly addedAt?: number;
 }
 
 /** A cool-down or a sticky period, with the owner that has released the address. */
@@ -79,7 +80,7 @@ export interface Network {
   cooling: Period[];
   sticky: Period[];
   /** The last release of each owner that has no address. */
-  previous: Allocation[];
+  previous: (Allocation & { readonly releasedAt: number })[];
 }
 
 export interface Model {

@@ -89,6 +89,11 @@ export function addressFor(model: Model, network: Network, want: Want): { ip: st
     return found;
   };
   const hasFormer = network.reservations.some((each) => each.kind === 'former_address' && isSameOwner(each, want));
+  /** Whether the owner has had the address while a reservation for nobody included it. */
+  const wasRecordedAt = (ip: string) => {
+    const [reservation, last] = [reservationAt(network, ip), network.previous.find((each) => isSameOwner(each, want))];
+    return reservation?.kind === 'user' && !reservation.vm_id && reservation.addedAt! < (last?.releasedAt ?? 0);
+  };
   const rows: Partial<Record<Row, () => string | undefined>> = {
     reserved: () => ofNic(({ kind }) => kind !== 'former_address') ?? reserved(({ kind }) => kind === 'user'),
     wished: () =>
@@ -101,9 +106,14 @@ export function addressFor(model: Model, network: Network, want: Want): { ip: st
       offered.find(
         (ip) =>
           ip === (previous ?? held) &&
-          network.outsideRanges.includes(ip) &&
+          (network.outsideRanges.includes(ip) || wasRecordedAt(ip)) &&
           !hasRival(ip, 'pin', 'static', 'device', 'doubtful') &&
-          !refusalOf(model, network, { ...want, outside_ranges: true }, ip),
+          !refusalOf(
+            model,
+            network,
+            { ...want, outside_ranges: true, ...(wasRecordedAt(ip) && { ip, in_reservation: true }) },
+            ip,
+          ),
       ),
     free: () =>
       pool.strategy === 'random' || (model.isCluster && pool.strategy !== 'lowest')

@@ -11,18 +11,28 @@ const RESTORES = /restore|renumbering/;
 
 /**
  * An address outside the ranges goes to a VM only if the request names it, or if that VM has had it last. An address in a
- * reservation for nobody needs `in_reservation`, or a hold. This holds for a single server, where the log shows what each decision has seen.
+ * reservation for nobody needs `in_reservation`, a hold, or a release by that VM since the reservation was added.
+ * This holds for a single server, where the log shows what each decision has seen.
  */
 export function checkRanges(exchanges: readonly Exchange[], { commits }: Stored): Failure[] {
   const pool = new AddressSpace();
   const requests = new Map(exchanges.map((exchange) => [exchange.id, exchange]));
   const lastOwners = new Map<string, string[]>();
+  /** The reservation that included an address when an owner released it, by address and owner. */
+  const releasedIn = new Map<string, string | undefined>();
   for (const event of commits.flat().filter(isPoolEvent)) {
     const key = `${event.vrf} ${event.ip}`;
     if (event.type === 'ip_released') lastOwners.set(key, [event.vm_id, event.linked_uuid ?? event.vm_id]);
+    const ofOwner = `${key} ${event.vm_id?.toLowerCase()} ${event.key}`;
+    if (event.type === 'ip_released') releasedIn.set(ofOwner, reservationAt(pool.network(event.network), event.ip)?.id);
     const network = event.type === 'ip_allocated' ? pool.find(event.network) : undefined;
     const request = requests.get(event.request_id);
-    if (network && request && !/restore/.test(request.url) && isReservedAgainst(network, event.ip, request)) {
+    if (
+      network &&
+      request &&
+      !/restore/.test(request.url) &&
+      isReservedAgainst(network, event.ip, request, releasedIn.get(ofOwner))
+    ) {
       const problem = `${event.ip} is reserved for nobody, and was allocated without in_reservation`;
       return [{ kind: 'out of range', problem, ip: event.ip, requests: [event.request_id], at: event.at }];
     }
@@ -44,8 +54,12 @@ export function checkRanges(exchanges: readonly Exchange[], { commits }: Stored)
   return [];
 }
 
-function isReservedAgainst(network: Network, ip: string, { requestBody }: Exchange): boolean {
-  const { kind, owner } = network.assignable.reservedAt(network.offsetOf(ip)!)?.reservation ?? {};
+function reservationAt(network: Network, ip: string) {
+  return network.assignable.reservedAt(network.offsetOf(ip)!)?.reservation;
+}
+
+function isReservedAgainst(network: Network, ip: string, { requestBody }: Exchange, releasedIn?: string): boolean {
+  const { id, kind, owner } = reservationAt(network, ip) ?? {};
   const isExport = requestBody?.format === 'ippool';
-  return kind === 'user' && !owner && !isExport && requestBody?.in_reservation !== true;
+  return kind === 'user' && !owner && id !== releasedIn && !isExport && requestBody?.in_reservation !== true;
 }

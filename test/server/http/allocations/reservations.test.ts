@@ -80,7 +80,7 @@ describe('POST /api/v1/networks/{id}/reservations', () => {
       assert.equal(details.reservation, body.id);
     }
     await ask('a', { ip: '10.1.0.6' });
-    const details = assertError(await reserve('10.1.0.5-10.1.0.6'), 409, 'address_taken', 'range');
+    const details = assertError(await reserve('10.1.0.5-10.1.0.6', { vm_id: 'b' }), 409, 'address_taken', 'range');
     assert.deepEqual([details.ip, details.vm_id], ['10.1.0.6', 'a']);
     assert.equal((await reserve('10.1.0.5-10.1.0.6', { vm_id: 'a' })).status, 201);
   });

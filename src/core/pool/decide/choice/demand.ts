@@ -2,6 +2,7 @@ import { describeFields, describeSetAside, type SetAside, type SetAsideField } f
 import { type Span } from '../../../../base/collections/span.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { lengthAdvice } from '../../../../base/net/cidr.ts';
+import { parseRange } from '../../../../base/net/range.ts';
 import type { Network } from '../../network/network.ts';
 import { isReservedFor } from '../../reservation/owners.ts';
 import { isForNobody, type ReservedSpan, reservingHostOf } from '../../reservation/reservation.ts';
@@ -102,12 +103,31 @@ function refuseUnassignable(network: Network, span: Span, need: Need): void {
     const terms = { outsideRanges: way.includes('outside_ranges'), inReservation: way.includes('in_reservation') };
     return !findUnassignable(network, span, { ...need, ...terms });
   });
-  if (!fields) throw new PoolError('address_reserved', `ip ${ip} is ${obstacle.what}`, details);
+  if (!fields) {
+    const text = `ip ${ip} is ${obstacle.what}${exclusionAdvice(network, obstacle.offset)}`;
+    throw new PoolError('address_reserved', text, details);
+  }
   const reservation = network.reservationIndex.at(obstacle.offset).find(isForNobody);
   const set_aside: SetAside = { ip, fields, ...(reservation && { reason: reservation.reason }) };
   const remedy = `send ${describeFields(set_aside)} to POST /api/v1/allocations, or to replace-address to move a device`;
   const text = `ip ${describeSetAside(set_aside)}. To record it anyway, ${remedy}`;
   throw new PoolError('address_reserved', text, { ...details, set_aside });
+}
+
+/** Says how to turn the exclusion at an offset into a reservation. The reservation comes first, so that the range is never open to VMs. */
+function exclusionAdvice({ id, origin, settings, assignable }: Network, offset: bigint): string {
+  if (assignable.unassignableAt(offset) !== 'excluded') return '';
+  const range = settings.excluded.find((text) => {
+    const { first = 0n, last = -1n } = parseRange(text) ?? {};
+    return first <= origin + offset && origin + offset <= last;
+  });
+  if (range === undefined) return '';
+  const others = settings.excluded.filter((each) => each !== range);
+  const commands = [
+    `ippool reservation add ${range} --network ${id}`,
+    `ippool network update ${id} --exclude ${others.join(',') || 'none'}`,
+  ];
+  return `. To record devices there and still keep VMs out, replace the exclusion with a reservation: ${commands.join(' && ')}`;
 }
 
 /** Returns the first address of a span that the request may not have, and words that follow "is" to say why. */

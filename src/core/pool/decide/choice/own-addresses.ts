@@ -3,12 +3,16 @@ import { clipSpans, type Span, spanAt } from '../../../../base/collections/span.
 import { ownerKey } from '../../allocation/allocation.ts';
 import type { Network } from '../../network/network.ts';
 import { rivalPinAt } from '../../network/pins.ts';
-import { type ReservedSpan } from '../../reservation/reservation.ts';
+import { isForNobody, letsReturn, type ReservedSpan } from '../../reservation/reservation.ts';
 import type { CoolingSpan } from '../../space/cooling-span.ts';
+import { coolingAt } from '../../space/network-pools.ts';
 import { type FindObstacle } from '../../space/skipping.ts';
 import { obstacleToRecording, recordsOutsideRanges } from '../outside-ranges.ts';
 import { occupantOf } from './address-state.ts';
 import { assignableFor, demandIn, isInRegion, type Need, regionOf, reservationsOf, spanFrom } from './need.ts';
+
+/** How far a release may be dated ahead of this node's clock. */
+const CLOCK_SLACK_MS = 5000;
 
 /** Returns an available offset that is reserved or held for the NIC, or else one that is reserved for any NIC of its VM. */
 export function reservedAddress(network: Network, need: Need, now: number): bigint | undefined {
@@ -45,11 +49,11 @@ export function ofFixedMac(network: Network, need: Need): bigint | undefined {
 /** Returns the address that the owner has released last, if it may have that back. */
 export function previousAddress(network: Network, need: Need, now: number): bigint | undefined {
   const previous = previousOf(network, need, now);
-  if (previous === undefined) return previousOutsideRanges(network, need, now);
+  if (previous === undefined) return previousSetAside(network, need, now);
   // If the owner has a former address, a user chose `previous` as the replacement. So accept it outside the default pool too.
   const region = reservationsOf(network, need).some(isReplaced) ? need.pool : regionOf(network, need);
   const isWelcome = isInRegion(region, spanFrom(previous, need)) && !isLost(network, need, previous);
-  return isWelcome ? previous : previousOutsideRanges(network, need, now);
+  return isWelcome ? previous : previousSetAside(network, need, now);
 }
 
 /**
@@ -70,22 +74,37 @@ function isLost(network: Network, { strangers, mac, macChoice, size }: Need, pre
 }
 
 /**
- * Returns the owner's previous address if it lies outside the ranges and is still sticky, cooling, or held. A router may have leased that
- * address to someone else in the meantime, so it is not returned if any other device was seen there.
+ * Returns the owner's previous address if it is set aside, and is still sticky, cooling, or held. A router may have leased that address to
+ * someone else in the meantime, so it is not returned if any other device was seen there.
  */
-function previousOutsideRanges(network: Network, need: Need, now: number): bigint | undefined {
+function previousSetAside(network: Network, need: Need, now: number): bigint | undefined {
   const { owner, size, isPrefix, pool, strangers, mac } = need;
-  const { settings, assignable } = network;
-  if ((settings.ranges ?? settings.pools) === undefined || size !== 1n || isPrefix) return undefined;
+  const { settings, assignable, reservations } = network;
+  if ((settings.ranges ?? settings.pools) === undefined && reservations.size === 0) return undefined;
+  if (size !== 1n || isPrefix) return undefined;
+  const released = returnableTo(network, need, now);
   const offset =
-    returnableTo(network, need, now)?.offset ??
-    assignable.reservedFor(owner).find(({ reservation }) => reservation.kind === 'hold')?.first;
-  if (offset === undefined || assignable.unassignableAt(offset) !== 'outside the ranges') return undefined;
+    released?.offset ?? assignable.reservedFor(owner).find(({ reservation }) => reservation.kind === 'hold')?.first;
+  if (offset === undefined) return undefined;
+  const cause = assignable.unassignableAt(offset);
+  const isSetAside =
+    typeof cause === 'object' ? isForNobody(cause) : cause === 'outside the ranges' && recordsOutsideRanges(network);
   const span = { first: offset, last: offset };
-  if (!recordsOutsideRanges(network) || !isInRegion(pool, span) || endOfClaim(network, span, need) !== undefined)
-    return undefined;
+  if (!isSetAside || !isInRegion(pool, span) || endOfClaim(network, span, need) !== undefined) return undefined;
   if (isLost(network, need, offset) || strangers?.hasSeenOther(network, offset, mac ?? undefined)) return undefined;
-  return obstacleToRecording(network, span, need) === undefined ? offset : undefined;
+  const reservation = assignable.reservedAt(offset)?.reservation;
+  const inReservation = reservation && released && letsReturn(reservation, releaseTimeOf(network, released, now));
+  return obstacleToRecording(network, span, { ...need, inReservation }) === undefined ? offset : undefined;
+}
+
+/**
+ * Infers when addresses were released, because a snapshot stores only when their periods end. Returns 0 if that time would lie in the
+ * future, which means that the network's period has been shortened since.
+ */
+function releaseTimeOf(network: Network, { offset, cooling_until, sticky_until }: CoolingSpan, now: number): number {
+  const { cooldown_seconds, sticky_seconds } = coolingAt(network, offset);
+  const time = sticky_until > 0 ? sticky_until - sticky_seconds * 1000 : cooling_until - cooldown_seconds * 1000;
+  return time <= now + CLOCK_SLACK_MS ? time : 0;
 }
 
 /** Returns an available offset in reserved spans: the owner's previous address, or else the lowest. */
