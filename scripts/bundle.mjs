@@ -97,7 +97,7 @@ const COMMON = {
   'features/clouds/provider': ['present', 'secret-setting', 'setting'],
 };
 /** Files whose `import()` calls run only in a process that has already loaded the whole service. */
-const IN_SERVICE = /^src\/server\/(?:wiring\/(?:compose|limits|tracing)\.ts|http\/)/;
+const IN_SERVICE = /^src\/server\/(?:wiring\/(?:compose|http-options|limits|optional-parts|tracing)\.ts|http\/)/;
 
 /**
  * Puts {@link COMMON} into a few files, because Node.js takes longer to find and link a small file than to run it. esbuild joins

@@ -11,7 +11,7 @@ import type { Site } from '../../features/cluster/etcd/site.ts';
 import type { RandomState } from './random-state.ts';
 import { exportFrom, exportOf, restore, serviceOn, withoutExpired } from './round-trip.ts';
 
-/** Changes that a cluster commits at once; see server/wiring/compose.ts. */
+/** Changes that a cluster commits at once; see server/wiring/service-options.ts. */
 export const AT_ONCE = 250;
 
 /**
