@@ -32,7 +32,7 @@ export interface ReservedSpan extends Span {
   readonly reservation: Reservation;
 }
 
-/** Whether a user has reserved the addresses for nobody in particular; see {@link ../../base/set-aside.ts}. */
+/** Whether a user has reserved the addresses for nobody in particular; see base/set-aside.ts. */
 export function isForNobody({ kind, owner }: Pick<Reservation, 'kind' | 'owner'>): boolean {
   return kind === 'user' && owner === undefined;
 }
