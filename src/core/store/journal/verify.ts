@@ -81,9 +81,8 @@ class Verifier {
       if (file.name.endsWith('.json')) await this.#snapshot(file);
       else await this.#journal(file, file === journals.at(-1));
     }
-    if (this.#seq === undefined) return;
     const newest = snapshots.at(-1);
-    if (newest && journals.at(-1)?.seq !== undefined && (journals.at(-1)?.seq ?? 0) < newest.seq) {
+    if (newest && (journals.at(-1)?.seq ?? -1) < newest.seq) {
       this.#damage(
         newest.name,
         0,
