@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { TenantTable } from '../../../src/core/access/tenant-table.ts';
-import { PoolError } from '../../../src/base/errors.ts';
+import { type ErrorCode, PoolError } from '../../../src/base/errors.ts';
 import { parseCidr } from '../../../src/base/net/cidr.ts';
-import { decideAddNetwork } from '../../../src/core/pool/decide/network.ts';
+import { finish } from '../../../src/base/collections/steps.ts';
+import { AllocationIds } from '../../../src/core/pool/allocation/allocation-id.ts';
+import { decideAddContainer } from '../../../src/core/pool/decide/container.ts';
+import { decideMove } from '../../../src/core/pool/decide/move.ts';
+import { decideAddNetwork, decideRemoveNetwork } from '../../../src/core/pool/decide/network.ts';
 import { AddressSpace } from '../../../src/core/pool/address-space.ts';
 import type { Scope } from '../../../src/core/engine/scope.ts';
 import { Visibility } from '../../../src/core/engine/visibility.ts';
+import { Setting } from '../pool/setting.ts';
 
 const ALL: Scope = { actor: 'anna', requestId: 'r-1' };
 const only = (...networks: string[]): Scope => ({ ...ALL, networks: new Set(networks) });
@@ -117,6 +122,132 @@ describe('Visibility', () => {
       );
     }
   });
+});
+
+const TENANT: Scope = { ...ALL, tenant: 'acme' };
+const HOST: Scope = { ...ALL, host: 'hv1' };
+const JOINING: Scope = { ...ALL, join: { host: 'hv1', token: 't-1' } };
+
+/** The network `shared` and the container `c-shared`; and in the VRF `blue`, which the tenant acme owns, `own` and `c-own`. */
+function startTenant() {
+  const setting = new Setting();
+  const { pool, origin } = setting;
+  const shared = setting.add('shared', '10.1.0.0/24', { meta: { account: 'theirs' } });
+  const own = setting.add('own', '10.2.0.0/24', { vrf: 'blue', meta: { account: 'ours' } });
+  for (const [id, vrf] of Object.entries({ 'c-shared': 'default', 'c-own': 'blue' }))
+    setting.apply(decideAddContainer(pool, id, { cidr: parseCidr('10.0.0.0/8')!, vrf }, origin));
+  const tenants = new TenantTable();
+  tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [['blue', 0]], networks: [], ...origin });
+  return { setting, pool, origin, shared, own, tenants, visibility: new Visibility(pool, tenants) };
+}
+
+describe('Visibility: what a limited caller sees', () => {
+  it('a limited caller sees no event that belongs to no network, even if its tenant owns the default VRF', () => {
+    const { visibility, tenants, origin } = startTenant();
+    tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [['default', 0]], networks: [], ...origin });
+    for (const type of ['token_added', 'time_told']) {
+      const sees = (scope: Scope) => visibility.canSeeEvent(scope, { type, ...origin });
+      assert.deepEqual([ALL, TENANT, only('own'), HOST].map(sees), [true, false, false, false], type);
+    }
+  });
+
+  it('a tenant sees the move of a network into its VRF, but not a move between other VRFs', () => {
+    const { visibility, pool, shared, origin } = startTenant();
+    const seesMoveTo = (vrf: string) => visibility.canSeeEvent(TENANT, decideMove(pool, shared, vrf, origin)[0]!);
+    assert.deepEqual(['blue', 'red'].map(seesMoveTo), [true, false]);
+  });
+
+  it('a limited caller may name only the cloud accounts of its own networks', () => {
+    const { visibility, pool, origin } = startTenant();
+    const naming = (account: string) =>
+      decideAddNetwork(pool, 'new', { cidr: parseCidr('10.3.0.0/24')!, vrf: 'blue', meta: { account } }, origin);
+    assert.deepEqual(visibility.requireAccounts(TENANT, naming('ours')), naming('ours'));
+    assert.deepEqual(visibility.requireAccounts(ALL, naming('unused')), naming('unused'));
+    assert.throws(() => visibility.requireAccounts(TENANT, naming('theirs')), { code: 'forbidden' });
+  });
+
+  it('a list of networks and containers has only those of the requested VRF', () => {
+    const { visibility } = startTenant();
+    const ids = finish(visibility.listBlocks(ALL, 'blue')).map(({ id }) => id);
+    assert.deepEqual(ids, ['own', 'c-own']);
+  });
+
+  it('networks that were added at the same time are listed in the order of their addition', () => {
+    const { visibility, setting } = startTenant();
+    setting.add('last', '10.0.0.0/24');
+    const ids = visibility.networks(ALL).map(({ id }) => id);
+    assert.deepEqual(ids, ['shared', 'own', 'last']);
+  });
+
+  it('the list of deleted networks has only those that the caller may see, in the requested VRF', () => {
+    const { visibility, setting, shared, own, origin } = startTenant();
+    for (const network of [shared, own]) setting.apply(decideRemoveNetwork(network, false, origin, Infinity, 60_000));
+    const deleted = (scope: Scope, vrf?: string) =>
+      visibility.deleted(scope, origin.at, vrf).map(({ network }) => network);
+    assert.deepEqual(deleted(ALL).sort(), ['own', 'shared']);
+    assert.deepEqual([deleted(ALL, 'default'), deleted(TENANT), deleted(TENANT, 'default')], [['shared'], ['own'], []]);
+  });
+
+  it('the ID of an allocation in a hidden network finds nothing', () => {
+    const { visibility, setting, shared } = startTenant();
+    const ip = setting.allocate(shared, 'web');
+    const id = new AllocationIds().ofDerived({ vrf: 'default', ip, allocated_at: setting.now });
+    assert.equal(visibility.findAllocation(ALL, id)?.allocation.vm_id, 'web');
+    assert.equal(visibility.findAllocation(TENANT, id), undefined);
+  });
+
+  it("a join secret sees an address's owner unless the address, or else its VM, is on another host", () => {
+    const { visibility, setting, shared } = startTenant();
+    setting.allocate(shared, 'web', { attributes: { host: 'hv2' } });
+    setting.allocate(shared, '', { attributes: { host: 'hv2' } });
+    const hides = (vm_id: string, host?: string) => visibility.hidesOwner(JOINING, { vm_id, attributes: { host } });
+    assert.deepEqual([hides('web'), hides('new', 'hv2')], [true, true]);
+    assert.deepEqual([hides('web', 'hv1'), hides('new'), hides('')], [false, false, false]);
+  });
+});
+
+describe('Visibility: errors for a limited caller', () => {
+  const concealed: Record<string, [Scope, ErrorCode, details: object, left: object]> = {
+    'a join secret is not told which VM an error is about': [
+      JOINING,
+      'conflict',
+      { field: 'ip', vm_id: 'web' },
+      { field: 'ip' },
+    ],
+    "a host's token is told which row has a taken address, but not its owner": [
+      HOST,
+      'address_taken',
+      { field: 'ip', index: 0, vm_id: 'web' },
+      { field: 'ip', index: 0 },
+    ],
+    'a tenant is not told which hidden container its network overlaps': [
+      TENANT,
+      'network_overlap',
+      { field: 'cidr', network: 'c-shared' },
+      { field: 'cidr' },
+    ],
+  };
+  for (const [title, [scope, code, details, left]] of Object.entries(concealed)) {
+    it(title, () => {
+      const error = startTenant().visibility.conceal(
+        scope,
+        new PoolError(code, 'hidden-name', { ...details }),
+      ) as PoolError;
+      assert.deepEqual([error.code, error.details], [code, left]);
+      assert.doesNotMatch(error.message, /hidden-name/);
+    });
+  }
+
+  const unchanged: Record<string, [Scope, Error]> = {
+    'an unexpected error': [JOINING, new TypeError('a bug')],
+    'an error that names no owner, for a join secret': [JOINING, new PoolError('invalid_request', 'mac is invalid')],
+    "an overlap with the tenant's container": [TENANT, new PoolError('network_overlap', 'no', { network: 'c-own' })],
+  };
+  for (const [what, [scope, error]] of Object.entries(unchanged)) {
+    it(`nothing is removed from ${what}`, () => {
+      assert.equal(startTenant().visibility.conceal(scope, error), error);
+    });
+  }
 });
 
 function hasCandidates(...ids: string[]) {
