@@ -58,6 +58,17 @@ describe('decideAllocate, a requested address', () => {
     assert.equal(refusalOf(() => setting.decide(network, 'x', { ip: '10.0.0.22' })).code, 'conflict');
   });
 
+  it('a release does not free an address that a request in progress has chosen', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/24');
+    assert.equal(setting.allocate(network, 'a'), '10.0.0.1');
+    network.freeSpace.earmark(1n, 1n);
+    setting.release(network, 'a');
+    assert.equal(setting.allocate(network, 'b'), '10.0.0.2');
+    network.freeSpace.clearEarmark(1n);
+    assert.equal(setting.allocate(network, 'c'), '10.0.0.1');
+  });
+
   it('addresses chosen by requests in progress still count as available, but addresses in their cool-down do not', () => {
     const { setting, network } = busy();
     const before = network.available;

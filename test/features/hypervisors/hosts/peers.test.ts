@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import type { GuestsReported } from '../../../../src/features/hypervisors/host-state/guests.ts';
 import { startSite } from './site.ts';
 
 /** Returns a function that sends the report of a node whose cluster consists of pve1 and pve2. */
@@ -23,5 +24,20 @@ describe('Proxmox nodes with different domains', () => {
     for (const node of ['pve1', 'pve2']) await report(node, '.example.org');
     const { peers, problems } = await report('pve1', '');
     assert.deepEqual([peers, problems], [{ pve1: 'active', pve2: 'dead' }, []]);
+  });
+});
+
+describe('a start on a Proxmox node while the VM runs elsewhere', () => {
+  it('a refused start is recorded unless the VM runs on a node of the same cluster', async (t) => {
+    const { app, agentOf } = await startSite(t);
+    const [pve1, pve2, outsider] = [await agentOf('pve1'), await agentOf('pve2'), await agentOf('hv1')];
+    for (const node of [pve1, pve2]) await node.report({ peers: ['pve1', 'pve2'] });
+    await outsider.report();
+    await pve2.declare(1);
+    await outsider.declare(2);
+    for (const vm of [1, 2]) await assert.rejects(pve1.declare(vm), { code: 'host_mismatch' });
+    const stored = [...app.reducers.snapshot().events] as Partial<GuestsReported>[];
+    const refused = stored.flatMap(({ refusals = [] }) => refusals.map(({ vm_id }) => vm_id));
+    assert.deepEqual(refused, ['vm2']);
   });
 });
