@@ -5,6 +5,7 @@ import type { Allocations } from './allocations.ts';
 import type { Scope } from '../engine/scope.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { Decide } from '../engine/decision.ts';
+import type { Committing } from '../engine/dry-run.ts';
 import type { LockKey } from '../engine/inflight.ts';
 import { type AllocationOutcome, decidePart, partOf } from './allocation-request.ts';
 import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
@@ -22,6 +23,8 @@ const MAX_SEPARATE = 50;
 export interface BulkOptions {
   readonly allocations: Allocations;
   readonly forwarding: Forwarding;
+  /** Replaces those of the core, for a dry run. */
+  readonly transactions?: Committing;
   /** The maximum number of allocations that one commit may change. Defaults to `batch`. */
   readonly atOnce: number | undefined;
   /** The number of requests in a slice, which is decided between two turns of the event loop. */
@@ -31,12 +34,14 @@ export interface BulkOptions {
 /** Handles bulk requests, which allocate many addresses and report a separate outcome for each. */
 export class Bulk {
   readonly #core: Core;
+  readonly #transactions: Committing;
   readonly #forwarding: Forwarding;
   readonly #allocations: Allocations;
   readonly #batch: number;
   readonly #isTogether: boolean;
 
-  constructor(core: Core, { forwarding, allocations, batch, atOnce = batch }: BulkOptions) {
+  constructor(core: Core, { forwarding, allocations, transactions, batch, atOnce = batch }: BulkOptions) {
+    this.#transactions = transactions ?? core.transactions;
     this.#core = core;
     this.#forwarding = forwarding;
     this.#allocations = allocations;
@@ -119,7 +124,7 @@ export class Bulk {
       return { events, result };
     };
     try {
-      return await this.#core.transactions.commit(scope, affected, decide);
+      return await this.#transactions.commit(scope, affected, decide);
     } catch (error) {
       if (error instanceof PoolError) return []; // nothing was committed: each request is decided on its own
       throw error;
