@@ -62,6 +62,8 @@ import { GrowthGuard } from '../features/hypervisors/holds/growth-guard.ts';
 import { Gate, type GateOptions } from '../core/engine/gate.ts';
 import { Quotas } from '../core/engine/quotas.ts';
 import { RealizationGuard } from '../features/clouds/service/realization/guard.ts';
+import { HostLists, type ListLog } from '../core/allocations/host-lists.ts';
+import { ListRepair } from '../core/allocations/list-repair.ts';
 import { Reclaim } from '../core/allocations/reclaim.ts';
 import { Recommendations } from '../features/ipam/reports/recommendations.ts';
 import { RenumberingJob } from '../features/ipam/planning/renumbering-job.ts';
@@ -131,6 +133,7 @@ export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, H
   readonly reports: Reports;
   readonly jobs: Jobs;
   readonly reclaim: Reclaim;
+  readonly hostLists: HostLists;
   readonly imports: Imports;
   readonly exports: Exports;
   readonly backups: Backups;
@@ -170,6 +173,7 @@ export interface UseCasesOptions {
   readonly applier?: GateOptions['applier'];
   readonly log?: GateOptions['log'];
   readonly warn?: HostOptions['warn'];
+  readonly listLog?: ListLog | undefined;
   readonly takeoverMs?: HostOptions['takeoverMs'] | undefined;
   readonly siteDns?: Sources['siteDns'];
   readonly onCommit?: TransactionsOptions['onCommit'];
@@ -258,7 +262,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const { counters } = allocations;
   const listing = new AllocationListing(core, forwarding);
   const destructions = new DestructionApprovals(core, table);
-  const reclaim = new Reclaim(core, destructions, hosts);
+  const hostLists = new HostLists(core, new ListRepair(core, forwarding, atOnce), options.listLog);
+  const reclaim = new Reclaim(core, destructions, hosts, hostLists);
   const networks = new Networks(core);
   const containers = new Containers(core);
   const deleted = new DeletedNetworks(core);
@@ -323,6 +328,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     vms: new VmAddresses(core),
     listing,
     reclaim,
+    hostLists,
     counters,
     guestWarnings,
     chains: new Chains({

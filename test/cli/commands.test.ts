@@ -171,13 +171,40 @@ describe('ippool reconcile', () => {
     assert.deepEqual([alone.code, /--complete needs --host/.test(alone.stderr)], [2, true]);
     for (const [flag, code] of Object.entries({ '': 0, ' --apply': 1 })) {
       const names = await reconcile('web', `--host h8 --complete${flag}`);
-      assert.deepEqual([names.code, /No VM in the --live list has an address/.test(names.stderr)], [code, true]);
+      assert.deepEqual([names.code, /No listed VM has an address/.test(names.stderr)], [code, true]);
     }
     for (const released of [0, 2]) {
       const { stdout, stderr } = await reconcile('c1', '--host h8 --complete --apply');
       assert.match(stdout, new RegExp(`3 checked, 2 missing, ${released} released\n$`));
       assert.equal(stderr, 'Skipped 1 allocation of an agent, vm-run.sh, CNI, or OVN.\n');
     }
+  });
+
+  it('ippool reconcile --complete reads saved responses, brings their addresses back, and fails on a conflict', async () => {
+    await output('network', 'add', '10.58.2.0/24', '--name', 'lost');
+    const taken = await output('allocate', '-n', 'lost', '--vm', 'first', '--host', 'h9', '--json');
+    const reconcile = (live: string, flags = '--complete --apply') => {
+      writeFileSync(join(dir, 'saved.json'), live);
+      return ippool(`reconcile --live saved.json --host h9 -n lost --server ${server.url} ${flags}`.split(' '), {
+        cwd: dir,
+      });
+    };
+    const saved = `${taken}{"vm_id":"{b}","ip":"10.58.2.7","hostname":"]["}["c"]`;
+    assert.match((await reconcile(saved, '--apply')).stderr, /--live has addresses, which need --host and --complete/);
+    assert.match((await reconcile(saved.slice(0, -1))).stderr, /saved\.json is not valid JSON/);
+    assert.match(
+      (await reconcile(saved, '--complete')).stderr,
+      /^With --apply, this brings back 10\.58\.2\.7 for \{b\}/,
+    );
+    const { code, stderr } = await reconcile(saved);
+    assert.deepEqual([code, stderr], [0, 'Brought back 10.58.2.7 for {b}.\nListed without an address in ippool: c\n']);
+
+    const shared = await reconcile(`[${taken.replace('first', 'second')}, "first", "{b}"]`);
+    assert.deepEqual([shared.code, /conflict: h9 lists VM second .* VM first on h9/.test(shared.stderr)], [1, true]);
+    const status = () => ippool(['status', '--check', '--server', server.url], { cwd: dir });
+    assert.match((await status()).stdout, /h9 lists VM second .* VM first on h9/);
+    assert.equal((await reconcile('first\n{b}\n')).code, 0);
+    assert.doesNotMatch((await status()).stdout, /VM second/);
   });
 
   it('after ippool reconcile finds that a VM is missing from its host, the commands "show", "status", and "why" report the missing VM', async () => {

@@ -2,7 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { EVENT_TYPES } from './events.ts';
 import { VRF_RULE } from '../../base/net/vrf.ts';
-import { HOST_RULE } from '../schema.ts';
+import { HOST_RULE, nullable } from '../schema.ts';
 import { Vrf } from './networks.ts';
 
 // The audit log, the history of addresses and VMs, and the reclaiming of addresses of deleted VMs.
@@ -50,6 +50,27 @@ export const Tenure = Type.Object({
 export type Tenure = Static<typeof Tenure>;
 export const TenureList = Type.Array(Tenure);
 
+const ListedId = Type.String({ minLength: 1, maxLength: 128 });
+const hint = (description: string) => Type.Optional(Type.String({ maxLength: 128, description }));
+const LISTED = {
+  vm_id: nullable(ListedId, 'the ID of a VM; an entry with null is skipped'),
+  ip: Type.String({ maxLength: 64, description: 'an address that the VM has' }),
+  nic: hint("the name of the VM's NIC"),
+  vrf: hint("the name of the address's VRF"),
+  allocated_at: hint('the time of the allocation, in RFC 3339'),
+} as const;
+const AS_RETURNED = 'further fields, such as mac and hostname, are as in the response to the allocation';
+
+export const LiveAddress = Type.Object(LISTED, { additionalProperties: true, description: AS_RETURNED });
+export const LiveVm = Type.Object(
+  {
+    ...LISTED,
+    addresses: Type.Optional(Type.Array(LiveAddress, { description: 'a list of objects with vm_id and ip' })),
+  },
+  { additionalProperties: true, description: `an ID, or an object with vm_id and ip; ${AS_RETURNED}` },
+);
+export type LiveVm = Static<typeof LiveVm>;
+
 export const ReconcileRequest = Type.Object(
   {
     network: Type.Optional(
@@ -87,9 +108,10 @@ export const ReconcileRequest = Type.Object(
           "true or false; with host or a host's token, true accepts a list that is empty or lacks most VMs, and skips the VMs of an agent, vm-run.sh, CNI, and OVN",
       }),
     ),
-    live: Type.Array(Type.String({ minLength: 1, maxLength: 128 }), {
+    live: Type.Array(Type.Union([ListedId, LiveVm]), {
       maxItems: 200_000,
-      description: 'a list of the vm_id of every existing VM, at most 200000',
+      description:
+        'a list of the vm_id of every existing VM, at most 200000; with complete, an entry may be an object with vm_id and ip, such as the response to an allocation',
     }),
     grace_seconds: Type.Optional(
       Type.Integer({ minimum: 0, maximum: 31_536_000, description: 'a whole number of seconds; default 600' }),
@@ -102,6 +124,8 @@ export const ReconcileRequest = Type.Object(
   },
 );
 export type ReconcileRequest = Static<typeof ReconcileRequest>;
+
+const VM_AT_ADDRESS = { vm_id: Type.String(), ip: Type.String() } as const;
 
 export const ReconcileResponse = Type.Object({
   dry_run: Type.Boolean(),
@@ -134,6 +158,32 @@ export const ReconcileResponse = Type.Object({
         'with complete: the allocations that were skipped because an agent, vm-run.sh, CNI, or OVN releases them',
     }),
   ),
+  restored: Type.Optional(
+    Type.Array(Type.Object(VM_AT_ADDRESS), {
+      description: 'with complete: the listed addresses that were brought back, or would be without dry_run',
+    }),
+  ),
+  not_restored: Type.Optional(
+    Type.Array(Type.Object({ ...VM_AT_ADDRESS, code: Type.String(), reason: Type.String() }), {
+      description: 'with complete: the listed addresses that could not be brought back, each with an error code',
+    }),
+  ),
+  conflicts: Type.Optional(
+    Type.Array(
+      Type.Object({
+        ...VM_AT_ADDRESS,
+        vrf: Type.String(),
+        owner: Type.Optional(Type.String({ description: 'the VM that has the allocation, if the caller may see it' })),
+        owner_host: Type.Optional(Type.String()),
+        problem: Type.String(),
+        remedy: Type.String(),
+      }),
+      { description: 'with complete: the listed addresses that are allocated to another owner' },
+    ),
+  ),
+  without_address: Type.Optional(
+    Type.Array(Type.String(), { description: 'with complete: the listed VMs that have no address' }),
+  ),
   unlisted_hosts: Type.Optional(
     Type.Array(Type.String(), {
       description: 'without host: the hosts that have missing VMs, and none that is in live',
@@ -141,7 +191,7 @@ export const ReconcileResponse = Type.Object({
   ),
   unsafe: Type.Optional(
     Type.String({
-      description: 'only in a dry run: why applying this list would be refused; in that case, the run recorded nothing',
+      description: 'only in a dry run: why applying this list would be refused; in that case, the run marked nothing',
     }),
   ),
   warnings: Type.Optional(

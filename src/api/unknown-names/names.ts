@@ -338,10 +338,13 @@ interface Described {
   readonly properties?: Readonly<Record<string, Described>>;
   readonly items?: Described;
   readonly anyOf?: readonly Described[];
+  /** True for an object that may have any further members, such as a response that is sent back. */
+  readonly additionalProperties?: unknown;
 }
 
 function membersOf(schema: TSchema | Described, isEstablished: (name: string) => boolean): Members | undefined {
-  const { properties, items, anyOf = [] } = schema as Described;
+  const { properties, items, anyOf = [], additionalProperties } = schema as Described;
+  if (additionalProperties === true) return undefined;
   if (items) return membersOf(items, isEstablished);
   if (!properties)
     return anyOf.map((option) => membersOf(option, isEstablished)).find((members) => members !== undefined);

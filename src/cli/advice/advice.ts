@@ -86,13 +86,13 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
     command === 'host declare-dead' && typeof host === 'string'
       ? `No agent has registered as ${host}; see ippool host list. A host without an agent is never declared dead: once it is off, run ippool vm move --from ${shellWord(host)} --to HOST --force`
       : undefined,
-  unsafe_reconcile: ({ missing, checked, empty, unknown, unlisted_hosts }) =>
-    typeof missing === 'number' && typeof checked === 'number'
+  // The service's own words about a complete list need no flag.
+  unsafe_reconcile: ({ missing, checked, empty, unknown, restored, unlisted_hosts }) =>
+    typeof missing === 'number' && typeof checked === 'number' && (unknown ?? restored) === undefined
       ? incompleteListMessage({
           missing,
           checked,
           isEmptyHost: empty === true,
-          isUnknown: unknown === true,
           hasOtherHosts: unlisted_hosts !== undefined,
         })
       : undefined,
@@ -122,16 +122,13 @@ interface IncompleteList {
   readonly checked: number;
   /** The list is empty, and was compared with the VMs of one host. */
   readonly isEmptyHost: boolean;
-  /** The list was said to be complete, but none of its VMs has an address. */
-  readonly isUnknown: boolean;
   /** Some of the missing VMs are on hosts for which the list has no VM at all. */
   readonly hasOtherHosts: boolean;
 }
 
 /** Explains why `reconcile` does not trust a list of VMs. */
 export function incompleteListMessage(list: IncompleteList): string {
-  const { missing, checked, isEmptyHost, isUnknown, hasOtherHosts } = list;
-  if (isUnknown) return 'No VM in the --live list has an address: list the IDs of the VMs, not their names';
+  const { missing, checked, isEmptyHost, hasOtherHosts } = list;
   if (isEmptyHost) return 'The --live list is empty: if the host has no VMs, repeat with --host NAME --empty';
   const remedy = hasOtherHosts
     ? 'if it lists the VMs of one host, repeat with --host NAME. Use --force only if it is complete for all hosts'

@@ -44,7 +44,7 @@ export const reconcile: Command = {
       name: 'live',
       kind: 'text',
       completes: 'file',
-      help: 'File with the ID (not the name) of every existing VM, one per line; - for standard input',
+      help: 'File with the ID (not the name) of every existing VM, one per line, or its allocations as JSON; - for standard input',
     },
     { name: 'host', kind: 'text', help: 'Only VMs of this host; use it if the list has the VMs of one host' },
     {
@@ -77,9 +77,14 @@ export const reconcile: Command = {
     const isComplete = input.on('complete');
     // An earlier service would ignore the field, and release the addresses that a complete list skips.
     if (isComplete) await requireRelease(context, '--complete', 6);
+    const live = readLiveVms(file);
+    if (live.some((entry) => typeof entry !== 'string')) {
+      if (!isComplete) throw flagError('live', 'has addresses, which need --host and --complete');
+      await requireRelease(context, '--live with addresses', 7);
+    }
     const scope = defined({ vm_id_prefix: input.text('vm-prefix'), tag: input.text('tag') });
     const request = {
-      live: readLiveVms(file),
+      live,
       dry_run: !input.on('apply'),
       force: input.on('force'),
       ...defined({ host: await selectedHostOf(context), allow_empty: input.on('empty') ? true : undefined }),
@@ -93,21 +98,27 @@ export const reconcile: Command = {
     if (out.isTable) {
       await out.line(`${response.checked} checked, ${response.missing.length} missing, ${response.released} released`);
     }
-    if (out.isJson) return 0;
+    const { restored = [], not_restored = [], conflicts = [], without_address = [] } = response;
+    const code = conflicts.length > 0 ? 1 : 0;
+    if (out.isJson) return code;
     const { checked, missing, unsafe, without_host = 0, skipped = 0, unlisted_hosts } = response;
     if (without_host > 0) out.note(`Skipped ${plural(without_host, 'allocation')} without a host.`);
     if (skipped > 0) out.note(`Skipped ${plural(skipped, 'allocation')} of an agent, vm-run.sh, CNI, or OVN.`);
+    for (const { vm_id, ip } of restored)
+      out.note(`${request.dry_run ? 'With --apply, this brings back' : 'Brought back'} ${ip} for ${vm_id}.`);
+    for (const { vm_id, ip, reason } of not_restored) out.note(`Cannot bring back ${ip} for ${vm_id}: ${reason}`);
+    for (const { problem, remedy } of conflicts) out.note(`Address conflict: ${problem}. ${remedy}.`);
+    if (without_address.length > 0) out.note(`Listed without an address in ippool: ${without_address.join(', ')}`);
     if (unsafe !== undefined) {
       const list = {
         missing: missing.length,
         checked,
         isEmptyHost: input.text('host') !== undefined && request.live.length === 0,
-        isUnknown: isComplete,
         hasOtherHosts: unlisted_hosts !== undefined,
       };
-      out.note(`Nothing was recorded. ${incompleteListMessage(list)}`);
+      out.note(`Nothing was recorded. ${isComplete ? unsafe : incompleteListMessage(list)}`);
     }
-    return 0;
+    return code;
   },
 };
 

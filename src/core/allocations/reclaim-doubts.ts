@@ -5,6 +5,8 @@ import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts
 import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
 import { isUuid } from '../pool/owner/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
+import type { Repairs } from './list-repair.ts';
+import type { ListSurvey } from './vm-list.ts';
 
 /** The findings that suggest that a list of live VMs was compared with the wrong allocations. */
 export interface ReclaimDoubts {
@@ -49,9 +51,8 @@ export function reclaimWarningsOf(doubts: ReclaimDoubts, host = 'HOST'): string[
   const warnings = unlistedHosts.length > 0 ? [unlistedHostsWarning(unlistedHosts)] : [];
   if (elsewhere.vms.size > 0) {
     const { vms, hosts } = elsewhere;
-    const [from = 'HOST'] = hosts.size === 1 ? hosts : [];
     warnings.push(
-      `The listed ${named('VM', vms)} ${inflect(vms.size, 'is', 'are')} recorded for the ${named('host', hosts)}, not for ${host}. If that is this host, repeat with its recorded name. If a VM has moved here, run ippool vm move VM --to ${shellWord(host)} --force --from ${shellWord(from)}`,
+      `The listed ${named('VM', vms)} ${inflect(vms.size, 'is', 'are')} recorded for the ${named('host', hosts)}, not for ${host}. ${otherHostRemedy(host, hosts)}`,
     );
   } else if (hasNoMatch) {
     warnings.push('No allocation was compared with the list: check the name of the host, and the other filters');
@@ -62,6 +63,22 @@ export function reclaimWarningsOf(doubts: ReclaimDoubts, host = 'HOST'): string[
     );
   }
   return warnings;
+}
+
+/** Returns why a complete list that lacks some of its host's VMs is probably not about them, or undefined if it can be trusted. */
+export function whyNotOwnList(host: string, survey: ListSurvey, { isForThisPool }: Repairs): string | undefined {
+  const { list, hasKnown, foreignHosts } = survey;
+  if (foreignHosts) {
+    const recorded = foreignHosts.size === 0 ? 'other hosts' : `the ${named('host', foreignHosts)}`;
+    return `All listed VMs that have an address are recorded for ${recorded}, not for ${host}. ${otherHostRemedy(host, foreignHosts)}`;
+  }
+  if (hasKnown || isForThisPool || list.ids.size === 0) return undefined;
+  return 'No listed VM has an address. List the IDs with which the addresses were allocated, not the names of the VMs. If ippool has lost these VMs, as after a restore, list each with its vm_id and ip';
+}
+
+function otherHostRemedy(host: string, recorded: ReadonlySet<string>): string {
+  const [from = 'HOST'] = recorded.size === 1 ? recorded : [];
+  return `If that is this host, repeat with its recorded name. If a VM has moved here, run ippool vm move VM --to ${shellWord(host)} --force --from ${shellWord(from)}`;
 }
 
 /** Returns the warning for hosts that have no VM in the list. The caller may have compared one host's list with the VMs of all hosts. */

@@ -8,7 +8,7 @@ import { foldVm } from '../pool/owner/uuid.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Network } from '../pool/network/network.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
-import { guestIdOf, outlivesDomain } from '../pool/owner/link.ts';
+import { outlivesDomain } from '../pool/owner/link.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { describeRelease, type Approvals, type Permit } from '../engine/approvals.ts';
 import { isLimited, type Scope } from '../engine/scope.ts';
@@ -23,7 +23,10 @@ import {
   isReleasedByAgent,
   type ReclaimDoubts,
   unlistedHostsWarning,
+  whyNotOwnList,
 } from './reclaim-doubts.ts';
+import type { HostLists, ListFindings } from './host-lists.ts';
+import { type ListedAddress, surveyList, type VmList } from './vm-list.ts';
 import { VmAddresses } from './vm-addresses.ts';
 
 export interface ReclaimRequest {
@@ -39,6 +42,8 @@ export interface ReclaimRequest {
   /** Only VMs that run on one of these hosts, and are not migrating, can be missing. The list still clears the marks of other VMs. */
   readonly hosts?: ReadonlySet<string> | undefined;
   readonly live: Iterable<string>;
+  /** For a complete list, the addresses that some of the VMs in `live` have. */
+  readonly addresses?: readonly ListedAddress[] | undefined;
   /** Together with `hosts`, confirms that an empty list is correct, as it is after a reboot. */
   readonly allowsEmpty?: boolean | undefined;
   /**
@@ -75,22 +80,22 @@ export interface ReclaimResult {
   /** For a complete list, the number of allocations that were skipped because another program releases them. */
   readonly skipped?: number | undefined;
   readonly doubts: ReclaimDoubts;
+  /** For a complete list, how it differs from the pool. */
+  readonly findings?: ListFindings | undefined;
   /** The reason why the list of live VMs looks incomplete, and needs `force`. If this is set, nothing was recorded. */
   readonly unsafe?: string | undefined;
 }
 
-interface Comparison extends Omit<ReclaimResult, 'missing' | 'unsafe'> {
-  /** The number of VMs in the list. */
-  readonly live: number;
-  /** Whether a complete list has VMs, but none of them has an allocation. It probably has their names instead of their IDs. */
-  readonly isUnknown: boolean;
+interface Comparison extends Omit<ReclaimResult, 'missing' | 'unsafe' | 'findings'> {
+  /** The words of the list that are host names of VMs. */
+  readonly hostNames: ReadonlySet<string>;
   readonly missing: readonly LocatedAllocation[];
   /**
    * For each missing VM, by its folded ID, the time of its latest mark; Infinity if one of its addresses has none. So a sign of life for
    * one address protects the VM's other addresses.
    */
   readonly markedAt: ReadonlyMap<string, number>;
-  /** The allocations that are marked as missing, but whose VM is in the list again. */
+  /** The allocations that are marked as missing, but whose VM is listed again. */
   readonly back: readonly LocatedAllocation[];
 }
 
@@ -100,8 +105,6 @@ type Terms = ReclaimRequest & Pick<Comparison, 'markedAt'>;
 export const DEFAULT_GRACE_SECONDS = 600;
 /** The cost of reading or describing an allocation; see {@link TimeSlicer.isDue}. */
 const READ = 8;
-const UNKNOWN_LIST =
-  'No VM in live has an address: list the IDs with which the addresses were allocated, not the names of the VMs';
 
 /**
  * Reclaims the addresses of VMs that no longer exist, because a hook did not run or a host died. An address is released only after two runs
@@ -115,11 +118,13 @@ export class Reclaim {
   readonly #destructions: Approvals;
   readonly #hosts: GuardingHosts;
   readonly #vms: VmAddresses;
+  readonly #lists: HostLists;
   readonly #batch: number;
 
-  constructor(core: Core, destructions: Approvals, hosts: GuardingHosts) {
+  constructor(core: Core, destructions: Approvals, hosts: GuardingHosts, lists: HostLists) {
     const { pool, transactions, visibility, batch } = core;
     this.#hosts = hosts;
+    this.#lists = lists;
     this.#vms = new VmAddresses(core);
     this.#destructions = destructions;
     this.#visibility = visibility;
@@ -133,8 +138,8 @@ export class Reclaim {
    * Unless this is a dry run, it also releases the allocations whose grace period has ended.
    *
    * Without `force`, a list is considered unsafe if it is empty, or if more than half of the allocations would be missing. An empty list is
-   * accepted if both `hosts` and `allowsEmpty` are set. A complete list is unsafe only if none of its VMs is known. Nothing is marked for
-   * an unsafe list, not even in a dry run, so that a broken list does not start the grace period.
+   * accepted if both `hosts` and `allowsEmpty` are set. For a complete list, see {@link whyNotOwnList}. Nothing is marked for an unsafe list,
+   * not even in a dry run, so that a broken list does not start the grace period.
    *
    * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; `invalid_request` for a complete list without hosts;
    *   `forbidden`; as {@link Approvals.run}
@@ -156,29 +161,66 @@ export class Reclaim {
   }
 
   async #run(scope: Scope, request: ReclaimRequest, permit: Permit): Promise<ReclaimResult> {
-    const { dryRun, force } = request;
-    const compared = await this.#compare(scope, request);
-    const { checked, missing, markedAt, back, withoutHost, skipped, doubts } = compared;
+    const { network: text, vrf, hosts, live, addresses = [], isComplete, dryRun, force } = request;
+    const network = text === undefined ? undefined : this.#visibility.resolveNetwork(scope, text, vrf);
+    const [host] = hosts?.size === 1 ? hosts : [];
+    const completeFor = isComplete ? host : undefined;
+    // An expired lease must be in the history, and must not count as the owner of its address.
+    if (isComplete)
+      for (const each of this.#visibility.expiring(scope, this.#transactions.now(), vrf))
+        await this.#transactions.settle(each);
+    const survey = await surveyList(this.#vms, scope, { completeFor, live, addresses });
+    const { list } = survey;
+    const repairs = await this.#lists.repair(scope, { host: host ?? '', addresses, network, vrf, dryRun });
+    const compared = await this.#compare(scope, request, network, list);
+    const { checked, missing, markedAt, back, hostNames, withoutHost, skipped, doubts } = compared;
     const { unlistedHosts } = doubts;
-    const terms = { ...request, markedAt };
+    const doubt =
+      completeFor === undefined
+        ? whyUnsafe(request, list.ids.size, compared)
+        : missing.length > 0
+          ? whyNotOwnList(completeFor, survey, repairs)
+          : undefined;
+    const unsafe = force ? undefined : doubt;
+    if (host !== undefined) {
+      const selection = releaseOf({ ...request, graceSeconds: 0 }).subject;
+      const isForeign = unsafe !== undefined && survey.foreignHosts !== undefined;
+      await this.#lists.remember({ scope, host, selection, vrf, list, repairs, isDryRun: dryRun, isForeign });
+    }
+    const findingsNow = async () =>
+      completeFor === undefined ? undefined : this.#lists.findings(scope, completeFor, survey, hostNames, repairs);
     // Even an incomplete list proves that the VMs in it exist.
     for (let i = 0; i < back.length; i += this.#batch) await this.#clear(scope, back.slice(i, i + this.#batch));
-    const unsafe = force ? undefined : whyUnsafe(request, compared);
     if (unsafe !== undefined && !dryRun) {
       throw new PoolError('unsafe_reconcile', unsafe, {
         field: 'live',
         checked,
         missing: missing.length,
         ...(unlistedHosts.length > 0 && { unlisted_hosts: unlistedHosts }),
-        ...(request.hosts && compared.live === 0 && { empty: true }),
-        ...(compared.isUnknown && { unknown: true }),
+        ...(hosts && list.ids.size === 0 && { empty: true }),
+        ...(isComplete && !survey.hasKnown && { unknown: true }),
+        ...(await findingsNow()),
       });
     }
+    const found = await this.#settle(scope, { ...request, markedAt }, missing, unsafe === undefined, permit);
+    if (found.some(({ released }) => released)) await this.#lists.repairFreed(scope);
+    const result = { checked, missing: found, withoutHost, skipped, doubts, findings: await findingsNow() };
+    return unsafe === undefined ? result : { ...result, unsafe };
+  }
+
+  /** Marks the missing allocations, and releases those that are due. If the list is not trusted, it only judges them. */
+  async #settle(
+    scope: Scope,
+    terms: Terms,
+    missing: readonly LocatedAllocation[],
+    isTrusted: boolean,
+    permit: Permit,
+  ): Promise<MissingAllocation[]> {
     const slicer = new TimeSlicer();
-    if (!dryRun) {
+    if (!terms.dryRun) {
       const now = this.#transactions.now();
       const due = await slicer.filter(missing, (one) => judge(one, terms, now).due);
-      const action = { ...releaseOf(request), size: due.length, digest: await digestOfAll(due, slicer) };
+      const action = { ...releaseOf(terms), size: due.length, digest: await digestOfAll(due, slicer) };
       const ips = await slicer.run(
         mapStepwise(due, READ, ({ network, allocation }) => network.ipAt(allocation.offset)),
       );
@@ -189,24 +231,22 @@ export class Reclaim {
       const some = missing.slice(i, i + this.#batch);
       const now = this.#transactions.now();
       found.push(
-        ...(unsafe === undefined
+        ...(isTrusted
           ? await this.#note(scope, some, terms)
           : some.map((one) => ({ ...judge(one, terms, now), released: false }))),
       );
       await slicer.pause();
     }
-    const result = { checked, missing: found, withoutHost, skipped, doubts };
-    return unsafe === undefined ? result : { ...result, unsafe };
+    return found;
   }
 
-  async #compare(scope: Scope, request: ReclaimRequest): Promise<Comparison> {
-    const { network: text, vrf, hosts, live, isComplete = false } = request;
-    const visibility = this.#visibility;
-    const networks =
-      text === undefined ? visibility.networks(scope, vrf) : [visibility.resolveNetwork(scope, text, vrf)];
+  async #compare(scope: Scope, request: ReclaimRequest, only: Network | undefined, list: VmList): Promise<Comparison> {
+    const { vrf, hosts, isComplete = false } = request;
+    const networks = only ? [only] : this.#visibility.networks(scope, vrf);
     const slicer = new TimeSlicer();
-    const known = new Set<string>();
-    await slicer.each(live, (vm_id) => known.add(foldVm(vm_id)));
+    const isSkipped = this.#skipTest(scope, request);
+    const otherLists = isComplete ? this.#lists.otherThan(hosts) : [];
+    const hostNames = new Set<string>();
     const missing: LocatedAllocation[] = [];
     const back: LocatedAllocation[] = [];
     const markedAt = new Map<string, number>();
@@ -221,7 +261,9 @@ export class Reclaim {
         if (vm_id === '') continue;
         const { host, migrating_to, missing_since } = attributes;
         const vm = foldVm(vm_id);
-        const isLive = known.has(vm) || known.has(guestIdOf(allocation));
+        const isLive = list.has(allocation);
+        const name = list.nameOf(allocation);
+        if (name !== undefined) hostNames.add(name);
         if (isLive && host !== undefined) hostsOfLive.add(host);
         if (!matchesFilters(allocation, request) || !this.#mayChange(scope, allocation)) continue;
         if (isLive && missing_since !== undefined) back.push({ network, allocation });
@@ -231,12 +273,17 @@ export class Reclaim {
           elsewhere.hosts.add(host);
         }
         if (!isOnHosts(allocation, hosts)) continue;
-        if (this.#isSkipped(scope, allocation, request)) {
+        if (isSkipped(allocation)) {
           skipped++;
           continue;
         }
         checked++;
         if (isLive) continue;
+        if (slicer.isDue(otherLists.length)) await slicer.pause();
+        if (otherLists.some((has) => has({ network, allocation }))) {
+          if (missing_since !== undefined) back.push({ network, allocation });
+          continue;
+        }
         missing.push({ network, allocation });
         markedAt.set(vm, Math.max(markedAt.get(vm) ?? 0, missing_since ?? Infinity));
         if (host !== undefined) hostsOfMissing.add(host);
@@ -245,34 +292,33 @@ export class Reclaim {
     }
     const unlistedHosts = hosts ? [] : [...hostsOfMissing].filter((host) => !hostsOfLive.has(host)).sort();
     return {
-      live: known.size,
-      isUnknown: isComplete && known.size > 0 && !(await this.#knowsAny(scope, known, slicer)),
+      hostNames,
       checked,
       missing,
       markedAt,
       back,
       withoutHost: hosts && scope.host === undefined ? withoutHost : undefined,
       skipped: isComplete ? skipped : undefined,
-      doubts: { unlistedHosts, elsewhere, withOwnCleanup, hasNoMatch: checked + skipped === 0 && known.size > 0 },
+      doubts: { unlistedHosts, elsewhere, withOwnCleanup, hasNoMatch: checked + skipped === 0 && list.ids.size > 0 },
     };
   }
 
-  /** A complete list skips the whole VM if another program releases one of its addresses, because the guest may use the others too. */
-  #isSkipped(scope: Scope, { vm_id }: Allocation, { isComplete, hosts }: ReclaimRequest): boolean {
-    if (!isComplete) return false;
-    return this.#vms.of(scope, vm_id).some((located) => {
+  /**
+   * A complete list skips the whole VM if another program releases one of its addresses, because the guest may use the others too. The
+   * returned test decides once for each VM.
+   */
+  #skipTest(scope: Scope, { isComplete, hosts }: ReclaimRequest): (allocation: Allocation) => boolean {
+    const decided = new Map<string, boolean>();
+    const isReleasedByOther = (located: LocatedAllocation) => {
       const { attributes } = located.allocation;
       const isLocal = attributes.host === undefined || hosts?.has(attributes.host) === true;
       return isLocal && (hasOwnCleanup(attributes) || isReleasedByAgent(this.#hosts, located));
-    });
-  }
-
-  async #knowsAny(scope: Scope, vmIds: Iterable<string>, slicer: TimeSlicer): Promise<boolean> {
-    for (const vmId of vmIds) {
-      if (this.#vms.of(scope, vmId).length > 0) return true;
-      if (slicer.isDue(READ)) await slicer.pause();
-    }
-    return false;
+    };
+    return ({ vm_id }) => {
+      if (!isComplete) return false;
+      if (!decided.has(vm_id)) decided.set(vm_id, this.#vms.of(scope, vm_id).some(isReleasedByOther));
+      return decided.get(vm_id) === true;
+    };
   }
 
   /** A host's token may change only the VMs of that host, and no address that a user has entered for one; see holds/vm-ownership.ts. */
@@ -285,10 +331,10 @@ export class Reclaim {
   #note(scope: Scope, missing: readonly LocatedAllocation[], request: Terms): Promise<MissingAllocation[]> {
     return this.#transactions.commit(scope, affectedBy(missing), (origin) => {
       const result: MissingAllocation[] = [];
+      const isSkipped = this.#skipTest(scope, request);
       const events = missing.flatMap(({ network, allocation: seen }) => {
         const allocation = this.#current(network, seen);
-        if (!allocation || !isOnHosts(allocation, request.hosts) || this.#isSkipped(scope, allocation, request))
-          return [];
+        if (!allocation || !isOnHosts(allocation, request.hosts) || isSkipped(allocation)) return [];
         const judged = judge({ network, allocation }, request, origin.at);
         const released = judged.due && !request.dryRun;
         result.push({ ...judged, released });
@@ -365,10 +411,9 @@ function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: Re
 }
 
 /** Returns the reason why a list of live VMs looks incomplete, or undefined if it looks complete. */
-function whyUnsafe({ hosts, allowsEmpty, isComplete }: ReclaimRequest, compared: Comparison): string | undefined {
-  const { live, isUnknown, checked, missing } = compared;
+function whyUnsafe({ hosts, allowsEmpty }: ReclaimRequest, live: number, compared: Comparison): string | undefined {
+  const { checked, missing } = compared;
   const { unlistedHosts } = compared.doubts;
-  if (isComplete) return isUnknown && missing.length > 0 ? UNKNOWN_LIST : undefined;
   if (live > 0 ? missing.length * 2 <= checked : hosts && allowsEmpty) return undefined;
   const why = live === 0 ? 'live is empty' : `${missing.length} of ${checked} allocations are missing from live`;
   if (live === 0 && hosts)

@@ -1,4 +1,3 @@
-import { LogLimit } from '../../base/process/log-limit.ts';
 import { joinFacts } from '../http/join-directions.ts';
 import type { Receivers } from '../../core/engine/applier.ts';
 import { FillLevels } from '../../features/ipam/reports/fill-levels.ts';
@@ -18,8 +17,7 @@ const SWEEP_MS = 1000;
 export function lifeCycleOf(parts: ServiceParts) {
   const { config, log, origin, heap, pool, states, applier, searchOrigin, defaultNetwork } = parts;
   const { store, cluster, node, changes, feed, health, clock, time } = parts;
-  const { spans, dnsmasq, cases, limited, workers, siteDns, invitations } = parts;
-  const logLimit = new LogLimit(log);
+  const { spans, dnsmasq, cases, limited, workers, siteDns, invitations, logLimit } = parts;
   const changeLog = log.isLevelEnabled('info') ? new ChangeLog(log, logLimit, time) : undefined;
   let levels: FillLevels | undefined;
   /** Opens the store, and replays its events. */

@@ -1,3 +1,4 @@
+import { LogLimit } from '../../base/process/log-limit.ts';
 import type { DnsStatus } from '../../api/schemas/dns.ts';
 import { useCases } from '../use-cases.ts';
 import { backgroundWorkers } from './background-workers.ts';
@@ -16,12 +17,19 @@ export async function createParts(options: BuildOptions) {
   const spans = await spansTo(config, log);
   const reach = providerAccess(config, states.observed, spans, time);
   const dnsmasq = await loadLocalDhcp(core);
+  const logLimit = new LogLimit(log);
   const cases = useCases({
     ...coreOptionsOf(core),
     providerAccess: reach.access,
     siteDns: (): DnsStatus | undefined => siteDns?.status,
     onCommit: dnsmasq?.noteCommit,
     localDhcp: dnsmasq,
+    listLog: {
+      repaired: (facts, message) => {
+        if (logLimit.admits('repair')) log.info(facts, message);
+      },
+      warn: (facts, message) => log.warn(facts, message),
+    },
     ...serviceOptions(config, core.cluster),
   });
   const signIn = await loadSignIn(core, cases);
@@ -30,7 +38,7 @@ export async function createParts(options: BuildOptions) {
   const workers = backgroundWorkers({ cases, system, store, cluster: node?.cluster, config, log, now: time });
   const siteDns = await loadSiteDns(core, workers.isLeader);
   const invitations = await loadInvitations(core, cases);
-  return { ...core, spans, reach, dnsmasq, cases, signIn, limited, workers, siteDns, invitations };
+  return { ...core, spans, reach, dnsmasq, cases, signIn, limited, workers, siteDns, invitations, logLimit };
 }
 
 function coreOptionsOf({ pool, states, reducers, store, feed, applier, log, heap, clock }: CoreParts) {

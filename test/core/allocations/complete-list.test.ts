@@ -54,7 +54,7 @@ describe('a complete list of VMs', () => {
 
   it('a complete list in which no VM has an address is refused, and marks nothing', async (t) => {
     const { cleanUp, owners } = await start(t);
-    await assert.rejects(cleanUp(['web', 'mail']), { ...UNSAFE, message: /not the names/ });
+    await assert.rejects(cleanUp(['web', 'mail']), { ...UNSAFE, message: /not the names.*after a restore/ });
     assert.match((await cleanUp(['web'], { dry_run: true })).unsafe ?? '', /not the names/);
     assert.deepEqual(await owners({ missing: true }), []);
   });
@@ -72,6 +72,56 @@ describe('a complete list of VMs', () => {
     assert.equal((await cleanUp(['d'], { network: 'lan' })).missing.length, 3);
     await allocate('other', { host: 'hv2' });
     await assert.rejects(cleanUp(['other'], {}, clientWith(await tokenOf('hv1'))), UNSAFE);
+  });
+
+  it('a complete list releases no VM whose host name it has, unless that word is the ID of a VM', async (t) => {
+    const { allocate, cleanUpTwice, owners } = await start(t);
+    await allocate(UUID, { hostname: 'Web1.example.com' });
+    await allocate('named-like-a', { hostname: 'a' });
+    const { without_address } = await cleanUpTwice(['a', 'web1', 'nobody']);
+    assert.deepEqual([await owners(), without_address], [['a', UUID], ['nobody']]);
+  });
+
+  it("a complete list whose known VMs are all another host's is refused if it would mark something", async (t) => {
+    const { allocate, cleanUp, cleanUpTwice, owners } = await start(t);
+    await allocate('other', { host: 'hv2' });
+    const message = /recorded for the host hv2, not for hv1.*ippool vm move VM --to hv1 --force --from hv2/;
+    await assert.rejects(cleanUp(['other', 'new']), { ...UNSAFE, message });
+    assert.deepEqual(await owners({ missing: true }), []);
+    assert.equal((await cleanUp(['other'], { host: 'hv3' })).checked, 0);
+    assert.equal((await cleanUpTwice(['other'], { force: true })).released, 3);
+  });
+
+  for (const hasTokens of [false, true])
+    it(`a complete list spares a VM that another host has listed in the last hour, ${hasTokens ? 'with' : 'without'} hosts' tokens`, async (t) => {
+      const { app, admin, allocate, cleanUp, cleanUpTwice, clientWith, tokenOf, owners } = await start(t);
+      const [hv1, hv2] = hasTokens
+        ? [clientWith(await tokenOf('hv1')), clientWith(await tokenOf('hv2'))]
+        : [admin, admin];
+      await allocate('own', { host: 'hv2' });
+      await cleanUp(['a', 'b'], {}, hv1);
+      await cleanUp(['own', 'c'], { host: 'hv2' }, hv2);
+      assert.deepEqual((await cleanUpTwice(['a', 'b'], {}, hv1)).missing, []);
+      assert.deepEqual(await owners({ missing: true }), []);
+      app.pass(3_000_000);
+      assert.equal((await cleanUpTwice(['a', 'b'], {}, hv1)).released, 1);
+    });
+
+  it("the list of a token that may not see a VM's network does not protect that VM", async (t) => {
+    const { admin, cleanUp, cleanUpTwice, clientWith } = await start(t);
+    await admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/24' });
+    const { secret } = await admin.tokens.create({ name: 'dmz', role: 'operator', networks: ['dmz'] });
+    await cleanUp(['c'], { host: 'hv2' }, clientWith(secret));
+    assert.equal((await cleanUpTwice(['a', 'b'])).released, 1);
+  });
+
+  it('a complete list looks up a VM with many addresses a few times, not once for each address', async (t) => {
+    const { app, admin, cleanUp } = await start(t);
+    await admin.networks.add({ name: 'big', cidr: '10.8.0.0/24' });
+    await admin.allocations.create({ network: 'big', vm_id: 'many', host: 'hv1', count: 100, contiguous: false });
+    const ofVm = t.mock.method(app.pool, 'ofVm');
+    assert.equal((await cleanUp(['a', 'b', 'c'])).missing.length, 100);
+    assert.ok(ofVm.mock.callCount() < 20);
   });
 
   it('a complete list skips the VMs of an agent, vm-run.sh, CNI, and OVN, even with force', async (t) => {

@@ -6,7 +6,7 @@ import { formatAddress, parseAddress } from '../../../base/net/address.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { AllocationIds } from '../../../core/pool/allocation/allocation-id.ts';
-import { invalidAddressError } from '../../../core/allocations/allocations.ts';
+import { type Allocations, invalidAddressError } from '../../../core/allocations/allocations.ts';
 import { isMove, type Recorded, resourceOf, type HistoryService } from '../../../features/ipam/history/history.ts';
 import { DEFAULT_GRACE_SECONDS, type MissingAllocation, type Reclaim } from '../../../core/allocations/reclaim.ts';
 import { reclaimWarningsOf } from '../../../core/allocations/reclaim-doubts.ts';
@@ -16,6 +16,7 @@ import { encodeInParts, respondParts } from '../respond.ts';
 import { auditText } from '../../../api/wording/audit-text.ts';
 import { parseCursor, respondList, pageRequestOf, toSlices } from '../pagination.ts';
 import { isFirstClient } from '../requests/earlier-client.ts';
+import { liveListOf } from '../requests/live-list.ts';
 import { scopeOf } from '../access.ts';
 import { addWarnings } from '../warning.ts';
 import type { CallerIds } from '../caller-ids.ts';
@@ -24,6 +25,7 @@ import { viewHistory } from '../views/history-view.ts';
 interface Services {
   readonly history: HistoryService;
   readonly reclaim: Reclaim;
+  readonly allocations: Allocations;
 }
 
 const DEFAULT_LIMIT = 100;
@@ -36,7 +38,7 @@ const TIMES: ReadonlySet<string> = new Set([
 
 /** The handlers of the audit log, the history, and reclaiming. */
 export function historyHandlers(
-  { history, reclaim }: Services,
+  { history, reclaim, allocations }: Services,
   callerIds: CallerIds,
 ): Handlers<typeof HISTORY_OPERATIONS> {
   const ids = new AllocationIds();
@@ -73,14 +75,15 @@ export function historyHandlers(
     },
 
     'POST /api/v1/reconcile': async (ctx, { body }) => {
-      const { network, vrf, scope, live, grace_seconds = DEFAULT_GRACE_SECONDS, dry_run = true, force = false } = body;
-      const { checked, missing, unsafe, withoutHost, skipped, doubts } = await reclaim.run(scopeOf(ctx), {
+      const { network, vrf, scope, grace_seconds = DEFAULT_GRACE_SECONDS, dry_run = true, force = false } = body;
+      const list = await liveListOf(body, allocations.canStoreLifetimes());
+      const { checked, missing, unsafe, withoutHost, skipped, doubts, findings } = await reclaim.run(scopeOf(ctx), {
         network: network ?? undefined,
         vrf: vrf ?? undefined,
         vmIdPrefix: scope?.vm_id_prefix,
         tag: scope?.tag,
         hosts: body.host === undefined ? undefined : new Set([body.host]),
-        live,
+        ...list,
         allowsEmpty: body.allow_empty,
         isComplete: body.complete,
         graceSeconds: grace_seconds,
@@ -96,6 +99,7 @@ export function historyHandlers(
         released,
         ...(withoutHost !== undefined && { without_host: withoutHost }),
         ...(skipped !== undefined && { skipped }),
+        ...findings,
         ...(unlistedHosts.length > 0 && { unlisted_hosts: [...unlistedHosts] }),
         ...(unsafe === undefined ? {} : { unsafe }),
         ...(warnings.length > 0 && { warnings }),

@@ -17,6 +17,10 @@ import { roundedCounts } from '../../../base/net/count.ts';
 import type { Health } from '../../../core/engine/health.ts';
 import type { CapacityForecasts } from '../../../features/ipam/reports/capacity-forecasts.ts';
 import type { Reservations } from '../../../core/allocations/reservations.ts';
+import type { HostLists } from '../../../core/allocations/host-lists.ts';
+import type { ListConflict } from '../../../core/allocations/list-conflict.ts';
+import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
+import type { VmProblem } from '../../../features/hypervisors/why/problems.ts';
 import type { SearchService } from '../../../features/ipam/search/search.ts';
 import { describeDrift, type Drift, type Drifts } from '../../../features/clouds/service/drift/drifts.ts';
 import type { Reviews } from '../../../features/clouds/service/proposals/reviews.ts';
@@ -55,6 +59,7 @@ interface Services {
   readonly networks: Networks;
   readonly hosts: Hosts;
   readonly chains: Chains;
+  readonly hostLists: HostLists;
 }
 
 /** The handlers of the summaries. @param cluster undefined on a single node */
@@ -115,6 +120,7 @@ export function summaryHandlers(
       const replaced_services = hosts ? [...health.replacedServices] : [];
       // Without a quorum, the service refuses all reports, so what it knows about guests is outdated.
       const problems = health.lostQuorum ? [] : await services.chains.problems(scope);
+      const listed = (await services.hostLists.conflicts(scope)).map(problemOfList);
       const where = { vrf: selection.vrf, account: selection.account };
       const { open, conflicts, accepted } = await drifts.lastCritical(scope, where);
       respondJson(ctx, 200, {
@@ -126,7 +132,7 @@ export function summaryHandlers(
         ...counts,
         ...(counts.missing > 0 && { missing_seconds: missingSeconds }),
         ...(errors.length > 0 && { errors: errors.map(viewFinding) }),
-        vm_problems: viewVmProblems(problems, selection.vrf),
+        vm_problems: viewVmProblems([...listed, ...problems], selection.vrf),
         critical_drift: open,
         ...(conflicts.length > 0 && { address_conflicts: viewConflicts(conflicts), conflict_count: conflicts.length }),
         ...(accepted.length > 0 && { accepted_conflicts: viewConflicts(accepted) }),
@@ -170,6 +176,19 @@ export function summaryHandlers(
 }
 
 const formatDay = (at: number) => new Date(at).toISOString().slice(0, 10);
+
+function problemOfList({ vm_id, owner, ip, vrf, problem, remedy }: ListConflict): VmProblem {
+  return {
+    code: 'address_conflict',
+    severity: 'error',
+    problem: `Address conflict: ${problem}`,
+    remedy,
+    command: command('show', ip, ...vrfFlagOf(vrf)),
+    vmIds: owner === undefined ? [vm_id] : [owner, vm_id],
+    vrf,
+    ip,
+  };
+}
 
 function viewConflicts(conflicts: readonly Drift[]): NonNullable<Summary['address_conflicts']> {
   return conflicts.slice(0, MAX_CONFLICTS).map((drift) => ({

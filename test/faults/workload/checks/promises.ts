@@ -83,7 +83,11 @@ export function checkEffects(
     if (onlyOf !== undefined && reason === undefined && !isOfVm(event, onlyOf))
       fail('lost', ip, `a request for "${onlyOf}" released ${ip} of "${vm_id}"`);
   }
-  const change = events.find(({ type, reason }) => CHANGES_OWNER.includes(type) && reason !== 'expired');
+  // The entries of a list repair the pool even if its clean-up is refused.
+  const isRepair = (type: string) => route === 'POST /api/v1/reconcile' && type === 'ip_allocated';
+  const change = events.find(
+    ({ type, reason }) => CHANGES_OWNER.includes(type) && reason !== 'expired' && !isRepair(type),
+  );
   const isExcused = MAY_BE_INCOMPLETE.has(route) && body?.details?.is_incomplete === true;
   if (change && status >= 400 && status < 500 && !isExcused)
     fail('half applied', change.ip, `the request got ${status}, but stored ${change.type} for ${change.ip}`);
@@ -95,7 +99,7 @@ function checkCompleteList({ id, requestBody }: Exchange, events: readonly Json[
   const { complete, host, live } = requestBody as Json;
   const isProtected = (event: Json) =>
     event.host !== host ||
-    live.some((vm: string) => isOfVm(event, vm)) ||
+    live.some((entry: Json) => isOfVm(event, entry.vm_id ?? entry)) ||
     (event.epoch ?? event.linked_uuid ?? event.lifetime) !== undefined ||
     Object.keys(event.meta?.labels ?? {}).some((label) => /^ippool\/cni\.|^ovn\/reference/.test(label));
   return events
