@@ -217,7 +217,7 @@ describe('bench', { concurrency: 2 }, () => {
 
   it('the benchmark measures the costs that must stay constant as the amount of data grows', async () => {
     const report = await reportOf('growth');
-    assert.equal(report.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 7, report);
+    assert.equal(report.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 8, report);
   });
 
   it('the history benchmark measures the CPU time of searching the address history, and the growth of the data folder', async () => {

@@ -108,6 +108,16 @@ export const exportDuringChanges: Case = async ({ divisor, meter }, startSite) =
   };
 };
 
+export const completeList = tenfold(10_000, 'entries', async (size, { meter }, startSite) => {
+  const { app, client } = await startSite(0);
+  const live = Array.from({ length: size }, (_, vm) => ({ vm_id: `vm-${vm}`, ip: ipOf(vm) }));
+  const send = () => client.reconcile({ host: 'hv1', live, complete: true, dry_run: false });
+  assert.equal((await send()).restored?.length, size);
+  for (const { ip } of live.slice(0, size / 2)) await app.allocations.releaseByIp(SCOPE, { ip });
+  const isStale = async () => assert.equal((await send()).without_address?.length, size / 2);
+  return async () => ({ 'an entry of a list that is half stale': (await costOf(meter, isStale)) / size });
+});
+
 export const dryRun: Case = async ({ divisor, meter }, startSite) => {
   const size = 50_000 / divisor;
   const { app } = await startSite(0);

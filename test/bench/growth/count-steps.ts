@@ -6,7 +6,7 @@ const session = new Session();
 session.connect();
 session.post('Profiler.enable');
 session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
-const { exportDuringChanges, firstPageOfVms, runCase, sharedStaticAddress } = await import('./cases.ts');
+const { completeList, exportDuringChanges, firstPageOfVms, runCase, sharedStaticAddress } = await import('./cases.ts');
 const { FLEET_CASES } = await import('./fleet-cases.ts');
 const { IPAM_CASES } = await import('./ipam-cases.ts');
 
@@ -30,6 +30,7 @@ for (const each of [
   exportDuringChanges,
   sharedStaticAddress,
   firstPageOfVms,
+  completeList,
   ...Object.values(FLEET_CASES),
   ...Object.values(IPAM_CASES),
 ])

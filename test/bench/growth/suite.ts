@@ -1,7 +1,7 @@
 import { formatSpread, type Spread, spreadOf } from '../spread.ts';
 import type { Suite } from '../suite.ts';
 import { ratioOf } from '../guard/figure.ts';
-import { dryRun, exportDuringChanges, firstPageOfVms, runCase, sharedStaticAddress } from './cases.ts';
+import { completeList, dryRun, exportDuringChanges, firstPageOfVms, runCase, sharedStaticAddress } from './cases.ts';
 
 interface Row {
   readonly what: string;
@@ -11,7 +11,13 @@ interface Row {
   readonly goal: number;
 }
 
-const CASES = { export: exportDuringChanges, import: dryRun, hosts: sharedStaticAddress, vms: firstPageOfVms };
+const CASES = {
+  export: exportDuringChanges,
+  import: dryRun,
+  hosts: sharedStaticAddress,
+  vms: firstPageOfVms,
+  list: completeList,
+};
 
 function cpuMilliseconds(): number {
   const { user, system } = process.cpuUsage();
