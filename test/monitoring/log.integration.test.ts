@@ -97,6 +97,22 @@ describe('the log', () => {
     }
   });
 
+  it('the log has a line for each repair, and one for a conflict however often a list repeats it', async () => {
+    const server = await startServer({ args: ['--memory'] });
+    const client = new Client({ server: server.url });
+    await client.ip.allocate({ vm_id: 'new', host: 'hv2' });
+    const live = [2, 3].map((last) => ({ vm_id: `vm${last}`, ip: `172.16.0.${last}` }));
+    for (let run = 0; run < 2; run++) await client.reconcile({ host: 'hv1', live, complete: true, dry_run: false });
+    const lines = (await linesOf(server)).filter(({ host, change }) => host === 'hv1' && change === undefined);
+    assert.deepEqual(
+      lines.map(({ level, msg }) => `${level} ${String(msg).split('. ')[0]}`),
+      [
+        '30 Brought back 172.16.0.3 for vm3, as listed by hv1',
+        '40 Address conflict: hv1 lists VM vm2 with 172.16.0.2, which is allocated to VM new on hv2',
+      ],
+    );
+  });
+
   it("the log lines of an allocation request contain both its trace ID and the client's X-Request-Id", async () => {
     const server = await startServer({ args: ['--memory', '--log-level', 'debug', '--network', '10.0.0.0/30'] });
     for (const [index, path] of ['ip/allocate', 'ip/allocate', 'allocations'].entries()) {
