@@ -7,7 +7,7 @@ import type { PageProps } from '../page.ts';
 import { CurlCommand, ErrorMessage, LocalTime, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { ProviderCallList } from './confirmation.tsx';
-import { Approvals, Comments, SentCalls } from './record.tsx';
+import { ApprovalList, Comments, SentCalls } from './record.tsx';
 import { Approve, Comment, proposalPathOf, Reject, Retry, Withdraw } from './review.tsx';
 import { concernsProposals, ProposalStatusBadge } from './status.tsx';
 
@@ -67,7 +67,7 @@ export function ProposalPage({ client, live, can, id }: PageProps & { readonly i
           <Comments {...proposal} />
         </div>
         <div>
-          <Approvals {...proposal} />
+          <ApprovalList {...proposal} />
           <Facts {...proposal} />
         </div>
       </div>

@@ -2,7 +2,7 @@ import type { Proposal } from '../../client/client.ts';
 import { LocalTime } from '../parts.tsx';
 
 /** Shows who has approved a proposal, how many approvals are missing, and why the user cannot approve it, if that is so. */
-export function Approvals({ status, required, approvals, cannot_approve }: Proposal) {
+export function ApprovalList({ status, required, approvals, cannot_approve }: Proposal) {
   const missing = status === 'pending' ? Math.max(0, required - approvals.length) : 0;
   return (
     <section>
