@@ -61,6 +61,7 @@ import { avoidingStatic } from '../features/hypervisors/holds/static-addresses.t
 import { GrowthGuard } from '../features/hypervisors/holds/growth-guard.ts';
 import { Gate, type GateOptions } from '../core/engine/gate.ts';
 import { Quotas } from '../core/engine/quotas.ts';
+import type { Proposing } from '../features/clouds/service/realization/realizations.ts';
 import { RealizationGuard } from '../features/clouds/service/realization/guard.ts';
 import { HostLists, type ListLog } from '../core/allocations/host-lists.ts';
 import { ListRepair } from '../core/allocations/list-repair.ts';
@@ -113,7 +114,7 @@ export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, H
   readonly deleted: DeletedNetworks;
   readonly deletions: NetworkDeletions;
   readonly carving: Carving;
-  readonly plans: Plans;
+  readonly plans: Plans<Proposing>;
   readonly renumberings: Renumberings;
   readonly reshaping: Reshaping;
   readonly networkPicker: NetworkPicker;
@@ -311,7 +312,6 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     growth,
     occupancy,
     endsKeptBy: (provider) => endsKeptBy(observed, provider),
-    realizations: cloud.realizations,
   };
 
   return {
@@ -349,7 +349,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     deleted,
     deletions: new NetworkDeletions({ networks, containers, deleted, destructions }),
     carving: new Carving(core, planning),
-    plans: new Plans(planning),
+    plans: new Plans(planning, cloud.realizations),
     renumberings: new Renumberings(planning),
     renumberingJob: new RenumberingJob(planning),
     reshaping: new Reshaping(planning),

@@ -11,14 +11,9 @@ import type { Decision } from '../../../core/engine/decision.ts';
 import { newId } from '../../../core/engine/id.ts';
 import { type MetadataFilter, metadataMatcherOf } from '../../../core/engine/network-filter.ts';
 import { draftPlan, type PlanSpec } from './plan-draft.ts';
-import type {
-  Proposing,
-  ProposingOptions,
-  RealizationSpec,
-  Realized,
-} from '../../clouds/service/realization/realizations.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import type { PlanningOptions } from './options.ts';
+import type { ProposalTerms, ProposingResult, Realizer, PlannedSubnetSpec } from './realizer.ts';
 
 /*
  * This folder changes the layout of the address space. `Plans`, in this file, drafts, stores, and applies plans for new networks.
@@ -35,8 +30,8 @@ export type { Planned } from '../plan/events.ts';
 export interface Application {
   /** Whether to create subnets at providers. If undefined, each requirement decides for its own network. */
   readonly realize?: boolean | undefined;
-  readonly request?: RealizationSpec;
-  readonly terms?: ProposingOptions;
+  readonly request?: PlannedSubnetSpec;
+  readonly terms?: ProposalTerms;
   /** The default account and region, for networks that do not set their own. */
   readonly meta?: Pick<MetadataChange, 'account' | 'region'>;
 }
@@ -48,13 +43,15 @@ export interface RequestedPlan extends PlanSpec {
 }
 
 /** Plans networks: finds room for them, stores the result as a plan, and later adds all of them atomically. */
-export class Plans {
+export class Plans<P> {
   readonly #options: PlanningOptions;
+  readonly #realizer: Realizer<P>;
   /** Keeps applying a plan from overlapping with rebasing or discarding it. `SerialChanges` cannot, because applying may bypass it. */
   readonly #mutex = new Mutex();
 
-  constructor(options: PlanningOptions) {
+  constructor(options: PlanningOptions, realizer: Realizer<P>) {
     this.#options = options;
+    this.#realizer = realizer;
   }
 
   /** Finds room without changing anything. @throws the errors of {@link draftPlan} */
@@ -68,7 +65,7 @@ export class Plans {
    * Returns the proposals that applying a plan would make, or the error that would prevent them, and changes nothing. The error is not
    * thrown, because the user can still specify a provider or a region when applying the plan.
    */
-  async previewProposals(scope: Scope, planned: Planned): Promise<readonly Proposing[] | PoolError> {
+  async previewProposals(scope: Scope, planned: Planned): Promise<readonly P[] | PoolError> {
     const requests = requestsOf(planned.blocks, {});
     if (requests.size === 0) return [];
     const decide = (origin: Origin): Decision<undefined> => ({
@@ -76,9 +73,8 @@ export class Plans {
       result: undefined,
     });
     try {
-      const { realizations } = this.#options;
       const all = [...requests.values()];
-      return (await realizations.add(scope, { isDryRun: true }, all, decide, (id) => requests.get(id))).proposing;
+      return (await this.#realizer.add(scope, { isDryRun: true }, all, decide, (id) => requests.get(id))).proposing;
     } catch (error) {
       if (error instanceof PoolError) return error;
       throw error;
@@ -133,10 +129,10 @@ export class Plans {
    * Adds the networks of a plan, all or none, and proposes the subnets of those that are to be realized. A repeated call changes
    * nothing.
    *
-   * @throws PoolError `plan_not_found`; as {@link decideApply} and `Realizations.add`; `forbidden` as for any other addition
+   * @throws PoolError `plan_not_found`; as {@link decideApply} and {@link Realizer.add}; `forbidden` as for any other addition
    */
-  async apply(scope: Scope, id: string, application: Application = {}): Promise<Realized<StoredPlan>> {
-    const { pool, transactions, visibility, realizations, occupancy } = this.#options;
+  async apply(scope: Scope, id: string, application: Application = {}): Promise<ProposingResult<StoredPlan, P>> {
+    const { pool, transactions, visibility, occupancy } = this.#options;
     const { terms = {}, meta } = application;
     await transactions.latest();
     const findOccupied = await occupancy.load();
@@ -153,7 +149,7 @@ export class Plans {
       const { set, applied } = this.#require(scope, id);
       const requests = requestsOf(applied ? [] : set.blocks, application);
       if (requests.size > 0 || terms.isDryRun)
-        return realizations.add(
+        return this.#realizer.add(
           scope,
           { ...terms, plan: id },
           [...requests.values()],
@@ -214,7 +210,7 @@ function refuseApplied({ set: { plan }, applied }: StoredPlan): void {
 }
 
 /** Returns the realization requests by network ID. A requirement's own settings override the settings given when the plan is applied. */
-function requestsOf(planned: Planned['blocks'], { realize, request }: Application): Map<string, RealizationSpec> {
+function requestsOf(planned: Planned['blocks'], { realize, request }: Application): Map<string, PlannedSubnetSpec> {
   const blocks = realize === false ? [] : planned;
   return new Map(
     blocks.flatMap(({ added, subnet, hosts }) => {

@@ -17,7 +17,7 @@ import { respondEmpty, respondLarge, respondText } from '../respond.ts';
 import type { Templates } from '../requests/templates.ts';
 
 interface Services {
-  readonly plans: Plans;
+  readonly plans: Plans<Proposing>;
 }
 
 /** The cost of converting a block of a plan, in steps of the time slicer. */

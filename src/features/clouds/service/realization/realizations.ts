@@ -9,6 +9,7 @@ import type { Block } from '../../../../core/pool/tree/tree.ts';
 import type { Decision } from '../../../../core/engine/decision.ts';
 import type { Precondition } from '../../../../core/engine/precondition.ts';
 import { isLimited, requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import type { ProposalTerms, ProposingResult, Realizer } from '../../../ipam/planning/realizer.ts';
 import { ProposalBatch, type Cause, loadProviders, type LoadedProviders, type Proposing } from './batch.ts';
 import { RealizationChange, type RealizationCommit } from './decide-change.ts';
 import { decideCreation, findSubnet, type RealizationSpec } from './decide-creation.ts';
@@ -28,19 +29,10 @@ export { stateOfRealization } from '../../drift/realizations/realization.ts';
 export type { Proposing, RealizationSpec, StoredRealization };
 
 /** The options that are common to all requests that may create proposals. */
-export interface ProposingOptions extends Cause {
-  /** If undefined, a request that would create a proposal is a dry run, and any other request is committed. */
-  readonly isDryRun?: boolean | undefined;
-}
+export type ProposingOptions = Cause & Pick<ProposalTerms, 'isDryRun'>;
 
 /** The result of a request, or of its dry run. */
-export interface Realized<T = Network> {
-  readonly result: T;
-  readonly isDryRun: boolean;
-  /** The new state of the networks that the request changes, by ID. */
-  readonly networks: ReadonlyMap<string, Network>;
-  readonly proposing: readonly Proposing[];
-}
+export type Realized<T = Network> = ProposingResult<T, Proposing>;
 
 /** Names a network that exists. */
 export interface NetworkChoice {
@@ -51,7 +43,7 @@ export interface NetworkChoice {
 }
 
 /** Proposes to create and delete the subnets of networks at providers. Each change throws PoolError `forbidden` for a limited scope. */
-export class Realizations {
+export class Realizations implements Realizer<Proposing> {
   readonly #options: RealizationOptions;
 
   constructor(options: RealizationOptions) {
@@ -63,15 +55,7 @@ export class Realizations {
     return isLimited(scope) ? undefined : this.#options.table.realizations.all.get(id);
   }
 
-  /**
-   * Commits a decision that adds networks. Each network to be realized is added as reserved, with a proposal to create its subnet.
-   *
-   * @param requests every request that `requestOf` may return
-   *
-   * @param requestOf returns how to realize the network with this ID, or undefined to add it without a subnet
-   *
-   * @throws the errors of `decide`, {@link decideCreation}, and {@link ProposalBatch.decide}
-   */
+  /** @throws the errors of `decide`, {@link decideCreation}, and {@link ProposalBatch.decide} */
   async add<T>(
     scope: Scope,
     terms: ProposingOptions,
