@@ -28,4 +28,13 @@ describe("the agent's sandbox under real systemd", { skip: missingRealHost() }, 
       assert.match((await host.attempt(`${IN_SANDBOX} touch /etc/file`)).stderr, /Read-only/);
     });
   }
+
+  it('the sandboxed agent can take the lock of qm set in /run/lock, whatever the Protect lines for the kernel say', async (t) => {
+    const folder = '/etc/systemd/system/ippool-agent.service.d';
+    t.after(() => host.run(`systemctl stop ippool-agent; rm -r ${folder}; systemctl daemon-reload`));
+    await host.run(`mkdir ${folder}
+      printf '[Service]\\nProtectKernelTunables=no\\nProtectControlGroups=no\\n' > ${folder}/test.conf
+      systemctl daemon-reload; ${START}; ${IN_SANDBOX} mkdir /run/lock/qemu-server; rmdir /run/lock/qemu-server`);
+    assert.match((await host.attempt(`${IN_SANDBOX} touch /run/file`)).stderr, /Read-only/);
+  });
 });
