@@ -95,12 +95,10 @@ describe('the address tags of a Proxmox cluster', { skip }, () => {
     assert.equal(await tagsOf(100), 'db;ippool-10.1.0.151');
   });
 
-  it('a removed tag stays away after a restart and a migration, until the address changes', async () => {
-    await pve2.run('qm set 100 --tags db; systemctl restart ippool-agent');
-    await looked(pve2);
+  it('a tag that a tool has removed is written again', async () => {
+    await pve2.run('qm set 100 --tags db');
+    await tagsBecome(100, 'db;ippool-10.1.0.151');
     await pve2.run('qm migrate 100 pve1');
-    await looked(pve1);
-    assert.equal(await tagsOf(100), 'db');
     await setAddress(pve1, 100, '10.1.0.152');
     await tagsBecome(100, 'db;ippool-10.1.0.152');
   });
@@ -117,13 +115,13 @@ describe('the address tags of a Proxmox cluster', { skip }, () => {
     await pve2.install();
   });
 
-  it('the shared files of version 1 turn the tags on, and keep a removed tag away', async () => {
+  it('the shared files of version 1 turn the tags on, and the list of given tags is ignored', async () => {
     await pve1.run(`${SETUP} --no-tags; ${create(400)} --smbios1 uuid=${FIXTURE_UUID} --ipconfig0 ip=10.1.0.10/24`);
     await pve1.machine.until(`curl -fsS ${SERVER}/api/v1/vms/${FIXTURE_UUID}`);
     await reconciled(pve1);
     await pve1.run(`cp ${FIXTURE}/400.tagged ${FIXTURE}/tags.setting /etc/pve/nodes/pve1/ippool`);
     await looked(pve1);
-    assert.deepEqual([await tagsOf(100), await tagsOf(400)], ['db;ippool-10.1.0.153', '']);
+    assert.deepEqual([await tagsOf(100), await tagsOf(400)], ['db;ippool-10.1.0.153', 'ippool-10.1.0.10']);
     await pve1.run('qm destroy 400');
   });
 

@@ -38,15 +38,9 @@ function taggedVmsOf({ node, vms }: ProxmoxCluster): VmConfig[] {
 function removalSteps(cluster: ProxmoxCluster, { environment }: Programs, isOn: boolean): SetupStep[] {
   const run = async () => {
     const files = new ProxmoxFiles();
-    const { node, nodes } = cluster;
-    await files.shared.remove(node, 'setting', 'tags');
+    await files.shared.remove(cluster.node, 'setting', 'tags');
     // Read the VMs again, because the agent has been writing tags until now.
     const current = await files.cluster();
-    // Forget which tags the VMs have been given, or after another `--tags`, they would count as removed by a user.
-    for (const each of nodes)
-      for (const vmid of await files.shared.list(each, 'tagged'))
-        if ((current.vms.find((vm) => vm.vmid === vmid)?.node ?? node) === node)
-          await files.shared.remove(each, 'tagged', vmid);
     for (const config of taggedVmsOf(current)) await setAddressTags(files, config, [], environment);
   };
   return isOn || taggedVmsOf(cluster).length > 0 ? [{ text: 'Remove the address tags from the VMs', run }] : [];

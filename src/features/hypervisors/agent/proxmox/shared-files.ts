@@ -2,8 +2,8 @@ import { mkdir, readdir, rename, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ifPresent, readToEnd } from './reads.ts';
 
-/** Offers and claims (takeovers.ts) are named by a guest's ID. See tags.ts and tag-writer.ts for the other kinds. */
-export type SharedFileKind = 'offer' | 'claim' | 'setting' | 'tagged';
+/** Offers and claims (takeovers.ts) are named by a guest's ID. See tags.ts for the only setting. */
+export type SharedFileKind = 'offer' | 'claim' | 'setting';
 
 /** The folder in which the agent of a node keeps its files. */
 export function sharedFolderOf(node: string): string {

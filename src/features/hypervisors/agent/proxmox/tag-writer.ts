@@ -2,10 +2,12 @@ import type { Agent } from '../agent.ts';
 import type { ProxmoxCluster, ProxmoxFiles } from './cluster.ts';
 import { isTemplate, tagsOf, type VmConfig } from './config.ts';
 import type { ProxmoxHookCalls } from './hook-calls.ts';
-import { addressTagsFor, formatGivenTags, parseGivenTags, setAddressTags, writesTags } from './tags.ts';
+import { addressTagsFor, setAddressTags, writesTags } from './tags.ts';
 
 /** The longest pause before a failed write is repeated, in polls. */
 const MAX_PAUSE = 256;
+/** For how many polls after a write the same tags are not written again, so that the agent does not fight a tool that removes them. */
+const REWRITE_PAUSE = 300;
 
 interface TagWriterOptions {
   readonly agent: Agent;
@@ -19,8 +21,7 @@ interface TagWriterOptions {
 /**
  * Keeps the address tags of this node's VMs up to date, one VM at a time. No hook and no pass of the reconciler waits for it.
  *
- * The shared file VMID.tagged lists a VM's ID and the tags that it has been given. If the VM lacks one of them, a user has removed it, and
- * it is not written again, even after a restart or a migration.
+ * A missing tag is written again, because Terraform, Ansible, and a rollback all replace the whole list of a VM's tags.
  */
 export class TagWriter {
   readonly #options: TagWriterOptions;
@@ -28,6 +29,8 @@ export class TagWriter {
   #done = new WeakMap<object, string>();
   /** The pause after the last failure, and the poll at which it ends, by VMID. */
   readonly #failures = new Map<string, { readonly pause: number; readonly due: number }>();
+  /** The tags that were written recently, and the poll from which they may be written again, by VM ID. */
+  readonly #written = new Map<string, { readonly tags: string; readonly due: number }>();
   #polls = 0;
   /** The state of the files and the records at which nothing was left to do. */
   #settled: string | undefined;
@@ -43,17 +46,17 @@ export class TagWriter {
     const { node, isQuorate } = await files.membership();
     if (!(await writesTags(files, node))) {
       [this.#done, this.#settled] = [new WeakMap(), undefined];
+      this.#written.clear();
       return;
     }
     const state = [await files.fingerprint(), agent.records.changes].join();
     // Without the service, the records may lack addresses that the VMs have.
     if (!isQuorate || !agent.isConnected || !agent.book.isComplete || state === this.#settled) return;
     const cluster = await hooks.guests.read();
+    for (const [id, { due }] of this.#written) if (due <= this.#polls) this.#written.delete(id);
     let isSettled = true;
     for (const config of cluster.vms.filter((each) => each.node === node && each.kind === 'VM'))
       isSettled = !signal.aborted && (await this.#attempt(config, cluster)) && isSettled;
-    for (const vmid of await files.shared.list(node, 'tagged'))
-      if (!cluster.vms.some((each) => each.vmid === vmid)) await files.shared.remove(node, 'tagged', vmid);
     this.#settled = isSettled ? state : undefined;
   }
 
@@ -67,8 +70,11 @@ export class TagWriter {
     const failure = this.#failures.get(vmid);
     // During a start, `qm set` would wait for the lock of that start.
     if (hooks.isStarting(id) || this.#polls < (failure?.due ?? 0)) return false;
+    const lacksTag = wanted.some((tag) => !tagsOf(config).includes(tag));
+    if (lacksTag && this.#written.get(id)?.tags === wanted.join()) return false;
     try {
-      await this.#write(config, wanted, cluster);
+      await this.#write(config, wanted);
+      if (lacksTag) this.#written.set(id, { tags: wanted.join(), due: this.#polls + REWRITE_PAUSE });
       this.#failures.delete(vmid);
       this.#done.set(options, wanted.join());
       return true;
@@ -91,20 +97,11 @@ export class TagWriter {
     return ips.length > 0 && (guests.ownerOf(id, cluster) ?? config) === config ? addressTagsFor(ips) : [];
   }
 
-  async #write(config: VmConfig, wanted: readonly string[], { node, nodes }: ProxmoxCluster): Promise<void> {
+  async #write(config: VmConfig, tags: readonly string[]): Promise<void> {
     const { files } = this.#options;
-    const { vmid, id = '' } = config;
-    const notes = await Promise.all(nodes.map((each) => files.shared.read(each, 'tagged', vmid)));
-    const given = notes.flatMap((text) => parseGivenTags(id, text));
-    const tags = wanted.filter((tag) => tagsOf(config).includes(tag) || !given.includes(tag));
-    if (!(await writesTags(files, node))) return;
+    if (!(await writesTags(files, config.node))) return;
     await setAddressTags(files, config, tags, this.#options);
-    if (!(await writesTags(files, node))) return this.#withdraw(vmid);
-    const note = wanted.length > 0 ? formatGivenTags(id, wanted) : undefined;
-    if (note !== undefined && note !== notes[nodes.indexOf(node)]) await files.shared.write(node, 'tagged', vmid, note);
-    for (const [index, each] of nodes.entries())
-      if (notes[index] !== undefined && (each !== node || note === undefined))
-        await files.shared.remove(each, 'tagged', vmid);
+    if (!(await writesTags(files, config.node))) await this.#withdraw(config.vmid);
   }
 
   /** Removes tags that were being written while setup turned them off, because setup may not have seen them. */

@@ -1,7 +1,5 @@
 // The tags that show a VM's IPv4 addresses in Proxmox. They are output only: nothing reads an address from a tag.
 import { createHash } from 'node:crypto';
-import * as Type from 'typebox';
-import { Check } from 'typebox/schema';
 import { runProgram } from '../../../../base/linux/program.ts';
 import { parseAddress } from '../../../../base/net/address.ts';
 import type { ProxmoxFiles } from './cluster.ts';
@@ -10,13 +8,6 @@ import { parseConfig, tagsOf, type VmConfig } from './config.ts';
 const PREFIX = 'ippool-';
 /** `qm set` waits ten seconds for the VM's lock. */
 const QM_MS = 60_000;
-const VERSION = 1;
-/** The shared file VMID.tagged. It has the VM's ID too, because Proxmox reuses VMIDs. */
-const GivenTags = Type.Object({
-  version: Type.Literal(VERSION),
-  vm_id: Type.String(),
-  tags: Type.Array(Type.String()),
-});
 
 /** Returns the tags for some addresses. IPv6 gets none, because Proxmox refuses colons in a tag. */
 export function addressTagsFor(ips: readonly string[]): string[] {
@@ -26,20 +17,6 @@ export function addressTagsFor(ips: readonly string[]): string[] {
 /** Whether ippool owns a tag. All other tags are the user's, also `ippool-ignore`. */
 export function isAddressTag(tag: string): boolean {
   return tag.startsWith(PREFIX) && parseAddress(tag.slice(PREFIX.length))?.family === 4;
-}
-
-export function formatGivenTags(vm_id: string, tags: readonly string[]): string {
-  return `${JSON.stringify({ version: VERSION, vm_id, tags })}\n`;
-}
-
-/** Returns no tags for a file that is missing, damaged, of a later version, or about another VM. */
-export function parseGivenTags(vmId: string, text = ''): string[] {
-  try {
-    const content: unknown = JSON.parse(text);
-    return Check(GivenTags, content) && content.vm_id === vmId ? content.tags : [];
-  } catch {
-    return [];
-  }
 }
 
 /**
