@@ -21,7 +21,9 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
       ip link add vmbr0v20 up address 02:00:00:00:01:20 type bridge; ip address add 10.20.0.11/24 dev vmbr0v20
       ip route add default via 10.1.0.1
       qm create 100 --name web1 --net0 virtio=${macOf(100)},bridge=vmbr0,firewall=1`);
-    await Lan.attach(node, { prefix: '10.1.0', bridge: 'vmbr0' });
+    const lan = await Lan.attach(node, { prefix: '10.1.0', bridge: 'vmbr0' });
+    await lan.stopDhcp();
+    await lan.startDhcp('--domain=lan');
   });
   after(() => node.stop());
 
@@ -86,6 +88,9 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
   it("the Proxmox hookscript writes a VM's address into ipconfig0, and refuses to start a clone that has inherited that address", async () => {
     await runNextBlock();
     assert.match(await node.run('qm config 101'), /^nameserver: 10\.1\.0\.11$/m);
+    assert.match(await node.run('qm config 101'), /^searchdomain: vm\.example\.com lan$/m);
+    assert.doesNotMatch(await node.run(`${HOOK} 101 ipconfig 2>&1`), /warning/);
+    assert.deepEqual(await node.resolve('10.1.0.11', 'db1.vm.example.com'), ['10.1.0.101']);
     assert.match(await node.run(`${HOOK} 101 show`), /^VM_NIC0_IP='?10\.1\.0\.101/m);
     await assertFails(node, 'qm clone 101 102; qm start 102', /ipconfig0 sets 10\.1\.0\.101, .* 102 ipconfig/);
     assert.match(await node.run(`${HOOK} 102 ipconfig; qm start 102; qm stop 102`), /has 10\.1\.0\.102/);

@@ -3,7 +3,7 @@ import type { NamedAddress } from '../../../api/values/name-blocks.ts';
 import type { HostFeedMessage, RegisteredHost } from '../../../api/schemas/hosts.ts';
 import type { TextLog } from '../../../base/text-log.ts';
 import { defaultRouteOf } from '../guest/dhcp.ts';
-import { ServedNames } from './names.ts';
+import { type NamedNetwork, ServedNames } from './names.ts';
 import { addressKeyOf, isLive, type VmRecord, type VrfAddress } from './record.ts';
 import type { Segment, ServedContent } from './segment.ts';
 import type { Binding } from './settings.ts';
@@ -67,6 +67,13 @@ export class AddressBook {
   /** Whether an address is in the networks of a binding. */
   isInBinding(binding: Binding, place: VrfAddress): boolean {
     return this.segments.some((segment) => segment.binding === binding && segment.includes(place));
+  }
+
+  /** Whether the DNS name that a host name would get in a binding's networks belongs to addresses of which none is in `own`. */
+  isNameTaken(binding: Binding, hostname: string, own: readonly string[]): boolean {
+    const { vrf = '', networks = [] } = this.segments.find((each) => each.binding === binding) ?? {};
+    const holders = this.#names.holdersOf(hostname, vrf, networks);
+    return holders.length > 0 && !holders.some((ip) => own.includes(ip));
   }
 
   /** Applies the networks that the service has sent for each segment. @returns whether they have changed */
@@ -148,8 +155,8 @@ export class AddressBook {
     });
   }
 
-  get #networks(): { vrf: string; cidr: string }[] {
-    return this.segments.flatMap(({ vrf, networks }) => networks.map(({ cidr }) => ({ vrf, cidr })));
+  get #networks(): NamedNetwork[] {
+    return this.segments.flatMap(({ vrf, networks }) => networks.map(({ cidr, domain }) => ({ vrf, cidr, domain })));
   }
 
   #refresh(place: VrfAddress): void {

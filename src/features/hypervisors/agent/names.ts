@@ -1,19 +1,29 @@
 import { type NameBlock, NameBlocks, type NamedAddress } from '../../../api/values/name-blocks.ts';
 import { parseAddress } from '../../../base/net/address.ts';
 import { type Cidr, contains, parseCidr } from '../../../base/net/cidr.ts';
+import { DnsDomains } from '../../../base/net/host-name.ts';
 import { addressKeyOf, type VrfAddress } from './record.ts';
 import type { SavedNetworks } from './state-folder.ts';
 
 type SavedNames = Pick<SavedNetworks, 'names' | 'aliased'>;
 
+export interface NamedNetwork {
+  readonly vrf: string;
+  readonly cidr: string;
+  readonly domain?: string | undefined;
+}
+
 /** The DNS names of the networks that this host serves, divided into the same blocks as in the service. */
 export class ServedNames {
-  readonly #networks = new Map<string, { readonly vrf: string; readonly cidr: Cidr; readonly blocks: NameBlocks }>();
+  readonly #networks = new Map<
+    string,
+    Omit<NamedNetwork, 'cidr'> & { readonly cidr: Cidr; readonly blocks: NameBlocks }
+  >();
 
-  constructor(networks: readonly { readonly vrf: string; readonly cidr: string }[], names: Iterable<NamedAddress>) {
-    for (const { vrf, cidr: text } of networks) {
+  constructor(networks: readonly NamedNetwork[], names: Iterable<NamedAddress>) {
+    for (const { vrf, cidr: text, domain } of networks) {
       const cidr = parseCidr(text);
-      if (cidr) this.#networks.set(`${vrf} ${text}`, { vrf, cidr, blocks: new NameBlocks(vrf) });
+      if (cidr) this.#networks.set(`${vrf} ${text}`, { vrf, cidr, domain, blocks: new NameBlocks(vrf) });
     }
     for (const each of names) this.set(each);
   }
@@ -28,6 +38,19 @@ export class ServedNames {
 
   get(place: VrfAddress): NamedAddress | undefined {
     return this.#blockOf(place)?.names.get(place.ip);
+  }
+
+  /** Returns the addresses that have the DNS name which a host name would get in one of some networks of a VRF. */
+  holdersOf(hostname: string, vrf: string, networks: readonly Pick<NamedNetwork, 'domain'>[]): string[] {
+    const domains = new DnsDomains();
+    const wanted = networks.flatMap(({ domain }) => domains.qualify(hostname, { domain }) ?? []);
+    const [label = ''] = hostname.toLowerCase().split('.');
+    const holders: string[] = [];
+    for (const { domain, blocks } of [...this.#networks.values()].filter((each) => each.vrf === vrf))
+      for (const { ip, name } of blocks.all.flatMap(({ names }) => [...names.values()]))
+        if (name?.toLowerCase().startsWith(label) && wanted.includes(domains.qualify(name, { domain }) ?? ''))
+          holders.push(ip);
+    return holders;
   }
 
   /** Sets the names of an address, unless it is outside the networks. @returns whether they have changed */

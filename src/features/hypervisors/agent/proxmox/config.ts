@@ -25,7 +25,10 @@ export interface VmConfig {
   readonly options: VmConfigOptions;
   /** Its pending changes and its snapshots. */
   readonly otherSections: readonly VmConfigOptions[];
-  /** The former values of the options that have changed since its cloud-init drive was made. A running guest still has them. */
+  /**
+   * The former values of the options that have changed since its cloud-init drive was made, and in `added` the names of the new ones.
+   * Proxmox removes this section when it makes the drive again, which it does before each start.
+   */
   readonly cloudInitDrive: VmConfigOptions | undefined;
   /** The state of a hibernated guest, and the snapshots with memory. */
   readonly images: readonly ImageName[];
@@ -60,6 +63,12 @@ export function parseConfig(text: string, kind: VmConfig['kind'] = 'VM'): Omit<V
 function parseSection(section: string): VmConfigOptions {
   const lines = [...section.matchAll(/\n([a-z][\w-]*):[ \t]*(.*\S)/g)];
   return Object.fromEntries(lines.map(([, key = '', value]) => [key, value]));
+}
+
+/** Returns the options from which a VM's cloud-init drive was made. */
+export function bootOptionsOf({ options, cloudInitDrive }: VmConfig): VmConfigOptions {
+  const added = cloudInitDrive?.added?.split(',') ?? [];
+  return Object.fromEntries(Object.entries({ ...options, ...cloudInitDrive }).filter(([key]) => !added.includes(key)));
 }
 
 export function guestNameOf({ kind, vmid, options }: VmConfig): string {
@@ -116,13 +125,19 @@ export function boundNics(options: VmConfigOptions, bindings: readonly Binding[]
     const binding = vlans.bindingOf(bindings, bridge, tag);
     const mac = macInDevice(value);
     if (!binding || mac === undefined) return [];
-    const { ip = '', ip6 = '' } = parseProperties(options[device.replace('net', 'ipconfig')] ?? value);
-    const staticIps = [ip, ip6].flatMap((text) => canonicalAddress(text.split('/')[0]) ?? []);
+    const ipconfig = options[device.replace('net', 'ipconfig')] ?? value;
+    const [{ ip, ip6 }, staticIps] = [parseProperties(ipconfig), staticIpsIn(ipconfig)];
     const hasStaticIpv4 = staticIps.some((each) => !each.includes(':'));
     if (binding.exact_name && !hasStaticIpv4 && !isNamedBy(binding, bridge, tag)) return [];
     const dhcpFamilies = ([4, 6] as const).filter((family) => (family === 4 ? ip : ip6) === 'dhcp');
     return { device, mac, binding, staticIps, dhcpFamilies };
   });
+}
+
+/** @param ipconfig the value of `ipconfigN` of a VM, or of `netN` of a container */
+export function staticIpsIn(ipconfig: string): string[] {
+  const { ip = '', ip6 = '' } = parseProperties(ipconfig);
+  return [ip, ip6].flatMap((text) => canonicalAddress(text.split('/')[0]) ?? []);
 }
 
 function devicesOf(options: VmConfigOptions): string[] {

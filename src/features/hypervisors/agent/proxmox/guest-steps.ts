@@ -102,7 +102,8 @@ export class GuestSteps {
     const mayBeCopy = only !== owner || (bound.length === 0 && cluster.vms.some(isBlank));
     if (only && !twin && !mayBeCopy && only.node === cluster.node && only.options.lock === undefined) {
       const name = only.options.name ?? only.options.hostname;
-      if (name !== undefined) yield () => agent.vms.rename(id, name);
+      const mayHaveName = active !== undefined || !this.#hooks.guests.awaitsName(id, only);
+      if (name !== undefined && mayHaveName) yield () => agent.vms.rename(id, name);
       if (!active) yield* this.#newMacSteps(id, only, cluster);
       // A running guest may keep its static address when its NIC is replaced or comes back.
       if (!active || !hasStaticAddress(active))
@@ -130,7 +131,7 @@ export class GuestSteps {
     const added = guest?.nics.filter((nic) => !hasNic(served, nic)) ?? [];
     if (guest?.id !== id || !added.some((nic) => lost.some(({ binding }) => binding === nic.binding))) return;
     yield () =>
-      agent.starts.start(guest).catch((error: unknown) => {
+      agent.starts.start(this.#hooks.guests.asStopped(guest)).catch((error: unknown) => {
         // Ignore `mac_taken`, or two VMs that have swapped their MACs would wait for each other.
         if (!(error instanceof ApiError) || error.code !== 'mac_taken') throw error;
       });
@@ -154,7 +155,8 @@ export class GuestSteps {
    * @throws Error if it may share an address
    */
   #checkRunning(guest: ProxmoxGuest, processes: readonly Process[]): void {
-    if (hasGuest(guest.config, processes)) refuseForeignAddress(this.#hooks.guests, guest);
+    const { guests } = this.#hooks;
+    if (hasGuest(guest.config, processes)) refuseForeignAddress(guests, guests.asBooted(guest));
   }
 }
 

@@ -2,6 +2,7 @@ import { SetMap } from '../../../../base/collections/set-map.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
 import { familyOf } from '../../guest/settings.ts';
 import { parseCidr } from '../../../../base/net/cidr.ts';
+import { nearestHostName } from '../../../../base/net/host-name.ts';
 import { DEFAULT_VRF } from '../../../../base/net/vrf.ts';
 import type { Agent, LocalVm } from '../agent.ts';
 import type { GuestPort } from '../filter/filter.ts';
@@ -9,6 +10,7 @@ import type { Binding } from '../settings.ts';
 import { withDefinition } from '../transitions.ts';
 import type { Process, ProxmoxCluster, ProxmoxFiles } from './cluster.ts';
 import {
+  bootOptionsOf,
   type BoundNic,
   boundNics,
   callsHook,
@@ -100,6 +102,40 @@ export class ProxmoxGuests {
     if (nics.length === 0) return undefined;
     const twins = vms.filter((other) => other.id === id && other.vmid !== config.vmid && nicsOf(other).length > 0);
     return { id, hostname: guestNameOf(config), nics, config, twins };
+  }
+
+  /**
+   * Describes a running guest with the addresses that it has booted with, because a change of `ipconfigN` takes effect at its next start.
+   * Until then, the inventory keeps the new address from other VMs.
+   */
+  asBooted(guest: ProxmoxGuest): ProxmoxGuest {
+    if (!guest.config.cloudInitDrive) return guest;
+    const booted = this.nicsOf(bootOptionsOf(guest.config));
+    const nics = guest.nics.map((nic) => {
+      const { staticIps, dhcpFamilies } =
+        booted.find(({ mac, binding }) => mac === nic.mac && binding === nic.binding) ?? nic;
+      return { ...nic, staticIps, dhcpFamilies };
+    });
+    return { ...guest, nics };
+  }
+
+  /** Describes a stopped guest, without its name if {@link awaitsName}. */
+  asStopped(guest: ProxmoxGuest): ProxmoxGuest {
+    return this.awaitsName(guest.id, guest.config) ? { ...guest, hostname: undefined } : guest;
+  }
+
+  /**
+   * Whether a stopped guest has never run here, and its name belongs to another VM, as when a backup is restored beside the original. DNS
+   * would otherwise send half of that VM's clients to a dead address.
+   */
+  awaitsName(id: string, config: VmConfig): boolean {
+    const { records, book } = this.#agent;
+    const [record, name] = [records.find(id), nearestHostName(guestNameOf(config))];
+    if (name === undefined || record?.lastRun !== undefined || record?.hostname === name) return false;
+    // A declared VM with the guest's name and static address is no other VM: the name links the two.
+    return this.nicsOf(config.options).some(({ mac, binding, staticIps }) =>
+      book.isNameTaken(binding, name, [...staticIps, ...this.addressesOf(id, mac)]),
+    );
   }
 
   /** Whether another node has published an offer of the guest's addresses; see takeovers.ts. */

@@ -107,7 +107,7 @@ export class ProxmoxHookCalls {
     // A running guest must not be served as a new start, which would give up the addresses that are held for it.
     const isRunning = this.#agent.vms.get(guest.id)?.state === 'running';
     const { vm } = await this.#asStart(guest, () =>
-      isRunning ? this.#agent.starts.addNic(guest) : this.start(guest, cluster),
+      isRunning ? this.#agent.starts.addNic(guest) : this.start(this.guests.asStopped(guest), cluster),
     ).catch((error: unknown) => {
       throw refusalOf(error, { vm: guest.config.vmid, remove: 'destroy' });
     });

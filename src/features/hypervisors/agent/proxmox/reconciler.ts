@@ -175,6 +175,7 @@ export class ProxmoxReconciler {
       record.state === (processes.length > 0 ? 'running' : 'stopped') &&
       isHome(record.view, settings.host) &&
       record.unchecked.length === 0 &&
+      !this.#hooks.guests.awaitsName(record.id, config) &&
       this.#hooks.guests.nicsOf(config.options).length > 0;
     if (isUsual && record.images.length === config.images.length && isDeepStrictEqual(before, record))
       this.#settled.set(record, { options: config.options, processes: processes.length });
@@ -286,10 +287,11 @@ export class ProxmoxReconciler {
     const forced = own.find(({ vmid }) => this.#agent.gate.isForced(vmid));
     const config = forced ?? guests.ownerOf(id, { vms: own }) ?? active ?? own[0];
     if (config?.node !== cluster.node || this.#hooks.isStarting(id) || !this.#isOurs(id, config)) return undefined;
-    const guest = guests.of(config, { vms: own });
+    const configured = guests.of(config, { vms: own });
     const isRunning = activeOf([config], processes) !== undefined;
     // If only a copy of the guest runs, leave the record unchanged.
-    if (!guest || (active && !isRunning)) return undefined;
+    if (!configured || (active && !isRunning)) return undefined;
+    const guest = isRunning ? guests.asBooted(configured) : guests.asStopped(configured);
     return this.#admissions.needOf(guest, isRunning) && { guest, isRunning };
   }
 

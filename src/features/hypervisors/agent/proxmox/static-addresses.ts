@@ -1,7 +1,7 @@
 // Makes the allocations of a guest agree with the static addresses in its configuration.
 import { ApiError } from '../../../../client/client.ts';
 import { familyOf } from '../../guest/settings.ts';
-import { type BoundNic, HOOKSCRIPT, IGNORE_TAG, isIgnored } from './config.ts';
+import { type BoundNic, HOOKSCRIPT, IGNORE_TAG, isIgnored, staticIpsIn } from './config.ts';
 import { isInNetwork, type ProxmoxGuest, type ProxmoxGuests } from './guests.ts';
 
 const UNAVAILABLE: ReadonlySet<string> = new Set(['address_taken', 'address_reserved', 'address_mismatch']);
@@ -100,12 +100,16 @@ function isOnBridge(guests: ProxmoxGuests, { binding }: BoundNic, ip: string): b
   return guests.networksOf(binding).some((cidr) => isInNetwork(cidr, ip));
 }
 
-function staticError({ config: { kind, vmid } }: ProxmoxGuest, { device }: BoundNic, ip: string, cause: string): Error {
+function staticError({ config }: ProxmoxGuest, { device }: BoundNic, ip: string, cause: string): Error {
+  const { kind, vmid, options } = config;
   const [option, remedy] =
     kind === 'VM'
       ? [device.replace('net', 'ipconfig'), `correct it with: $(pvesm path ${HOOKSCRIPT}) ${vmid} ipconfig`]
       : [device, 'choose another address or DHCP'];
+  const isCorrected = kind === 'VM' && !staticIpsIn(options[option] ?? '').includes(ip);
   return new Error(
-    `${option} sets ${ip}, which ${cause}. If that is intended, add the tag ${IGNORE_TAG}; otherwise, ${remedy}`,
+    isCorrected
+      ? `It has booted with ${ip}, which ${cause}. To apply its new ${option}, run: qm reboot ${vmid}`
+      : `${option} sets ${ip}, which ${cause}. If that is intended, add the tag ${IGNORE_TAG}; otherwise, ${remedy}`,
   );
 }

@@ -1,11 +1,12 @@
 // Guests that call no hook, containers, and static addresses. Two agents and a real service run in this process.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { chmodSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT, parseConfig } from '../../../../../src/features/hypervisors/agent/proxmox/config.ts';
 import { ProxmoxHookCalls } from '../../../../../src/features/hypervisors/agent/proxmox/hook-calls.ts';
 import { ProxmoxReconciler } from '../../../../../src/features/hypervisors/agent/proxmox/reconciler.ts';
+import { TagWriter } from '../../../../../src/features/hypervisors/agent/proxmox/tag-writer.ts';
 import { ApiError } from '../../../../../src/client/client.ts';
 import { HostsClient } from '../../../../../src/client/hosts.ts';
 import { eventually } from '../../../../support/until.ts';
@@ -444,6 +445,119 @@ describe('a guest without the hookscript', () => {
         all_guests ? ['note'] : [],
       );
     });
+});
+
+describe('a change of ipconfig0 while the VM runs', () => {
+  const [OLD, NEW] = ['ipconfig0: ip=10.9.0.2/29\n', 'ipconfig0: ip=10.9.0.3/29\n'];
+  const DHCP = 'ipconfig0: ip=dhcp\n';
+  /** Proxmox keeps the former options in this section until the next start. */
+  const changed = (options: string, former: string) => `${options}\n[special:cloudinit]\n${former}`;
+
+  for (const hook of ['', HOOK])
+    for (const [what, before, former] of [
+      ['another static address', OLD, OLD],
+      ['DHCP', DHCP, DHCP],
+      ['no ipconfig0', '', 'added: ipconfig0\n'],
+    ])
+      it(`a running Proxmox VM with ${what} and ${hook ? 'the' : 'no'} hookscript gets its new static address at its next start, and no other VM gets either`, async (t) => {
+        const { admin, pve1, ips, problems } = await start(t);
+        const boot = async (options: string) => {
+          pve1.root.define(100, vm(1, `name: web\n${hook}${options}`));
+          if (hook) await pve1.preStart(100);
+          pve1.root.run(100, `uuid=${uuidOf(1)}`);
+          assert.equal(await pve1.pass(), '');
+        };
+        await boot(before);
+        pve1.root.define(100, vm(1, changed(`name: web\n${hook}${NEW}`, former)));
+        await pve1.restart('reconnect');
+        assert.deepEqual([await pve1.pass(), await problems(), await ips(100)], ['', '', '10.9.0.2']);
+        assert.deepEqual(pve1.host.lines('hosts'), ['10.9.0.2 web']);
+        assert.equal((await admin.allocations.create({ network: 'lan', vm_id: 'other' })).ip, '10.9.0.4');
+        // As in `qm reboot`, no pass sees the VM stopped.
+        await boot(NEW);
+        assert.deepEqual([await problems(), await ips(100)], ['', '10.9.0.3']);
+      });
+
+  it('a Proxmox VM that migrates before its new ipconfig0 takes effect keeps its address', async (t) => {
+    const { pve1, pve2, roots, get, ips } = await start(t);
+    pve1.root.define(100, vm(1, OLD));
+    await pve1.pass();
+    for (const root of roots) root.define(100, vm(1, changed(NEW, OLD)), 'pve2');
+    pve2.root.run(100, `uuid=${uuidOf(1)}`);
+    assert.deepEqual([await pve2.pass(), (await get(100)).host, await ips(100)], ['', 'pve2', '10.9.0.2']);
+  });
+
+  it("a clone that has booted with its original's address is reported until the advised reboot applies its new ipconfig0", async (t) => {
+    const { pve1, ips, problems } = await start(t);
+    pve1.root.define(100, vm(1, OLD));
+    await pve1.pass();
+    pve1.root.define(101, vm(2, changed(NEW, OLD)));
+    pve1.root.run(101, `uuid=${uuidOf(2)}`);
+    await pve1.pass();
+    assert.match(await problems(), /has booted with 10\.9\.0\.2, which VM 100 on pve1 has too.* qm reboot 101$/);
+    pve1.root.define(101, vm(2, NEW));
+    assert.deepEqual([await pve1.pass(), await problems(), await ips(101)], ['', '', '10.9.0.3']);
+  });
+});
+
+describe('a backup that is restored beside its original with --unique', () => {
+  async function restore(t: TestContext, name = 'web') {
+    const site = await start(t);
+    const { admin, pve1, pve2, roots } = site;
+    await admin.networks.update('lan', { domain: 'vm.test' });
+    for (const root of roots) root.define(100, vm(1, 'name: web\n'), 'pve2');
+    await pve2.pass();
+    await pve1.pass();
+    await eventually(() => assert.match(pve1.host.lines('hosts').join(), /web\.vm\.test/));
+    pve1.root.define(101, vm(2, `name: ${name}\n`));
+    await pve1.pass();
+    await pve1.pass();
+    return { ...site, codes: async () => (await admin.summary()).vm_problems.map(({ code }) => code) };
+  }
+
+  for (const name of ['web', 'WEB.vm.test'])
+    it(`a Proxmox guest called ${name} gets no name that another VM has until it runs`, async (t) => {
+      const { pve1, get, ips, codes } = await restore(t, name);
+      assert.deepEqual([(await get(101)).hostname, await ips(101), await codes()], [null, '10.9.0.3', []]);
+      pve1.root.run(101, `uuid=${uuidOf(2)}`);
+      await pve1.pass();
+      assert.deepEqual(await codes(), ['duplicate_name']);
+      pve1.root.define(101, vm(2, 'name: copy\n'));
+      await pve1.pass();
+      await eventually(async () => assert.deepEqual([(await get(101)).hostname, await codes()], ['copy', []]));
+    });
+
+  it('a Proxmox guest that has never run gets its name when the other VM gives that name up', async (t) => {
+    const { pve1, pve2, get } = await restore(t);
+    pve2.root.define(100, vm(1, 'name: old\n'));
+    await pve2.pass();
+    await eventually(async () => assert.equal((await pve1.pass()) + (await get(101)).hostname, 'web'));
+  });
+});
+
+describe('the address tag', () => {
+  it('the agent writes a removed tag again, at most once in five minutes, but follows a new address at once', async (t) => {
+    const { pve1 } = await start(t);
+    const { root, host, hooks } = pve1;
+    root.write('bin/qm', `#!/bin/sh\necho "$4" >> ${root.pathOf('calls')}\n`);
+    chmodSync(root.pathOf('bin/qm'), 0o755);
+    root.write('calls', '');
+    root.write('etc/pve/nodes/pve1/ippool/tags.setting', '');
+    const options = { agent: host.agent, hooks, files: root.files, log: console, signal: t.signal };
+    const writer = new TagWriter({ ...options, PATH: root.pathOf('bin') });
+    const writesAfter = async (more: string, polls: number) => {
+      root.define(100, vm(1, more));
+      await pve1.pass();
+      for (let left = polls; left > 0; left--) await writer.poll();
+      const calls = readFileSync(root.pathOf('calls'), 'utf8');
+      root.write('calls', '');
+      return calls;
+    };
+    assert.equal(await writesAfter('', 1), 'ippool-10.9.0.2\n');
+    assert.equal(await writesAfter('tags: db\n', 299), '');
+    assert.equal(await writesAfter('tags: db\n', 1), 'db;ippool-10.9.0.2\n');
+    assert.equal(await writesAfter('tags: db\nipconfig0: ip=10.9.0.5/29\n', 1), 'db;ippool-10.9.0.5\n');
+  });
 });
 
 describe('a guest that needs no address', () => {
