@@ -30,10 +30,10 @@ const migrateUnseen: Step = (cluster, vm, node) => {
 /** The guest goes on using DHCP, so the address that this replaces must stay protected. */
 const setIpconfig: Step = ({ stage }, vm) => {
   if (vm.hasHook || vm.kind !== 'VM' || !isReady(vm.node, vm)) return;
-  vm.node.replica.write(
-    `${vm.vmid}.ipconfig`,
-    `ipconfig0: ip=${stage.random.pick(['dhcp', '10.0.0.40/26', '10.0.0.41/26'])}`,
-  );
+  const ip = stage.random.pick(['dhcp', '10.0.0.40/26', '10.0.0.41/26']);
+  // Proxmox notes the change for a running guest, unless the user regenerates its cloud-init drive.
+  const pending = vm.run && stage.chance(0.5) ? '\n[special:cloudinit]\nipconfig0: ip=dhcp' : '';
+  vm.node.replica.write(`${vm.vmid}.ipconfig`, `ipconfig0: ip=${ip}${pending}`);
 };
 
 const stopService: Step = async (cluster) => {
